@@ -195,13 +195,13 @@ async def connect(make: Callable[[], StreamProtocol], host: str, port: int | Non
         protocol: Any = make
         await loop.create_connection(protocol, host, port or 0)
         return
-    made = socket.socket(socket.AF_INET6 if ":" in host else socket.AF_INET, socket.SOCK_STREAM)
+    sock = socket.socket(socket.AF_INET6 if ":" in host else socket.AF_INET, socket.SOCK_STREAM)
     try:
-        made.setblocking(False)
-        made.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        await loop.sock_connect(made, (host, port or 0))
+        sock.setblocking(False)
+        sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        await loop.sock_connect(sock, (host, port or 0))
     except BaseException:
         with contextlib.suppress(OSError):
-            made.close()
+            sock.close()
         raise
-    SocketTransport(Poller.here(), made, make())
+    SocketTransport(Poller.here(), sock, make())

@@ -21,7 +21,7 @@ class Router(Protocol):
     def keep_node(self) -> None: ...
     def handle_slow_result(
         self,
-        answer: Any,
+        response: Any,
         operation_spec: OperationSpec,
         args: Arguments,
         deadline: float,
@@ -89,8 +89,8 @@ class Sender:
         connection.begin(data, self._observer.on_data, self.on_result, now + self.seconds)
         return True
 
-    def _on_slow_result(self, answer: Any) -> None:
+    def _on_slow_result(self, response: Any) -> None:
         assert self.connection is not None
         self._route.handle_slow_result(
-            answer, self._operation, self.args, self.connection.until, self._observer
+            response, self._operation, self.args, self.connection.until, self._observer
         )

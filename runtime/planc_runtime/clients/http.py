@@ -86,24 +86,26 @@ class HttpTransport:
         for hops in itertools.count():
             self.sent = done
             try:
-                answer = await self._send(endpoint, request)
+                response = await self._send(endpoint, request)
             except NotSent as error:
                 if done:
                     raise NoResponse(str(error)) from error
                 raise
-            fields = fields_of(answer)
-            outcome = outcome_of_response(self._spec, operation, answer.status)
-            reply = self._build_reply(operation, outcome, scope, answer, fields)
+            fields = fields_of(response)
+            outcome = outcome_of_response(self._spec, operation, response.status)
+            reply = self._build_reply(operation, outcome, scope, response, fields)
             if (
                 outcome is Outcome.OK
                 or hops == MAX_REDIRECTS
-                or self._is_declared(reply, answer.status)
+                or self._is_declared(reply, response.status)
             ):
                 break
-            ahead = redirect_target(request, answer.status, answer.headers, endpoint, self._nodes)
+            ahead = redirect_target(
+                request, response.status, response.headers, endpoint, self._nodes
+            )
             if ahead is None:
                 break
-            done = self.applied = done or (answer.status == SEE_OTHER and is_unsafe(request))
+            done = self.applied = done or (response.status == SEE_OTHER and is_unsafe(request))
             endpoint, request = ahead
         if done and reply.outcome is Outcome.FAIL:
             # The operation took effect before the follow-up request failed.
@@ -186,9 +188,9 @@ class HttpTransport:
             of_nothing(data, args)
             head = parse_simple_head(data[:begin])
             assert head is not None
-            answer = HttpResponse(head.status, head.headers, data[begin:])
-            fields = fields_of(answer, used_names)
-            if returns is not None and lossy_fields(answer, fields, is_data=is_data):
+            response = HttpResponse(head.status, head.headers, data[begin:])
+            fields = fields_of(response, used_names)
+            if returns is not None and lossy_fields(response, fields, is_data=is_data):
                 raise SlowPathRequired
             names = {**fields, **dict(zip(parameters, args, strict=True))}
             for holds in conditions:
@@ -223,31 +225,31 @@ class HttpTransport:
         return begin, head.length
 
     def interpret(
-        self, answer: HttpResponse, operation: OperationSpec, scope: Scope
+        self, response: HttpResponse, operation: OperationSpec, scope: Scope
     ) -> Reply | None:
         """See `FastPathTransport`. A possible redirect needs the slow path."""
-        status = answer.status
+        status = response.status
         if 300 <= status < 400 or status in MISDIRECTED:
             return None
         outcome = outcome_of_response(self._spec, operation, status)
-        fields = fields_of(answer, operation.used_names)
-        return self._build_reply(operation, outcome, scope, answer, fields)
+        fields = fields_of(response, operation.used_names)
+        return self._build_reply(operation, outcome, scope, response, fields)
 
     def _build_reply(
         self,
         operation: OperationSpec,
         outcome: Outcome,
         scope: Scope,
-        answer: HttpResponse,
+        response: HttpResponse,
         fields: dict[str, Any],
     ) -> Reply:
         lossy = {}
         if operation.returns is not None:
-            lossy = lossy_fields(answer, fields, is_data=operation.verb in READING_VERBS)
+            lossy = lossy_fields(response, fields, is_data=operation.verb in READING_VERBS)
         returned = {**fields, **lossy, **scope} if lossy else None
         reply = build_reply(operation, outcome, {**fields, **scope}, fields, returned)
         if reply.outcome is Outcome.FAIL:
-            reply.error = self._failure(operation, scope, answer.status, reply.error)
+            reply.error = self._failure(operation, scope, response.status, reply.error)
         return reply
 
     def _failure(
@@ -299,7 +301,7 @@ class HttpTransport:
         connection = await self._pool.to(endpoint, endpoint.port)
         cast("ResponseParser", connection.reader).expect(request.method)
         self.sent = True
-        answer = cast("HttpResponse", await connection.ask(data))
+        response = cast("HttpResponse", await connection.ask(data))
         if self._requests.closes(host, request):
             self._pool.drop(endpoint)
-        return answer
+        return response

@@ -98,12 +98,12 @@ class TokenAuthTransport:
         except NoResponse as lost:
             raise NotSent(str(lost), silence=True) from lost
         if reply.outcome is not Outcome.OK or not isinstance(reply.value, str):
-            raise LoginFailed(self._why(reply), lasting=reply.outcome is Outcome.FAIL)
+            raise LoginFailed(self._failure_reason(reply), lasting=reply.outcome is Outcome.FAIL)
         transport = HttpTransport(replace(self._spec, headers=login.headers(reply.value)))
         transport.meet(self._nodes)
         return transport
 
-    def _why(self, reply: Reply) -> str:
+    def _failure_reason(self, reply: Reply) -> str:
         name = f"{self._login.client.name}.{self._login.operation}"
         if reply.outcome is Outcome.OK:
             return f"{name} returned no text"

@@ -32,33 +32,33 @@ _WIDE_MARKS = (
 )
 
 
-def fields_of(answer: HttpResponse, used_names: frozenset[str] | None = None) -> dict[str, Any]:
+def fields_of(response: HttpResponse, used_names: frozenset[str] | None = None) -> dict[str, Any]:
     """Return the fields that a plan can use: status, code, headers, text and json.
 
     `json` is None for a body that is not JSON. Both `text` and `json` are `Undecodable` if the
     content is unknown. If `used_fields` is given, only those fields are computed.
     """
-    fields: dict[str, Any] = {"status": answer.status, "code": answer.status}
+    fields: dict[str, Any] = {"status": response.status, "code": response.status}
     if used_names is None or "headers" in used_names:
-        fields["headers"] = Headers(answer.headers)
+        fields["headers"] = Headers(response.headers)
     wanted = _BODY_FIELDS if used_names is None else _BODY_FIELDS & used_names
     if not wanted:
         return fields
-    content = content_of(answer)
+    content = content_of(response)
     if isinstance(content, Undecodable):
         return fields | dict.fromkeys(sorted(wanted), content)
     if "text" in wanted:
-        fields["text"] = content.decode(_charset(answer.headers, content) or "utf-8", "replace")
+        fields["text"] = content.decode(_charset(response.headers, content) or "utf-8", "replace")
     if "json" in wanted:
         try:
-            fields["json"] = _parsed(content, answer.headers)
+            fields["json"] = _parsed(content, response.headers)
         except (ValueError, RecursionError):
             fields["json"] = None
     return fields
 
 
 def lossy_fields(
-    answer: HttpResponse, fields: Mapping[str, Any], *, is_data: bool
+    response: HttpResponse, fields: Mapping[str, Any], *, is_data: bool
 ) -> dict[str, Any]:
     """Return `Undecodable` for each field whose value only substitutes for what the body holds.
 
@@ -68,29 +68,29 @@ def lossy_fields(
     text = fields.get("text")
     has_replacements = type(text) is str and "\ufffd" in text
     lacks_json = fields.get("json", False) is None
-    if not (has_replacements or lacks_json) or not 200 <= answer.status < 300:
+    if not (has_replacements or lacks_json) or not 200 <= response.status < 300:
         return {}
-    content = content_of(answer)
+    content = content_of(response)
     assert isinstance(content, bytes)
     lossy = {}
-    if has_replacements and (charset := _charset(answer.headers, content)):
+    if has_replacements and (charset := _charset(response.headers, content)):
         try:
             content.decode(charset)
         except UnicodeError:
             lossy["text"] = Undecodable(f"it is not valid {charset}")
-    if lacks_json and content.strip() and (is_data or _claims_json(answer.headers, content)):
+    if lacks_json and content.strip() and (is_data or _claims_json(response.headers, content)):
         try:
-            _parsed(content, answer.headers)
+            _parsed(content, response.headers)
         except (ValueError, RecursionError):
             lossy["json"] = Undecodable("it is not JSON")
     return lossy
 
 
-def content_of(answer: HttpResponse) -> bytes | Undecodable:
+def content_of(response: HttpResponse) -> bytes | Undecodable:
     """Return the body with its content codings removed."""
-    if not answer.complete:
+    if not response.complete:
         return Undecodable(TRUNCATED)
-    content, header = answer.body, answer.headers.get("content-encoding")
+    content, header = response.body, response.headers.get("content-encoding")
     if not header or not content:
         return content
     names = (name.strip().lower() for name in header.split(","))

@@ -99,10 +99,10 @@ class RequestEncoder:
                     begin = prefixes[value]
                 if begin is None or body is None:
                     return begin
-                made = body(args)
-                if not made and method in WITHOUT_LENGTH:
+                body_bytes = body(args)
+                if not body_bytes and method in WITHOUT_LENGTH:
                     return begin + b"\r\n"
-                return begin + _length(len(made)) + made
+                return begin + _length(len(body_bytes)) + body_bytes
 
             return request
 

@@ -87,24 +87,24 @@ class ResponseParser:
         if self._h11 is None:
             if self._wanted and data:
                 return self._append(data)
-            if data and ((answer := self._parse_simple(data)) is not None or self._wanted):
-                return answer
+            if data and ((response := self._parse_simple(data)) is not None or self._wanted):
+                return response
             self._h11, self._simple = _H11Parser(self._method), False
             if self._parts:
                 self._h11.feed(b"".join(self._parts))
-        answer = self._h11.feed(data)
+        response = self._h11.feed(data)
         self.keep_alive = self._h11.keep_alive
-        if answer is not None:
+        if response is not None:
             self.expect("GET")
-        return answer
+        return response
 
     def cut(self) -> HttpResponse | None:
         """Return the response so far, if only the end of the connection could have ended it."""
         try:
-            answer = self.feed(b"")
+            response = self.feed(b"")
         except ValueError:
             return None
-        return None if answer is None else answer._replace(complete=False)
+        return None if response is None else response._replace(complete=False)
 
     def _append(self, data: bytes) -> HttpResponse | None:
         """Append data to a partially received simple response."""
@@ -112,9 +112,9 @@ class ResponseParser:
         self._have += len(data)
         if self._have < self._wanted:
             return None
-        answer = self._parse_simple(b"".join(self._parts))
+        response = self._parse_simple(b"".join(self._parts))
         self.expect("GET")
-        return answer
+        return response
 
     def _parse_simple(self, data: bytes) -> HttpResponse | None:
         """Parse a complete simple response. Returns None if it is incomplete or not simple."""

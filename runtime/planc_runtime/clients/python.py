@@ -70,10 +70,10 @@ class PythonTransport:
         self.sent = True
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
-        made = await self._instance(endpoint)
+        instance = await self._instance(endpoint)
         try:
             arguments = [scope[name] for name in operation.parameters]
-            return Reply(Outcome.OK, value=await made.call(operation.name, arguments))
+            return Reply(Outcome.OK, value=await instance.call(operation.name, arguments))
         except ConnectionRefusedError as error:
             raise NotSent(str(error)) from error
         except Refused as refusal:
@@ -94,28 +94,28 @@ class PythonTransport:
 
     async def drop(self, endpoint: Endpoint) -> None:
         """Discard an instance. It is closed in the background, because closing may be slow."""
-        if (made := self._instances.pop(endpoint.node, None)) is not None:
-            self._close_later(made)
+        if (instance := self._instances.pop(endpoint.node, None)) is not None:
+            self._close_later(instance)
 
     async def close(self) -> None:
-        for made in self._instances.values():
-            self._close_later(made)
+        for instance in self._instances.values():
+            self._close_later(instance)
         self._instances.clear()
         if self._closing:
             _, late = await asyncio.wait(self._closing, timeout=_CLOSE_TIMEOUT)
             for task in late:
                 task.cancel()
 
-    def _close_later(self, made: _Instance) -> None:
+    def _close_later(self, instance: _Instance) -> None:
         """Close an instance in the background."""
-        leaving = asyncio.ensure_future(self._close_instance(made))
+        leaving = asyncio.ensure_future(self._close_instance(instance))
         self._closing.add(leaving)
         leaving.add_done_callback(self._closing.discard)
 
-    async def _close_instance(self, made: _Instance) -> None:
+    async def _close_instance(self, instance: _Instance) -> None:
         """Close an instance. An exception is reported but does not affect any outcome."""
         try:
-            await made.close()
+            await instance.close()
         except Exception as error:
             self._on_error(f"client {self._spec.name}: close raised {describe_exception(error)}")
 
@@ -130,18 +130,18 @@ class PythonTransport:
         """
         if endpoint.node not in self._instances:
             assert self._spec.python is not None
-            made = _Instance(self._spec.python, self._threads())
+            instance = _Instance(self._spec.python, self._threads())
             try:
-                await made.make(endpoint)
+                await instance.make(endpoint)
             except asyncio.CancelledError:
-                self._close_later(made)
+                self._close_later(instance)
                 raise
             except Exception as error:
-                made.end_thread()
+                instance.end_thread()
                 if isinstance(error, _PROGRAMMING_ERRORS) or is_signature_mismatch(error):
                     raise self._unusable(error) from None
                 raise ConstructorFailed(error) from error
-            self._instances[endpoint.node] = made
+            self._instances[endpoint.node] = instance
         return self._instances[endpoint.node]
 
 
@@ -159,8 +159,10 @@ class _Instance:
         self.blocks = is_synchronous(make)
 
     async def make(self, endpoint: Endpoint) -> None:
-        made = await self._in_thread(self._make, endpoint) if self.blocks else self._make(endpoint)
-        self.made = await made if inspect.isawaitable(made) else made
+        instance = (
+            await self._in_thread(self._make, endpoint) if self.blocks else self._make(endpoint)
+        )
+        self.made = await instance if inspect.isawaitable(instance) else instance
 
     async def call(self, name: str, arguments: Sequence[Any]) -> Any:
         method = getattr(self.made, name)
@@ -201,9 +203,9 @@ def is_signature_mismatch(error: Exception) -> bool:
     return isinstance(error, TypeError) and user_code_location(error) is None
 
 
-def is_synchronous(made: Any) -> bool:
+def is_synchronous(instance: Any) -> bool:
     """Return whether a class has only synchronous methods."""
-    if not isinstance(made, type):
+    if not isinstance(instance, type):
         return False
-    methods = [member for _, member in inspect.getmembers(made, inspect.isfunction)]
+    methods = [member for _, member in inspect.getmembers(instance, inspect.isfunction)]
     return not any(inspect.iscoroutinefunction(method) for method in methods)

@@ -224,13 +224,15 @@ class RedisTransport:
             value = of_nothing if returns is None else of_reply
         return CompiledOperation(partial(self._requests, words), value)
 
-    def interpret(self, answer: RedisReply, operation: OperationSpec, scope: Scope) -> Reply | None:
+    def interpret(
+        self, response: RedisReply, operation: OperationSpec, scope: Scope
+    ) -> Reply | None:
         """See `FastPathTransport`. An error that may redirect needs the slow path."""
-        if answer.error is not None:
-            if answer.error.startswith((*_NOT_SERVING, *RETRYABLE)):
+        if response.error is not None:
+            if response.error.startswith((*_NOT_SERVING, *RETRYABLE)):
                 return None
-            return self._refused(_words(operation, scope), answer.error)
-        fields: dict[str, Any] = {"reply": answer.value}
+            return self._refused(_words(operation, scope), response.error)
+        fields: dict[str, Any] = {"reply": response.value}
         return build_reply(operation, Outcome.OK, {**fields, **scope}, fields)
 
     def resume(self, result: RedisReply | Exception) -> None:

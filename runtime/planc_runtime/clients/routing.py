@@ -115,7 +115,7 @@ class RoutedConnection:
 
     def handle_slow_result(
         self,
-        answer: Any,
+        response: Any,
         operation_spec: OperationSpec,
         args: tuple[Any, ...],
         deadline: float,
@@ -124,10 +124,10 @@ class RoutedConnection:
         """Handle a response or error that the fast path could not process."""
         assert self._fast_path is not None
         scope, reply = dict(zip(operation_spec.parameters, args, strict=True)), None
-        if not isinstance(answer, Exception):
-            reply = self._fast_path.interpret(answer, operation_spec, scope)
+        if not isinstance(response, Exception):
+            reply = self._fast_path.interpret(response, operation_spec, scope)
         if reply is None:
-            self._fast_path.resume(answer)
+            self._fast_path.resume(response)
             observer.defer(self._try_nodes(operation_spec, scope, deadline))
         else:
             reply.node = self._endpoints[self.at].node

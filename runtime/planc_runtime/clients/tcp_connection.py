@@ -81,12 +81,12 @@ class TcpConnection(asyncio.Protocol):
         timeout.
         """
         assert self._transport is not None
-        answer = self._loop.create_future()
+        response = self._loop.create_future()
         self.idle = False
         self._fast_handler = None
-        self.on_result = partial(resolve_future, answer)
+        self.on_result = partial(resolve_future, response)
         self._transport.write(request)
-        return await answer
+        return await response
 
     async def settle(self) -> None:
         """Check whether the server closed the connection after its first response."""
@@ -127,7 +127,7 @@ class TcpConnection(asyncio.Protocol):
         if on_result is not None:
             on_result(result)
 
-    def _cut_answer(self) -> object:
+    def _truncated_response(self) -> object:
         """Return an HTTP response whose head is complete and whose body may be truncated."""
         return self.reader.cut() if isinstance(self.reader, ResponseParser) else None
 
@@ -149,38 +149,38 @@ class TcpConnection(asyncio.Protocol):
             self.abort()
             return
         try:
-            answer = self._feed(data)
+            response = self._feed(data)
         except ValueError as error:
             self._end(NoResponse(str(error)))
             return
-        if answer is not None:
+        if response is not None:
             self.on_result = None
             if self.reader.keep_alive:
                 self.idle = True
             else:
                 self.abort()
-            on_result(answer)
+            on_result(response)
 
     def eof_received(self) -> None:
         self.data_received(b"")
 
     def connection_lost(self, error: Exception | None) -> None:
         if isinstance(error, UncleanClose):
-            self._end(self._cut_answer() or error)
+            self._end(self._truncated_response() or error)
         elif isinstance(error, NotSent | NoResponse):
             self._end(error)
         else:
             self._end(NoResponse(str(error or "the connection was closed")))
 
 
-def resolve_future(answer: asyncio.Future[Any], on_result: Any) -> None:
+def resolve_future(response: asyncio.Future[Any], on_result: Any) -> None:
     """Complete a future with a response or an exception."""
-    if answer.done():
+    if response.done():
         return
     if isinstance(on_result, Exception):
-        answer.set_exception(on_result)
+        response.set_exception(on_result)
     else:
-        answer.set_result(on_result)
+        response.set_result(on_result)
 
 
 class ConnectionPool:

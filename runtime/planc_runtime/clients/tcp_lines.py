@@ -35,14 +35,14 @@ class LineTransport:
         try:
             writer.write(line)
             await writer.drain()
-            answer = await reader.readline()
+            response = await reader.readline()
         except (OSError, ValueError) as error:
             if is_handshake_alert(error):
                 raise HandshakeFailed(reason_of(error, endpoint.tls)) from error
             raise NoResponse(str(error)) from error
-        if not answer.endswith(b"\n"):
+        if not response.endswith(b"\n"):
             raise NoResponse("the connection was closed before the end of a line")
-        fields = {"reply": answer.decode("utf-8", "surrogateescape").rstrip("\r\n")}
+        fields = {"reply": response.decode("utf-8", "surrogateescape").rstrip("\r\n")}
         return build_reply(operation, Outcome.OK, {**fields, **scope}, fields)
 
     async def drop(self, endpoint: Endpoint) -> None:

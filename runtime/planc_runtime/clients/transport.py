@@ -36,7 +36,7 @@ class FastPathTransport(Protocol):
     def compiled(self, operation: OperationSpec) -> CompiledOperation | None:
         """Compile an operation for the fast path. Returns None if it always needs `ask`."""
 
-    def interpret(self, answer: Any, operation: OperationSpec, scope: Scope) -> Reply | None:
+    def interpret(self, response: Any, operation: OperationSpec, scope: Scope) -> Reply | None:
         """Return the reply for a parsed response, or None if `ask` must continue from it."""
 
     def resume(self, result: Any) -> None:

@@ -69,11 +69,11 @@ class ExprCompiler:
             return _single_leaf_encoder(first, *parts[0])
 
         def write(names: Names) -> bytes:
-            made = first
+            output = first
             for leaf, after in parts:
                 value = leaf(names)
-                made += (quoted(value) if type(value) is str else json.dumps(value)) + after
-            return made.encode()
+                output += (quoted(value) if type(value) is str else json.dumps(value)) + after
+            return output.encode()
 
         return write
 

@@ -28,14 +28,14 @@ class UrlTemplate(Text):
     __slots__ = ()
 
     def value(self, scope: Scope) -> str:
-        made = ""
+        output = ""
         for piece in self.pieces:
             if isinstance(piece, str):
-                made += percent_encode(piece, _ANYWHERE)
+                output += percent_encode(piece, _ANYWHERE)
             else:
                 text = as_text(value_of(piece, scope))
-                made += percent_encode(text, _safe_after(made, text))
-        return made
+                output += percent_encode(text, _safe_after(output, text))
+        return output
 
 
 def as_url_template(thing: Any) -> Any:

@@ -41,28 +41,28 @@ class FencingTokens(Rule):
         self._writes = count(1)
         self._has_tokens = True
 
-    def adjust(self, drawn: GeneratedOperation, process: int) -> GeneratedOperation:
-        meaning, key = drawn[0].meaning, key_of(drawn)
+    def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
+        meaning, key = op[0].meaning, key_of(op)
         if meaning.verb not in GUARDED or "token" not in meaning.roles or not self._has_tokens:
-            return drawn
+            return op
         known = self._own.get(process, {}) if self._acquires else self._grants
         if not known and self._acquires:
             return self._substitute("acquire", key, process)
         lock = key if key in known else next(reversed(known), None)
         if lock is not None and key is not None:
-            drawn = with_key(drawn, lock)
+            op = with_key(op, lock)
         tokens = known.get(lock) or (_NO_TOKEN,)
         token = tokens[-1 if next(self._writes) % _OLD else 0]
-        pairs = zip(meaning.roles, drawn[1], strict=True)
-        return drawn[0], tuple(token if role == "token" else arg for role, arg in pairs)
+        pairs = zip(meaning.roles, op[1], strict=True)
+        return op[0], tuple(token if role == "token" else arg for role, arg in pairs)
 
-    def ended(self, drawn: GeneratedOperation, process: int, reply: Reply) -> None:
-        if drawn[0].meaning.verb != "acquire" or reply.outcome is not Outcome.OK:
+    def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
+        if op[0].meaning.verb != "acquire" or reply.outcome is not Outcome.OK:
             return
         if (token := token_in(reply.value)) is not None:
             self._has_tokens = True
             for known in (self._grants, self._own.setdefault(process, {})):
-                _remember(known, key_of(drawn), token)
+                _remember(known, key_of(op), token)
         elif reply.value is not False and not self._grants:
             # The lock has no tokens, so a parameter of that name is something else.
             self._has_tokens = False

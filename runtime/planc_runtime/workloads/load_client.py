@@ -92,7 +92,6 @@ class Client:
         "_begin",
         "_clock",
         "_connection",
-        "_drawn",
         "_end",
         "_ending",
         "_host",
@@ -100,6 +99,7 @@ class Client:
         "_needs_replies",
         "_next",
         "_ok_completion",
+        "_op",
         "_process",
         "_run",
         "_scheduler",
@@ -117,7 +117,7 @@ class Client:
         self._connection = connection
         self._host = host
         self._process = next(run.processes)
-        self._drawn: GeneratedOperation
+        self._op: GeneratedOperation
         self._index = 0
         self._ok_completion = Completion(Outcome.OK)
         self._ending = Completion()
@@ -161,7 +161,7 @@ class Client:
     def send_next(self, intended: float, now: float) -> None:
         """Send an operation and record it."""
         process = self._process
-        kind, args = self._drawn = self._next(process)
+        kind, args = self._op = self._next(process)
         self._index = self._begin(kind.invocation, process, args, intended, now)
         self._run.load.sent += 1
         self._send(kind.name, args, now)
@@ -176,13 +176,13 @@ class Client:
     def give_up(self, intended: float, now: float) -> None:
         """Record an operation that is not sent."""
         run, process = self._run, self._process
-        kind, args = drawn = run.arguments.next(process)
+        kind, args = op = run.arguments.next(process)
         index = run.columns.begin(kind.invocation, process, args, intended, now)
         run.load.given_up += 1
         run.load.outcomes[Outcome.FAIL] += 1
         reply = Reply(Outcome.FAIL, error="never sent: no client was free")
         run.columns.end(index, now, Completion(reply.outcome, reply.error), None)
-        run.arguments.ended(drawn, process, reply)
+        run.arguments.ended(op, process, reply)
 
     def defer(self, rest: Coroutine[Any, Any, Reply]) -> None:
         """Part of the caller interface that the fast path requires."""
@@ -257,7 +257,7 @@ class Client:
             self._end(self._index, now, ending, value)
             self.served_ok += 1
             if self._needs_replies:
-                self._run.arguments.ended(self._drawn, self._process, Reply(Outcome.OK, value))
+                self._run.arguments.ended(self._op, self._process, Reply(Outcome.OK, value))
             self._scheduler.idle(self, now)
         except Exception as error:
             self._run.fail(error)
@@ -279,7 +279,7 @@ class Client:
             self._end(self._index, now, ending, reply.value)
             run.load.outcomes[outcome] += 1
             if self._needs_replies:
-                run.arguments.ended(self._drawn, self._process, reply)
+                run.arguments.ended(self._op, self._process, reply)
             if outcome is Outcome.UNKNOWN:
                 process, self._process = self._process, next(run.processes)
                 run.arguments.replaced(process, self._process)

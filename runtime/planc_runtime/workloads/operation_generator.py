@@ -75,10 +75,10 @@ class OperationGenerator:
     def next(self, process: int) -> GeneratedOperation:
         """Return the next operation of a process."""
         kind = self.kind()
-        drawn = kind, kind.arguments(process)
+        op = kind, kind.arguments(process)
         for rule in self._rules:
-            drawn = rule.adjust(drawn, process)
-        return drawn
+            op = rule.adjust(op, process)
+        return op
 
     def _rules_for(self, spec: LoadSpec, clock: Callable[[], float]) -> Iterator[Rule]:
         if spec.grants is not None:
@@ -93,15 +93,15 @@ class OperationGenerator:
 
     def _substitute(self, verb: str, key: Any, process: int) -> GeneratedOperation:
         kind = self._by_verb[verb]
-        drawn = kind, kind.arguments(process)
-        return drawn if key is None else with_key(drawn, key)
+        op = kind, kind.arguments(process)
+        return op if key is None else with_key(op, key)
 
-    def ended(self, drawn: GeneratedOperation, process: int, reply: Reply) -> None:
+    def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
         """Record the response to the operation that `next` returned for a process."""
         if reply.outcome is Outcome.OK and not (self._elements and self._elements.keeps(process)):
-            self.record_success(drawn, reply.value)
+            self.record_success(op, reply.value)
         for rule in self._rules:
-            rule.ended(drawn, process, reply)
+            rule.ended(op, process, reply)
 
     def replaced(self, process: int, successor: int) -> None:
         """Record that a client continues as a new process."""
@@ -137,13 +137,13 @@ class OperationGenerator:
 
         return arguments
 
-    def record_success(self, drawn: GeneratedOperation, value: Any) -> None:
+    def record_success(self, op: GeneratedOperation, value: Any) -> None:
         """Record a successful operation for later ones to refer to.
 
         The generator keeps the latest known value of each key, so that a cas can succeed, and the
         values that the operation added.
         """
-        kind, drawn_args = drawn
+        kind, drawn_args = op
         self._value_pool.record_success(kind.name, kind.meaning, drawn_args)
         args = [drawn_args[place] for place in kind.meaning.order]
         match kind.meaning.verb:

@@ -33,25 +33,25 @@ Substitute = Callable[[str, Any, int], GeneratedOperation]
 class Rule:
     """Adjusts generated operations based on earlier responses. It uses no random numbers."""
 
-    def adjust(self, drawn: GeneratedOperation, process: int) -> GeneratedOperation:
+    def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
         """Return the operation to send instead of the generated one."""
-        return drawn
+        return op
 
-    def ended(self, drawn: GeneratedOperation, process: int, reply: Reply) -> None:
+    def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
         """Record the response to an operation that `adjust` returned."""
 
     def replaced(self, process: int, successor: int) -> None:
         """Record that a client continues as a new process after an unknown outcome."""
 
 
-def key_of(drawn: GeneratedOperation) -> Any:
+def key_of(op: GeneratedOperation) -> Any:
     """Return the key of an operation, or None if it has none."""
-    place = drawn[0].meaning.key
-    return None if place is None else drawn[1][place]
+    place = op[0].meaning.key
+    return None if place is None else op[1][place]
 
 
-def with_key(drawn: GeneratedOperation, key: Any) -> GeneratedOperation:
+def with_key(op: GeneratedOperation, key: Any) -> GeneratedOperation:
     """Return the same operation on another key."""
-    kind, args = drawn
+    kind, args = op
     pairs = zip(kind.meaning.roles, args, strict=True)
     return kind, tuple(key if role in ("key", "part") else arg for role, arg in pairs)

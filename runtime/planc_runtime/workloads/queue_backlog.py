@@ -25,18 +25,18 @@ class Backlog(Rule):
         verbs = {spec.operations[name].meaning.verb for name in spec.mix if spec.mix[name]}
         return {"enqueue", "dequeue"} <= verbs
 
-    def adjust(self, drawn: GeneratedOperation, process: int) -> GeneratedOperation:
-        if drawn[0].meaning.verb != "dequeue" or key_of(drawn) not in self._queues:
-            return drawn
+    def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
+        if op[0].meaning.verb != "dequeue" or key_of(op) not in self._queues:
+            return op
         if self._waiting <= _MIN_BACKLOG:
-            return self._substitute("enqueue", key_of(drawn), process)
+            return self._substitute("enqueue", key_of(op), process)
         self._waiting -= 1
-        return drawn
+        return op
 
-    def ended(self, drawn: GeneratedOperation, process: int, reply: Reply) -> None:
-        if key_of(drawn) not in self._queues:
+    def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
+        if key_of(op) not in self._queues:
             return
-        verb = drawn[0].meaning.verb
+        verb = op[0].meaning.verb
         if (verb, reply.outcome) in (("enqueue", Outcome.OK), ("dequeue", Outcome.FAIL)):
             self._waiting += 1
         elif verb == "dequeue" and isinstance(reply.value, list | tuple):

@@ -117,17 +117,17 @@ class ReservedKeys(Rule):
         meanings = [spec.operations[name].meaning for name in spec.mix if spec.mix[name]]
         return any(map(_is_movable, meanings)) and any(m.verb in _OVERWRITES for m in meanings)
 
-    def adjust(self, drawn: GeneratedOperation, process: int) -> GeneratedOperation:
+    def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
         self._began[process] = next(self._ticks)
-        meaning, key = drawn[0].meaning, key_of(drawn)
+        meaning, key = op[0].meaning, key_of(op)
         if _is_movable(meaning) and self._overwrites(key) and self._sampler.is_due(process):
             name = next(self._names, None)
             if name is not None:
                 self._tried = [*self._tried[-_ATTEMPTS:], name]
-                return with_key(drawn, name)
+                return with_key(op, name)
         if key in self._held and meaning.verb in _OVERWRITES:
-            return with_key(drawn, self._spare)
-        return drawn
+            return with_key(op, self._spare)
+        return op
 
     def _overwrites(self, key: Hashable) -> bool:
         if self._written is None or key in self._written:
@@ -135,8 +135,8 @@ class ReservedKeys(Rule):
         self._written.add(key)
         return False
 
-    def ended(self, drawn: GeneratedOperation, process: int, reply: Reply) -> None:
-        began, meaning, key = self._began.pop(process), drawn[0].meaning, key_of(drawn)
+    def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
+        began, meaning, key = self._began.pop(process), op[0].meaning, key_of(op)
         if _is_movable(meaning) and self._sampler.ended(process, reply):
             self._reservation.rejected.extend(self._tried)
         if not self._reservation.sampled or self._reservation.rejected:
@@ -147,7 +147,7 @@ class ReservedKeys(Rule):
         elif meaning.verb in _OVERWRITES and reply.outcome is Outcome.OK:
             if meaning.verb == "cas" and reply.value is False:
                 return
-            pairs = zip(meaning.roles, drawn[1], strict=True)
+            pairs = zip(meaning.roles, op[1], strict=True)
             value = next((arg for role, arg in pairs if role in VALUES), None)
             version = _Version(hash(canonical(value)), began, next(self._ticks))
             self._versions.setdefault(key, deque(maxlen=_VERSIONS)).append(version)
@@ -177,18 +177,18 @@ class ReservedElements(Rule):
     def applies_to(spec: LoadSpec) -> bool:
         return {"add", "remove"} <= {_verb(spec, name) for name in spec.mix}
 
-    def adjust(self, drawn: GeneratedOperation, process: int) -> GeneratedOperation:
-        if drawn[0].meaning.verb == "add" and self._sampler.is_due(process):
+    def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
+        if op[0].meaning.verb == "add" and self._sampler.is_due(process):
             self._kept.add(process)
-        return drawn
+        return op
 
     def keeps(self, process: int) -> bool:
         """Return whether the operation that a process has in flight adds a reserved element."""
         return process in self._kept
 
-    def ended(self, drawn: GeneratedOperation, process: int, reply: Reply) -> None:
+    def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
         self._kept.discard(process)
-        if drawn[0].meaning.verb == "add":
+        if op[0].meaning.verb == "add":
             self._sampler.ended(process, reply)
 
 

@@ -42,9 +42,9 @@ class ValuePool:
         self._keyless: set[str] = set()
         """Groups that are not partitioned by key, because one of their operations has no key."""
         self._known: dict[tuple[str, Any], KeyValues] = defaultdict(KeyValues)
-        self._learn(spec)
+        self._index_parameters(spec)
 
-    def _learn(self, spec: LoadSpec) -> None:
+    def _index_parameters(self, spec: LoadSpec) -> None:
         uses: dict[str, list[tuple[bool, str, int]]] = defaultdict(list)
         for name, shape in spec.operations.items():
             meaning = shape.meaning

@@ -300,7 +300,7 @@ class Disk:
         for file, path in self._files():
             cached = content(path)
             if file.unsynced or file.mapped or file.dropped:
-                losses.append(_beyond_common(cached, file.durable))
+                losses.append(_bytes_after_common_prefix(cached, file.durable))
             elif cached != file.durable:
                 self._written_unseen(path)
         names = len(self._entries.pending)
@@ -373,7 +373,7 @@ def _stamp(found: os.stat_result) -> tuple[int, int]:
     return found.st_size, found.st_mtime_ns
 
 
-def _beyond_common(now: bytes, durable: bytearray) -> int:
+def _bytes_after_common_prefix(now: bytes, durable: bytearray) -> int:
     """Return the number of cached bytes after the prefix that agrees with the medium."""
     agreed, most = 0, min(len(now), len(durable))
     for step in (PAGE, 1):

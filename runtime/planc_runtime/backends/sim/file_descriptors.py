@@ -203,11 +203,11 @@ def unlink_before_truncate(path: str) -> bool:
 
 def unlink_before_rename(old: str, new: str) -> None:
     """Unlink a file that a rename is about to replace; see `unlink_before_truncate`."""
-    coming, there = status(old, follow=False), status(new, follow=False)
-    if coming is None or there is None:
+    source, existing = status(old, follow=False), status(new, follow=False)
+    if source is None or existing is None:
         return
-    both = stat.S_ISREG(coming.st_mode) and stat.S_ISREG(there.st_mode)
-    if both and coming.st_dev == there.st_dev and coming.st_ino != there.st_ino:
+    both = stat.S_ISREG(source.st_mode) and stat.S_ISREG(existing.st_mode)
+    if both and source.st_dev == existing.st_dev and source.st_ino != existing.st_ino:
         real.unlink(new)
 
 

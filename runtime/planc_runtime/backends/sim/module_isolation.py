@@ -193,7 +193,7 @@ class ModuleSwitch(MetaPathFinder):
             return None
         if is_always_shared(top):
             return self._common(private_state, name, path)
-        spec = self._elsewhere(name, path)
+        spec = self._find_with_others(name, path)
         if spec is not None and has_c_extension(spec):
             process.log_text(_SHARED.format(name))
             return self._common(private_state, name, path)
@@ -215,7 +215,7 @@ class ModuleSwitch(MetaPathFinder):
         self, private_state: PrivateState, name: str, path: Sequence[str] | None
     ) -> importlib.machinery.ModuleSpec | None:
         """Load a shared module against the shared modules, whichever process imports it first."""
-        spec = self._elsewhere(name, path)
+        spec = self._find_with_others(name, path)
         if spec is None or spec.loader is None or isinstance(spec.loader, type):
             return spec
         loader: Any = spec.loader
@@ -236,7 +236,7 @@ class ModuleSwitch(MetaPathFinder):
         loader.exec_module = among_all(loader.exec_module)
         return spec
 
-    def _elsewhere(
+    def _find_with_others(
         self, name: str, path: Sequence[str] | None
     ) -> importlib.machinery.ModuleSpec | None:
         """Find a module with the other finders on `sys.meta_path`."""

@@ -114,7 +114,7 @@ class SimNode:
         """Stop the node according to its StopPolicy; see `Node.stop`."""
         incarnation = self.running
         if incarnation is None:
-            return self._down_already()
+            return self._already_down()
         self._exit_state = NodeState.STOPPED
         asked_at = self._world.now()
         incarnation.signal(signal.Signals[self._policy.signal])
@@ -130,7 +130,7 @@ class SimNode:
         """Kill the node with SIGKILL; see `Node.kill`."""
         incarnation = self.running
         if incarnation is None:
-            return self._down_already()
+            return self._already_down()
         self._exit_state = NodeState.CRASHED
         incarnation.exit(-signal.SIGKILL)
         return self._ended(incarnation, "by SIGKILL", signal="SIGKILL")
@@ -141,7 +141,7 @@ class SimNode:
             raise StepFailed(f"node {self._placement.name!r} was never started")
         return await asyncio.shield(self.incarnation.exited)
 
-    def _down_already(self) -> Evidence:
+    def _already_down(self) -> Evidence:
         return skipped(f"{self._placement.name} was already {self.state.value}")
 
     def _ended(self, incarnation: Incarnation, how: str, signal: str) -> Evidence:

@@ -23,7 +23,7 @@ class OrderedSet(set[T]):
         self._order = dict.fromkeys(members)
         super().__init__(self._order)
 
-    def _become(self, members: Iterable[T]) -> None:
+    def _replace_members(self, members: Iterable[T]) -> None:
         OrderedSet.__init__(self, list(members))
 
     def __iter__(self) -> Iterator[T]:
@@ -82,13 +82,13 @@ class OrderedSet(set[T]):
         return OrderedSet(mine + [member for member in others if member not in self._order])
 
     def difference_update(self, *others: Iterable[Any]) -> None:
-        self._become(self.difference(*others))
+        self._replace_members(self.difference(*others))
 
     def intersection_update(self, *others: Iterable[Any]) -> None:
-        self._become(self.intersection(*others))
+        self._replace_members(self.intersection(*others))
 
     def symmetric_difference_update(self, other: Iterable[Any]) -> None:
-        self._become(self.symmetric_difference(other))
+        self._replace_members(self.symmetric_difference(other))
 
     def __repr__(self) -> str:
         return f"{{{', '.join(map(repr, self._order))}}}" if self._order else "set()"
@@ -153,7 +153,7 @@ def _define_operators(type_: Any) -> None:
             if reflected:
                 return getattr(type_(other), method)(self)
             if in_place:
-                self._become(getattr(self, method)(other))
+                self._replace_members(getattr(self, method)(other))
                 return self
             return getattr(self, method)(other)
 

@@ -79,10 +79,10 @@ class Ports:
         return free
 
     def unbind(self, kind: str, port: int, bound: Bound) -> None:
-        there = self._bound.get((kind, port), [])
-        if bound in there:
-            there.remove(bound)
-        if not there:
+        existing = self._bound.get((kind, port), [])
+        if bound in existing:
+            existing.remove(bound)
+        if not existing:
             self._bound.pop((kind, port), None)
 
     def accept(self, address: str, port: int, reuse: Reuse, now: float) -> Accepted:

@@ -65,29 +65,32 @@ class Handshake:
         if self.process.dead:
             return
         network, client = self.loop.network, self.process.host
-        there, back = network.link(client.name, target.name), network.link(target.name, client.name)
-        answer = _arrival_time(back, self.loop.now)
-        if answer is None:
+        forward, back = (
+            network.link(client.name, target.name),
+            network.link(target.name, client.name),
+        )
+        reply_time = _arrival_time(back, self.loop.now)
+        if reply_time is None:
             self.loop.kernel_at(max(retry, self.loop.now), self._send_syn, retry)
             return
         flow = (network.seed, client.name, client.ports.next_ephemeral)
         listener = target.ports.find("tcp", self.address, self.port, flow)
-        if there.refuse:
-            there.counts["refused"] += 1
-        if listener is None or there.refuse:
-            self._note(back, self.loop.now, answer, f"port {self.port} refuses")
-            self._fail(answer, errno.ECONNREFUSED)
+        if forward.refuse:
+            forward.counts["refused"] += 1
+        if listener is None or forward.refuse:
+            self._note(back, self.loop.now, reply_time, f"port {self.port} refuses")
+            self._fail(reply_time, errno.ECONNREFUSED)
             return
         assert isinstance(listener, Listener)
         if listener.is_full:
             self.loop.kernel_at(max(retry, self.loop.now), self._send_syn, retry)
             return
         near, far = self._pair(listener, target)
-        far.last_arrival = answer
+        far.last_arrival = reply_time
         listener.queue[far] = None
         if listener.factory is not None:
             self.loop.call_soon(accept, listener, far, context=listener.context.copy())
-        self.loop.at(answer, self._established, (near,), self.process.context, self.process)
+        self.loop.at(reply_time, self._established, (near,), self.process.context, self.process)
 
     def _note(self, link: Link, sent: float, arrived: float | None, about: str) -> None:
         """Log a failed attempt. A successful one is visible through its data."""
@@ -96,12 +99,12 @@ class Handshake:
 
     def _pair(self, listener: Listener, target: Host) -> tuple[StreamTransport, StreamTransport]:
         network, host = self.loop.network, self.process.host
-        there = network.link(host.name, target.name)
+        forward = network.link(host.name, target.name)
         back = network.link(target.name, host.name)
         source = "127.0.0.1" if self.address.startswith("127.") else host.address
         local, remote = (source, host.ports.ephemeral("tcp")), (self.address, self.port)
-        near = StreamTransport(network, self.process, there, back, SimSocket(local, remote))
-        far = StreamTransport(network, listener.process, back, there, SimSocket(remote, local))
+        near = StreamTransport(network, self.process, forward, back, SimSocket(local, remote))
+        far = StreamTransport(network, listener.process, back, forward, SimSocket(remote, local))
         near.peer, far.peer = far, near
         if self.loop.behaviour.socket_states:
             far.sock.inherit(listener.sock)
@@ -147,10 +150,10 @@ def accept(listener: Listener, transport: StreamTransport) -> None:
     del listener.queue[transport]
     protocol = listener.factory()
     if listener.tls is not None:
-        shaken: asyncio.Future[None] = loop.create_future()
+        handshake_done: asyncio.Future[None] = loop.create_future()
         # As with a real socket, a client's failed handshake is not an error for the server.
-        shaken.add_done_callback(lambda done: done.cancelled() or done.exception())
-        protocol = tls_protocol(loop, protocol, listener.tls, shaken, listener.tls_timeouts)
+        handshake_done.add_done_callback(lambda done: done.cancelled() or done.exception())
+        protocol = tls_protocol(loop, protocol, listener.tls, handshake_done, listener.tls_timeouts)
     transport.attach(protocol, copy_context(), listener.server)
     protocol.connection_made(transport)
 

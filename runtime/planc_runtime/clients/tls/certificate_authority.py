@@ -71,7 +71,7 @@ class CertificateAuthority:
 
         uses = [ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH]
         mine = self._key.public_key()
-        made = (
+        builder = (
             x509.CertificateBuilder()
             .subject_name(name)
             .issuer_name(self._name)
@@ -85,10 +85,10 @@ class CertificateAuthority:
             .add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(mine), False)
         )
         if not authority:
-            made = made.add_extension(x509.ExtendedKeyUsage(uses), critical=False)
+            builder = builder.add_extension(x509.ExtendedKeyUsage(uses), critical=False)
         if found := [_general(place) for place in dict.fromkeys(places)]:
-            made = made.add_extension(x509.SubjectAlternativeName(found), critical=False)
-        return made.sign(self._key, None if self._fixed_length else hashes.SHA256())
+            builder = builder.add_extension(x509.SubjectAlternativeName(found), critical=False)
+        return builder.sign(self._key, None if self._fixed_length else hashes.SHA256())
 
 
 def key_pem(key: Any) -> str:

@@ -70,10 +70,12 @@ def apply(patches: Patches) -> None:
         self.planc_owner = PROCESS.get()  # type: ignore[attr-defined]
 
     patches.set(logging.Handler, "__init__", init)
-    patches.set(logging.Logger, "callHandlers", _calling_own(_start_without_handlers(patches)))
+    patches.set(
+        logging.Logger, "callHandlers", _per_process_call_handlers(_start_without_handlers(patches))
+    )
 
 
-def _calling_own(foreign: list[logging.Handler]) -> Any:
+def _per_process_call_handlers(foreign: list[logging.Handler]) -> Any:
     """Return a `callHandlers` that uses only the handlers of the process that is logging."""
 
     def call_handlers(self: logging.Logger, record: logging.LogRecord) -> None:

@@ -32,8 +32,8 @@ def apply(patches: Patches) -> None:
         (os, "fork", unsupported_function("fork", _CHILDREN)),
         (os, "getloadavg", lambda process: (0.0, 0.0, 0.0)),
         (os, "times", _times),
-        (os, "putenv", _keep_inside),
-        (os, "unsetenv", _keep_inside),
+        (os, "putenv", _ignore_putenv),
+        (os, "unsetenv", _ignore_putenv),
         (os, "posix_spawn", unsupported_function("start a subprocess", _CHILDREN)),
     ):
         real = getattr(module, name)
@@ -43,7 +43,7 @@ def apply(patches: Patches) -> None:
     _run_workers_by_the_loop(patches)
 
 
-def _keep_inside(process: Process, name: Any, value: Any = None) -> None:
+def _ignore_putenv(process: Process, name: Any, value: Any = None) -> None:
     """Do nothing. A node's variables exist only in its `os.environ`, so C code cannot see them."""
 
 
