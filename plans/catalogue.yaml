@@ -153,7 +153,7 @@ vm:
 models_and_api:
   rows:
     mod-sync:           "models replicate to n nodes, checksums equal, resume after interruption"
-    mod-placement:      "placement follows capacity; a lost node's models are placed anew"
+    mod-placement:      "placement follows capacity; a lost node's models are placed again"
     mod-shard:          "range and hash partitioning, rebalancing moves no more than needed"
     mod-workflow:       "orchestrated multi-step job survives a coordinator crash"
     mod-inference:      "requests are served while a node dies"

@@ -1,4 +1,4 @@
-"""What every test session says or leaves unsaid at its start."""
+"""Settings for every test session."""
 
 from __future__ import annotations
 
@@ -11,36 +11,38 @@ from collections.abc import Iterator
 import pytest
 from hypothesis import HealthCheck, settings
 
-# How long an example takes says more about the machine's other work than about what is tested.
+# The duration of an example depends more on the host's other work than on the code.
 settings.register_profile("planc", deadline=None, suppress_health_check=[HealthCheck.too_slow])
-# A change is judged by what it changed, not by an example that happens to be drawn today and finds
-# an old bug: those are looked for by `python -m tests.soak.properties`.
+# CI uses fixed examples, so that a change does not fail for an old bug that a new example happens
+# to find. `python -m tests.soak.properties` searches for those.
 settings.register_profile("same", settings.get_profile("planc"), derandomize=True, database=None)
 
 SAME = os.environ.get("PLANC_SAME_EXAMPLES") == "1"
 settings.load_profile("same" if SAME else "planc")
 FEWER = 4
-"""What examples that never change find, they found the first time: a part of them is enough."""
+"""Divisor for the number of fixed examples, which find nothing new when they are repeated."""
 
 _SETTINGS = "_hypothesis_internal_use_settings"
 """Where Hypothesis keeps the settings of a test."""
 
-# What only tests of our own make use of costs every pytest that a test starts half of its time.
+# These plug-ins serve only planc's own tests, and would double the time of each nested pytest.
 OURS_ALONE = ("pytest-lsp", "asyncio", "hypothesispytest")
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_configure() -> None:
-    """Keep pytest-asyncio, which pytest-lsp brings, from asking for a setting of its own.
+    """Silence pytest-asyncio's request for a setting. It is installed as a dependency of
+    pytest-lsp.
 
-    It asks before pytest's own filters hold. The setting cannot stand in pyproject.toml: unknown
-    options are errors there, and who only runs plans has no pytest-asyncio.
+    The warning comes before pytest's filters apply. The setting cannot be in pyproject.toml,
+    because unknown options are errors there and users who only run plans do not have
+    pytest-asyncio.
     """
     warnings.filterwarnings("ignore", message=".*asyncio_default_fixture_loop_scope")
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
-        # Shells start what is to run in the background so; tests that press Ctrl-C would wait.
+        # A shell ignores SIGINT in background jobs, so tests that send Ctrl-C would hang.
         signal.signal(signal.SIGINT, signal.default_int_handler)
-    # What is collected is what the processes that tests start import, too: compile it for them.
+    # Child processes import the same modules, so write their bytecode during collection.
     sys.dont_write_bytecode = False
 
 
@@ -54,9 +56,10 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
 
 def pytest_collection_finish() -> None:
-    """Keep no bytecode of modules that tests write.
+    """Stop writing bytecode, because tests write modules.
 
-    One that is written twice within a second, equally long, would be taken for its former self.
+    If a module is rewritten within a second and keeps its length, Python would use the stale
+    bytecode.
     """
     from planc_runtime.report.html import compile_templates
 
@@ -66,7 +69,7 @@ def pytest_collection_finish() -> None:
 
 @pytest.fixture(scope="session", autouse=True)
 def processes_of_tests() -> Iterator[None]:
-    """Have processes that tests start begin sooner: bytecode is read and not written."""
+    """Speed up child processes: they read bytecode without writing it, and load fewer plug-ins."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("PYTHONDONTWRITEBYTECODE", "1")
         patch.setenv("PYTEST_ADDOPTS", " ".join(f"-p no:{name}" for name in OURS_ALONE))

@@ -1,13 +1,12 @@
-"""How fast histories are judged, and beside what.
+"""Benchmark of the checkers, compared with a textbook search.
 
     python tests/benchmarks/checkers.py [--large 100000]
 
-Histories are lawful unless said otherwise: ten clients, each operation takes effect at one moment
-between its invocation and its completion. The plain search beside which the linearizability checker
-stands is the textbook algorithm of Wing and Gong with memory of visited configurations (as in Lowe
-2017), in Python as well, per key; where it does not end within its budget the ratio is a lower
-bound. It stands beside the small histories only: its bit sets take all memory on large ones. Times
-are the process's own, so that other load on the machine counts less; quote the ratios.
+Histories are valid unless a row says otherwise: they have ten clients, and each operation takes
+effect at one moment between its invocation and its completion. The reference is the algorithm of
+Wing and Gong with a cache of visited configurations (Lowe 2017), also in Python and per key. If it
+exceeds its budget, the ratio is a lower bound. It runs only on the small histories, because its bit
+sets exhaust memory on large ones. Times are CPU time; quote the ratios.
 """
 
 from __future__ import annotations
@@ -33,7 +32,7 @@ from support.histories import Shape, valid_history
 T = TypeVar("T")
 LARGEST_FOR_PLAIN = 10_000
 PLAIN_BUDGET = 20.0
-"""Seconds after which the plain search is given up."""
+"""Time limit of the reference search, in seconds."""
 
 
 @dataclass(frozen=True)
@@ -148,7 +147,7 @@ def timed(action: Callable[[], T]) -> tuple[float, T]:
 
 
 def plainly(history: History) -> bool:
-    """Judge by the textbook search; returns whether it came to an end."""
+    """Check with the textbook search, and return whether it finished."""
     deadline = time.process_time() + PLAIN_BUDGET
     objects: dict[Any, list[Call]] = {}
     model = next(m for m in MODELS.values() if m.call(history[0]) is not None)

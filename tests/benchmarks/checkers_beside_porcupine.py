@@ -1,14 +1,13 @@
-"""Linearizability of registers, judged by planc and by Porcupine: the same histories, one run.
+"""Benchmark of register linearizability: planc and Porcupine check the same histories.
 
     python tests/benchmarks/checkers_beside_porcupine.py [--sizes 10000 100000 1000000] [--limit 20]
 
-Needs Go; Porcupine comes through Go's module proxy and is built into a scratch folder. Histories
-are lawful unless said otherwise, every written value is written once unless said otherwise. Both
-sides have the history in memory before the clock starts. Times are processor time; Porcupine may
-use all cores and is stopped after `--limit` seconds by the clock, or when it holds 6 GiB. Memory is
-what judging adds at most to what the history takes. Each side judges three times; the median
-counts. planc judges in a process of its own for each history. `--write` puts the table into
-docs/performance.md.
+It needs Go, and builds Porcupine from the module proxy in a temporary folder. Unless a row says
+otherwise, histories are valid and each value is written once. Both sides have the history in memory
+before timing starts. Times are CPU time. Porcupine may use all cores, and is stopped after
+`--limit` seconds or at 6 GiB. Memory is the peak that checking adds to the history. Each figure is
+the median of three runs, and planc uses a new process for each history. `--write` puts the table
+into docs/performance.md.
 """
 
 from __future__ import annotations
@@ -123,7 +122,7 @@ def row(name: str, size: int, path: Path, porcupine: Path, limit: int) -> str:
 
 
 def beside(porcupine: Path, path: Path, limit: int, model: str = "register") -> Judged:
-    """Let Porcupine judge; more than once only if it is quick."""
+    """Run Porcupine, and repeat it only if it is fast."""
     runs: list[Judged] = []
     while len(runs) < TIMES and sum(run.seconds for run in runs) < limit:
         began = time.monotonic()

@@ -1,12 +1,11 @@
-"""How fast transactions are judged, with scipy's strongly connected components and without.
+"""Benchmark of the transaction checker, with and without scipy's strongly connected components.
 
     python tests/benchmarks/checkers_transactions.py [--sizes 10000 100000 1000000]
 
-Transactions of one to four steps, half of them reads, by ten clients on twenty keys at a time; a
-key is left for a new one after a hundred writes. Lists are append-only, registers overwritten. Each
-took effect at one moment between its invocation and its completion. With a violation, one read in
-the middle found what had been there before. Times are processor time. Elle is not beside them: its
-packages (Clojars) could not be had.
+Ten clients run transactions of one to four steps, half of them reads, on twenty active keys. A key
+is replaced after a hundred writes. Lists are append-only, and registers are overwritten. Each
+transaction takes effect at one moment. A history with a violation has one stale read in the middle.
+Times are CPU time. Elle is not compared, because its Clojars packages were not available.
 """
 
 from __future__ import annotations

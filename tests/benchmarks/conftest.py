@@ -1,2 +1,2 @@
-# Plans to hunt from, with libraries that are put beside them first.
+# The plans in hunted/ are inputs of the hunt benchmark, and pytest does not collect them.
 collect_ignore = ["hunted"]

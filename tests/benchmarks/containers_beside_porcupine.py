@@ -1,12 +1,11 @@
-"""Linearizability of queues, stacks and sets, judged by planc and by Porcupine side by side.
+"""Benchmark of queue, stack and set linearizability in planc and Porcupine.
 
     python tests/benchmarks/containers_beside_porcupine.py [--sizes 10000 100000] [--limit 8]
 
-Everything is measured as in checkers_beside_porcupine.py, whose Porcupine this is, with models of
-containers that step and compare in constant time. Values are text, and put in once. Half of the
-operations on queues and stacks put in, half take out; of an element of a set there are an addition,
-a removal and looks. A violation is one in the middle: two answers changed places, or a look found
-the reverse.
+The method is that of checkers_beside_porcupine.py. Porcupine's models step and compare in constant
+time. Values are strings, and each is inserted once. Half of the operations on queues and stacks
+insert, and half remove. Each set element has an addition, a removal and lookups. A violation is in
+the middle of the history: two results are swapped, or a lookup is inverted.
 """
 
 from __future__ import annotations
@@ -126,7 +125,7 @@ def judge(load: Load, size: int, path: Path) -> dict[str, object]:
 
 
 def happened(rng: random.Random, load: Load, size: int) -> Iterator[Operation]:
-    """Yield what clients did to containers in good order, by the beginnings of operations."""
+    """Yield the operations of a valid history, in the order of invocation."""
     clocks = [rng.random() for _ in range(load.clients)]
     drafts: list[tuple[float, float, float, int, bool]] = []
     for number in range(size):
@@ -146,7 +145,7 @@ def happened(rng: random.Random, load: Load, size: int) -> Iterator[Operation]:
 
 
 class World:
-    """Containers on which every operation takes effect at one moment, or not at all if lost."""
+    """Containers on which each operation takes effect at one moment, or never if it is lost."""
 
     def __init__(self, rng: random.Random, load: Load, size: int) -> None:
         self._rng, self._load = rng, load
@@ -199,7 +198,7 @@ class World:
 
 
 def damage(made: History, load: Load) -> None:
-    """Let two takes far apart change answers, or one look at an element say the reverse."""
+    """Swap the results of two distant removals, or invert one lookup."""
     asks = "contains" if load.kind == "set" else WORDS[load.kind][1]
     of_one = [o for o in made if o.f == asks and o.outcome is Outcome.OK and o.key == "k0"]
     middle = of_one[len(of_one) // 3 :]

@@ -1,9 +1,9 @@
-"""What the front end costs, beside what it is compared with, in one run.
+"""Benchmark of the compiler's front end.
 
     python tests/benchmarks/frontend.py [--plans 1000] [--modules 500] [--runs 11]
 
-The sides of a comparison take turns, so that a busy machine slows all of them, and the median of
-their times is taken. Quote the ratios; the times belong to the machine.
+The sides of a comparison alternate, so that a busy host slows all of them. Each time is a median.
+Quote the ratios, because the times depend on the host.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.sta
 NO_TESTS = 5
 """pytest's exit status when there was nothing to collect."""
 NOTHING_ELSE = [f"-pno:{name}" for name in ("cacheprovider", "anyio", "hypothesispytest", "xdist")]
-"""pytest without the plug-ins that happen to be installed beside planc's."""
+"""pytest with only planc's plug-ins."""
 PLANC = [str(Path(sys.executable).with_name("planc"))]
 
 
@@ -50,13 +50,13 @@ def main() -> None:
         rows += check(Path(folder) / "check", options.runs)
         rows += compile_many(Path(folder) / "compile", options.plans)
         rows += collect(Path(folder) / "collect", options.modules, max(3, options.runs // 3))
-    print("| measure | ms | ratio | beside |\n| --- | ---: | ---: | --- |")
+    print("| measure | ms | ratio | relative to |\n| --- | ---: | ---: | --- |")
     for row in rows:
         print(f"| {row.measure} | {row.milliseconds:,.0f} | {row.ratio:.2f} | {row.beside} |")
 
 
 def check(root: Path, runs: int) -> list[Row]:
-    """Cold `planc check` of one plan, unchanged and changed, beside `python -c pass`."""
+    """Time `planc check` of an unchanged and a changed plan, relative to `python -c pass`."""
     start_project(root)
     plan = root / "plans" / "first.plan"
     text = plan.read_text()
@@ -188,7 +188,7 @@ scenario "scenario {each} of plan {number}" {{
 
 
 def module_text() -> str:
-    """A module as somebody writes it by hand, with what such modules import."""
+    """A hand-written test module with typical imports."""
     tests = "".join(f"\n\ndef test_{n}():\n    assert json.dumps({n}) == '{n}'\n" for n in range(5))
     return "import json\nimport pathlib\n\nimport pytest\n" + tests
 

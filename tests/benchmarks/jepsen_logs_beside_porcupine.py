@@ -1,12 +1,11 @@
-"""Jepsen's logs of etcd, judged by planc and by Porcupine: a register of five values, with cas.
+"""Benchmark on Jepsen's etcd logs, a five-value register with cas, in planc and Porcupine.
 
     python tests/benchmarks/jepsen_logs_beside_porcupine.py [--limit 20]
 
-The logs are the test data of Porcupine's own Go module, read where Go keeps modules. A cas that
-failed is one that found another value; reads that failed say nothing. Times are processor time, the
-median of three in one process, each side with the log in memory. A planc that finds a violation
-also looks for the fewest operations that show it, and for the one to blame; Porcupine only says
-no. Both are therefore set beside each other twice: as they are, and for the verdict alone.
+The logs are the test data of Porcupine's Go module, read from Go's module cache. A failed cas found
+another value, and failed reads carry no information. Times are CPU time, the median of three runs
+with the log in memory. For a violation, planc also finds a minimal counterexample, while Porcupine
+only gives the verdict. The benchmark therefore compares planc with and without that step.
 """
 
 from __future__ import annotations
@@ -38,7 +37,7 @@ READ, WRITE, CAS, REFUSED = range(4)
 
 @dataclass(frozen=True)
 class Judged:
-    valid_history: bool
+    valid: bool
     seconds: float
     verdict_alone: float
     porcupine: float
@@ -63,9 +62,9 @@ def main() -> None:
         ("verdict alone", [row.verdict_alone for row in rows]),
     ):
         each = [row.porcupine / seconds for row, seconds in zip(rows, mine, strict=True)]
-        valid_history = sum(row.valid_history for row in rows)
+        valid = sum(row.valid for row in rows)
         print(
-            f"| {what} | {valid_history} | {len(rows) - valid_history} "
+            f"| {what} | {valid} | {len(rows) - valid} "
             f"| {total / sum(mine):.2f} | {statistics.median(each):.2f} |"
         )
 
@@ -90,12 +89,12 @@ def judge(log: Path, porcupine: Path, path: Path, limit: int) -> Judged:
     said = [line.split() for line in done.stdout.splitlines()]
     check = HISTORY_CHECKS["linearizable"]
     verdict = check(history, options={}, budget=Budget())
-    valid_history = said[0][0] == "Ok"
+    valid = said[0][0] == "Ok"
     nothing_happened = all(o.outcome is not Outcome.OK for o in history)
-    if not nothing_happened and (verdict.result is Result.PASSED) != valid_history:
+    if not nothing_happened and (verdict.result is Result.PASSED) != valid:
         sys.exit(f"{log.name}: {said[0][0]} says Porcupine, planc: {verdict.measured}")
     return Judged(
-        valid_history,
+        valid,
         timed(lambda: check(history, options={}, budget=Budget())),
         timed(lambda: decide(history)),
         statistics.median(float(processor) for _, _, processor, _ in said),
@@ -119,33 +118,33 @@ def timed(action: Callable[[], object]) -> float:
 
 
 def parse(log: Path) -> History:
-    """Read a log; what has no end, or timed out, has an unknown outcome."""
+    """Read a log. An operation that never completed or timed out has an unknown outcome."""
     history, pending = History(), dict[str, Operation]()
     for now, line in enumerate(log.read_text(encoding="utf-8").splitlines()):
         found = LINE.match(line)
         if found is None:
             continue
-        process, event, f, told = found.groups()
+        process, event, f, result = found.groups()
         if event == "invoke":
-            args = () if f == "read" else tuple(map(int, re.findall(r"\d+", told)))
+            args = () if f == "read" else tuple(map(int, re.findall(r"\d+", result)))
             operation = Operation(-1, int(process), f, (KEY, *args), now, now)
             pending[process] = history.begin(operation)
             continue
         operation = pending.pop(process)
-        _end(operation, event, told)
+        _end(operation, event, result)
         if operation.outcome is Outcome.OK:
             operation.completed = now
             history.end(operation)
     return history
 
 
-def _end(operation: Operation, event: str, told: str) -> None:
+def _end(operation: Operation, event: str, result: str) -> None:
     refused = event == "fail" and operation.f == "cas"
     if event != "ok" and not refused:
         return
     operation.outcome = Outcome.OK
-    if operation.f == "read" and told != "nil":
-        operation.value = int(told)
+    if operation.f == "read" and result != "nil":
+        operation.value = int(result)
     elif operation.f == "cas":
         operation.value = not refused
 

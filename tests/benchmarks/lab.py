@@ -1,11 +1,11 @@
-"""The network lab beside what else makes networks and troubles, in one run; needs root.
+"""Benchmark of the test network, compared with other ways to build networks and inject faults.
 
     python tests/benchmarks/lab.py [--rounds 5] [--toxiproxy PROGRAM] [--write]
 
-The sides take turns, so that a busy machine slows all of them, and medians are compared. `--write`
-puts the tables into docs/performance.md. Beside Python it wants `ip` (iproute2) and `nft`
-(nftables); Toxiproxy is had by `go install github.com/Shopify/toxiproxy/v2/cmd/server@latest`, and
-containers are compared where an engine answers. What is not there is left out, and said so.
+The sides alternate, so that a busy host slows all of them, and medians are compared. `--write` puts
+the tables into docs/performance.md. It needs root, `ip` (iproute2) and `nft` (nftables). Install
+Toxiproxy with `go install github.com/Shopify/toxiproxy/v2/cmd/server@latest`. Containers are
+compared if an engine is running. A missing peer is reported and left out.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from network.processes import apart
 from network.sides import DELAY, Side
 
 PAGE = Path(__file__).parents[2] / "docs" / "performance.md"
-TITLE = "## The network lab"
+TITLE = "## Test network"
 HOSTS = 6
 
 Row = Sequence[object]
@@ -50,7 +50,7 @@ def main() -> None:
 def topologies(rounds: int) -> Iterable[str]:
     """Bring hosts up and down."""
     makers: dict[str, Callable[[int], topology.Seconds]] = {
-        "the lab": topology.by_lab,
+        "planc": topology.by_lab,
         "`ip -batch`": topology.by_ip,
     }
     if reason := topology.no_docker():
@@ -65,20 +65,20 @@ def topologies(rounds: int) -> Iterable[str]:
             for name, make in makers.items():
                 found[name].append(apart(lambda make=make, count=count: make(count)))
         for name, times in found.items():
-            beside = _median(up for up, _ in times) / _median(up for up, _ in found["the lab"])
+            beside = _median(up for up, _ in times) / _median(up for up, _ in found["planc"])
             up, down = (_median(t[i] for t in times) * 1e3 for i in (0, 1))
             rows.append((f"{count} hosts", name, f"{up:.1f}", f"{down:.1f}", f"{beside:.1f}"))
-    head = ("topology", "made by", "up, ms", "down, ms", "up, beside the lab")
+    head = ("topology", "made by", "up, ms", "down, ms", "up, relative to planc")
     return (_table(head, rows, right=3), note)
 
 
 def partitions(rounds: int) -> Iterable[str]:
-    """Cut half of the hosts off from the other half, and heal."""
+    """Partition the hosts into halves, and heal."""
     found = apart(lambda: topology.cuts(HOSTS, 20 * rounds))
     found["proved"] = topology.proved_cuts(HOSTS, 5 * rounds)
     middle = {name: [_median(t[i] for t in times) for i in (0, 1)] for name, times in found.items()}
     words = {
-        "lab": "the lab, one message to the kernel",
+        "lab": "planc, one message to the kernel",
         "nft": "`nft -f -`, spawned",
         "proved": "a scenario's, with a probe per link as proof",
     }
@@ -86,7 +86,12 @@ def partitions(rounds: int) -> Iterable[str]:
         (words[name], f"{lay * 1e6:,.0f}", f"{heal * 1e6:,.0f}", f"{lay / middle['lab'][0]:.0f}")
         for name, (lay, heal) in middle.items()
     ]
-    head = (f"partition 3 \\| 3 of {HOSTS} hosts", "apply, us", "heal, us", "apply, beside the lab")
+    head = (
+        f"partition 3 \\| 3 of {HOSTS} hosts",
+        "apply, us",
+        "heal, us",
+        "apply, relative to planc",
+    )
     return (_table(head, rows, right=3),)
 
 
@@ -95,15 +100,15 @@ def pairs(rounds: int, toxiproxy: str | None) -> Iterable[str]:
     delay = f"{DELAY * 1e3:g} ms"
     tried: dict[str, Side] = {
         "bare kernel bridge": sides.bare_bridge,
-        "the lab, a clean pair": sides.clean_pair,
+        "planc, no fault": sides.clean_pair,
         "a proxy of asyncio": sides.through_asyncio,
-        f"the lab, {delay} there and back": sides.delayed_pair,
+        f"planc, {delay} round-trip delay": sides.delayed_pair,
     }
     note = "Toxiproxy is not here, and left out."
     if toxiproxy is not None:
         tried["Toxiproxy, no toxic"] = sides.through_toxiproxy(toxiproxy)
-        tried[f"Toxiproxy, {delay} there and back"] = sides.through_toxiproxy(toxiproxy, DELAY)
-        note = "A proxy ends the connection and begins another; the lab passes packets on."
+        tried[f"Toxiproxy, {delay} round-trip delay"] = sides.through_toxiproxy(toxiproxy, DELAY)
+        note = "A proxy terminates the connection and opens another, while planc forwards packets."
     bits: dict[str, list[float]] = {name: [] for name in tried}
     trips: dict[str, list[float]] = {name: [] for name in tried}
     for _ in range(rounds):
@@ -118,7 +123,13 @@ def pairs(rounds: int, toxiproxy: str | None) -> Iterable[str]:
         rows.append(
             (name, f"{rate / 1e9:.2f}", f"{share:.2f}", f"{trip * 1e6:,.0f}", f"{slower:.2f}")
         )
-    head = ("one TCP connection", "Gbit/s", "beside bare", "round trip, us", "beside bare")
+    head = (
+        "one TCP connection",
+        "Gbit/s",
+        "relative to the bridge",
+        "round trip, us",
+        "relative to the bridge",
+    )
     return (_table(head, rows, right=4), note)
 
 
@@ -133,7 +144,7 @@ def _round_trips(side: Side) -> list[float]:
 
 
 def accuracy(rounds: int) -> Iterable[str]:
-    """See whether troubles are what was asked for, and when."""
+    """Measure the accuracy and the timing of faults."""
     count = 500 * rounds
     late = [one - 0.05 for one in apart(lambda: _delays({"delay": 0.05}, count, 0.002))]
     bare = apart(lambda: _bare_delays(count))

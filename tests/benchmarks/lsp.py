@@ -1,11 +1,11 @@
-"""How long the language server takes to answer, over its real pipe, on a plan of 2,000 lines.
+"""Benchmark of the language server's response time over its pipe, on a plan of 2,000 lines.
 
     python tests/benchmarks/lsp.py
 
-Each round types one character somewhere, then asks everything an editor asks after a keystroke; the
-first answer pays for reading the piece again. The table has the time until an answer is read, and
-two figures that other programs on the machine change less: that time without what server and client
-waited for a processor, and the processor time of the server's answering thread.
+Each round types one character, and then sends the requests that an editor sends after a keystroke.
+The first response includes reparsing the changed part. The table gives the response time, and two
+figures that depend less on other work on the host: that time without waiting for a CPU, and the CPU
+time of the server's main thread.
 """
 
 from __future__ import annotations
@@ -48,9 +48,9 @@ class Moment:
 
     wall: float
     waited: float
-    """What server and client have waited for a processor while they could have run."""
+    """Time that the server and the client waited for a CPU."""
     used: float
-    """Processor time of the server's main thread."""
+    """CPU time of the server's main thread."""
 
     @classmethod
     def now(cls, server: int) -> Moment:
@@ -96,7 +96,7 @@ async def measure(client: LanguageClient, uri: str) -> dict[str, list[Moment]]:
         lsp.DidOpenTextDocumentParams(lsp.TextDocumentItem(uri, "plan", 1, text))
     )
     document = lsp.TextDocumentIdentifier(uri)
-    # What is measured is a keystroke, not the opening of a file.
+    # The benchmark measures a keystroke, and not the opening of the file.
     await client.text_document_folding_range_async(lsp.FoldingRangeParams(document))
     lines = text.split("\n")
     runs = [number for number, line in enumerate(lines) if "crash leader" in line]
@@ -153,7 +153,7 @@ def asked(
 
 
 def show(taken: dict[str, list[Moment]]) -> None:
-    print("| question | median ms | p95 ms | p95 without waiting | p95 of processor time |")
+    print("| request | median ms | p95 ms | p95 without waiting | p95 CPU time |")
     print("| --- | ---: | ---: | ---: | ---: |")
     every = [each for values in taken.values() for each in values]
     for name, values in [*taken.items(), ("all of them", every)]:

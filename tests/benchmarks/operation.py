@@ -1,9 +1,9 @@
-"""What planc itself adds to an operation of a load, and what a million of them leave behind.
+"""Benchmark of planc's own time and memory per workload operation.
 
     python tests/benchmarks/operation.py --write
 
-Answers come from memory, so that neither a server nor the kernel is measured. Operations are timed
-by the hundred; the fastest tenth tells, since whoever shares the machine only makes them slower.
+Responses come from memory, which excludes the server and the kernel. Operations are timed in groups
+of a hundred. The fastest tenth counts, because other work on the host can only slow them.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ BATCH = 100
 
 
 class Answering:
-    """A transport whose other end has answered already."""
+    """A transport whose response is available at once."""
 
     arrived: ClassVar[deque[tuple[Any, bytes]]] = deque()
 
@@ -57,7 +57,7 @@ class Answering:
 
 
 async def measure(over: str, operations: tuple[Operation, ...], count: int) -> tuple[float, float]:
-    """Return microseconds of an operation, and bytes that one leaves behind."""
+    """Return the microseconds and the retained bytes per operation."""
 
     async def connected(make: Callable[[], Any], host: str, port: int | None) -> None:
         Answering(make(), over)
@@ -117,7 +117,7 @@ def main() -> None:
     parser.add_argument("--write", action="store_true", help="put the table into the docs")
     options = parser.parse_args()
     rows = [
-        "| planc's own share of an operation | µs | bytes that it leaves behind |",
+        "| planc's own share of an operation | µs | bytes retained |",
         "| --- | ---: | ---: |",
     ]
     for over, operations in (("http", HTTP), ("redis", REDIS)):

@@ -1,9 +1,9 @@
-"""What it costs to say what a green would have noticed, beside the judging itself.
+"""Benchmark of the cost of measuring power, relative to the check itself.
 
     python tests/benchmarks/power.py [--operations 100000]
 
-Lawful histories are judged, and asked again with invented violations, by turns; the medians of the
-process's own time are compared. Quote the shares: the times belong to the machine.
+It alternates between checking valid histories and checking them with injected anomalies, and
+compares the median CPU times. Quote the shares, because the times depend on the host.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ def main() -> None:
     parser.add_argument("--operations", type=int, default=100_000)
     size = parser.parse_args().operations
     rng = random.Random(1)
-    print("| property | history | judged, ms | power, ms | share | noticed |")
+    print("| property | history | check, ms | power, ms | share | detected |")
     print("| --- | --- | ---: | ---: | ---: | ---: |")
     keys = made(rng, size, keys=100)
     show("linearizable", "100 keys", keys)

@@ -1,9 +1,9 @@
-"""How late an open loop is with its operations, by its own account.
+"""Benchmark of the send lag that an open loop reports.
 
     unshare -n sh -c "ip link set lo up; python tests/benchmarks/punctual.py --write"
 
-Needs go, and root: this process and the server go before all others, so that only planc's own
-lateness is measured. It asks for little, and leaves most of the processors to others.
+It needs Go and root. This process and the server get priority over all others, so that only planc's
+own lag is measured. The rates are low, and leave most of the CPU to other work.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ PORT = 8125
 
 
 def late(rate: float, seconds: float) -> list[float]:
-    """Return how late half of the operations are at most, nine tenths, and all but a hundredth."""
+    """Return the 50th, 90th and 99th percentile of the lag."""
     lags = sorted(asyncio.run(driven("http", HTTP, PORT, seconds, rate)).load.lags)
     return [lags[int(len(lags) * share)] * 1000 for share in (0.5, 0.9, 0.99)]
 
@@ -36,7 +36,7 @@ def main() -> None:
     parser.add_argument("--write", action="store_true", help="put the table into the docs")
     options = parser.parse_args()
     rows = [
-        "| an open loop sends late by, ms | p50 | p90 | p99 |",
+        "| send lag, ms | p50 | p90 | p99 |",
         "| --- | ---: | ---: | ---: |",
     ]
     source = Path(__file__).parent / "servers" / "kv.go"

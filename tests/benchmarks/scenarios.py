@@ -1,13 +1,11 @@
-"""Whole scenarios on the simulator: processor time of a run, and whose code it is spent in.
+"""Benchmark of whole scenarios on the simulator: their CPU time, and its division by component.
 
     python tests/benchmarks/scenarios.py [--runs 5] [--base FOLDER]
 
-Each run is a fork of a process that has loaded planc, as those of `planc hunt`, `planc mutate` and
-`planc run --watch` are; of one seed, from setting up to the written history. The median counts. One
-more run is sampled: every few milliseconds of processor time it is noted on whose behalf Python
-works, a function of the standard library counting as its caller's.
-
-`--base` names another checkout, whose runs take turns with these: what is quoted of two versions.
+Each run is a fork of a process that has loaded planc, as in `planc hunt`. It uses one seed, and
+lasts from set-up until the history is written. The median counts. One more run is sampled every few
+CPU milliseconds, and a function of the standard library counts toward its caller. `--base` names
+another checkout, whose runs alternate with these, to compare two versions.
 """
 
 from __future__ import annotations
@@ -49,11 +47,11 @@ SCENARIOS = {
     ),
 }
 EVERY = 0.002
-"""Seconds of processor time between two samples."""
+"""CPU seconds between two samples."""
 
 
 class Samples:
-    """Counts on whose behalf the interpreter works."""
+    """Sampling profiler that attributes CPU time to components."""
 
     def __init__(self) -> None:
         self.owners: Counter[str] = Counter()
@@ -85,7 +83,7 @@ def _owner(path: str) -> str | None:
 
 
 def scenario(module: str, test: str, reports: Path) -> Callable[[], float]:
-    """Return what runs a scenario, and then says how many seconds were simulated."""
+    """Return a function that runs a scenario and returns its simulated seconds."""
     from planc_runtime.engine.options import Options, Test
     from planc_runtime.engine.run import run_scenario
     from planc_runtime.plan.scenario import DECLARATION
@@ -131,7 +129,7 @@ def in_a_fork(work: Callable[[], Any]) -> Any:
 
 
 def measure(module: str, test: str, sampled: bool) -> dict[str, Any]:
-    """Run a scenario once; return its simulated seconds, processor time, and samples."""
+    """Run a scenario once, and return its simulated seconds, CPU time and samples."""
     with tempfile.TemporaryDirectory(prefix="planc-bench-") as folder:
         samples, began = Samples(), time.process_time()
         run = scenario(module, test, Path(folder))
@@ -194,7 +192,7 @@ def main() -> None:
         serve()
         return
     here, base = Side(ROOT), options.base and Side(options.base.absolute())
-    print("| scenario | simulated s | processor s a run | simulated s per processor s |", end="")
+    print("| scenario | simulated s | CPU s per run | simulated s per CPU s |", end="")
     print(" service | its libraries | simulator | rest of planc |", end="")
     print(" times as fast as the base |" if base else "")
     print("| --- |" + " ---: |" * (8 if base else 7))

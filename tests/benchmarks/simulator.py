@@ -1,11 +1,10 @@
-"""Simulated seconds per wall second, beside other simulators, in one run.
+"""Benchmark of the simulator's speed, compared with other simulators.
 
     python tests/benchmarks/simulator.py [--seconds 60] [--runs 5]
 
-The sides take turns, so that a busy machine slows all of them, and the median of their speeds is
-taken, of processor time. Quote the ratios; the speeds belong to the machine. The forms of the
-exchange are not to be compared with each other: one sends by a timer and a queue, one through
-streams; the last is the project's own Raft store, five nodes with elections, logs and files.
+The sides alternate, so that a busy host slows all of them. Each speed is a median of simulated
+seconds per CPU second; quote the ratios. Do not compare the forms of the exchange with each other:
+one uses a timer and a queue, one uses streams, and the last is the five-node Raft store.
 """
 
 from __future__ import annotations
@@ -68,7 +67,7 @@ def main() -> None:
     parser.add_argument("--seconds", type=float, default=60.0, help="of simulated time")
     parser.add_argument("--runs", type=int, default=5, help="of each side")
     options = parser.parse_args()
-    print("| exchange | simulator | simulated s per s | messages per s | beside planc |")
+    print("| exchange | simulator | simulated s per s | messages per s | relative to planc |")
     print("| --- | --- | ---: | ---: | ---: |")
     for form, sides in SIDES.items():
         speeds, messages = take_turns(sides, options.seconds, options.runs)

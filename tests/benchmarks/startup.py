@@ -1,9 +1,9 @@
-"""How long real clusters of three take until they serve, beside the same servers by hand.
+"""Benchmark of the start-up of real three-node clusters, compared with starting them by hand.
 
     python tests/benchmarks/startup.py [--rounds 5] [--docker] [--write]
 
-The sides take turns, and medians are compared. `--write` puts the table into docs/performance.md;
-`--docker` adds containers, where an engine answers.
+The sides alternate, and medians are compared. `--write` puts the table into docs/performance.md.
+`--docker` adds containers if an engine is running.
 """
 
 from __future__ import annotations
@@ -20,10 +20,10 @@ from servers import by_hand, by_planc
 PAGE = Path(__file__).parents[2] / "docs" / "performance.md"
 TITLE = "## Start-up of real clusters"
 WORDS = """
-By hand: the same programs with the same settings on 127.0.77.N, and the same conditions. *whole*:
-the scenario with its network, its warden, and the end of all of it. How long etcd takes is a matter
-of luck by hand as well: a split vote costs it a second. For Redis a scenario runs six set-up
-commands before.
+*By hand* starts the same programs with the same settings on 127.0.77.N, and waits for the same
+conditions. *Whole scenario* includes the network, the supervisor and the tear-down. The time of etcd
+varies on both sides, because a split vote costs a second. For Redis, a scenario first runs six set-up
+commands.
 """.strip()
 T = TypeVar("T")
 HANDS: dict[str, Callable[[Path], float]] = {
@@ -31,7 +31,7 @@ HANDS: dict[str, Callable[[Path], float]] = {
     "redis": by_hand.redis,
     "nats": by_hand.nats,
 }
-TOLD = {
+DESCRIPTIONS = {
     "etcd": "etcd: three healthy members, one leader",
     "redis": "Redis: a primary, two replicas, three sentinels that know them",
     "nats": "NATS JetStream: three servers, one leader",
@@ -60,7 +60,7 @@ def main() -> None:
 
 def table(rounds: int, backends: list[str]) -> list[str]:
     lines = [
-        "| cluster | by hand | on | serves after | beside by hand | whole |",
+        "| cluster | by hand | on | serves after | relative to by hand | whole scenario |",
         "| --- | ---: | --- | ---: | ---: | ---: |",
     ]
     for name, hand in HANDS.items():
@@ -77,7 +77,7 @@ def table(rounds: int, backends: list[str]) -> list[str]:
             up = statistics.median(each.up for each in all_of_them)
             whole = statistics.median(each.whole for each in all_of_them)
             lines.append(
-                f"| {TOLD[name]} | {middle:.2f} | {backend} | {up:.2f} | {up / middle:.2f} |"
+                f"| {DESCRIPTIONS[name]} | {middle:.2f} | {backend} | {up:.2f} | {up / middle:.2f} |"
                 f" {whole:.2f} |"
             )
     return lines

@@ -1,4 +1,4 @@
-"""Tables of docs/performance.md, written by the programs that measured them."""
+"""Writer of the tables in docs/performance.md."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ PAGE = Path(__file__).parents[2] / "docs" / "performance.md"
 
 
 def put(program: str, table: Sequence[str], page: Path = PAGE) -> None:
-    """Put a table, its lines, in place of the first one behind the words that name a program.
+    """Replace the first table after the mention of a program.
 
-    Raises ValueError where the page does not name it, or has no table behind that.
+    Raises ValueError if the page does not mention the program, or has no table after it.
     """
     lines = page.read_text("utf-8").splitlines()
     named = next((n for n, line in enumerate(lines) if program in line), len(lines))

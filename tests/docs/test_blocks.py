@@ -1,4 +1,4 @@
-"""Every code block of the documentation is run: alone, or in the story of its page."""
+"""Every code block of the manual runs, by itself or as a step of its page."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ from support.documents.blocks import Block, pages
 from support.documents.story import Story, missing
 
 MOST_NOT_RUN = 20
-"""Blocks that nothing runs; each says why. A new one is a reason to look for another way."""
+"""Limit on the blocks that no test runs. Each of them must give its reason."""
 
 IN_STORIES = {"console", "go", "text"}
-"""Languages that only a story runs; all others are run alone as well."""
+"""Languages that run only as steps of a page. All others also run by themselves."""
 
 BLOCKS = [block for blocks in pages().values() for block in blocks]
 ALONE = [block for block in BLOCKS if block.is_run and block.language in RUNNERS]
@@ -26,7 +26,7 @@ STORIES = {
     if any(block.language == "console" and block.is_run for block in blocks)
 }
 SCHEMAS = {"workflow": "vendor.github-workflows", ".gitlab-ci.yml": "vendor.gitlab-ci"}
-"""By a part of a file's name, the schema of its consumer, as check-jsonschema carries it."""
+"""The check-jsonschema schema for each kind of CI file, by a part of the file's name."""
 
 
 @pytest.mark.parametrize("block", ALONE, ids=lambda block: block.place)

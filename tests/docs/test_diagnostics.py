@@ -1,4 +1,4 @@
-"""The page of diagnostics is what the table of codes says."""
+"""The diagnostics page matches the catalogue of codes."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""The statements of the language reference are executed, all of them, on the simulator.
+"""Every statement of the language reference is executed on the simulator.
 
-Each example becomes a scenario of five Raft nodes. What it expects of them may hold or not: an
-example shows a form. But every line must have been reached, and done what it says.
+Each example becomes a scenario with five Raft nodes. Its expectations may fail, because an example
+only shows the syntax, but every line must be reached and executed.
 """
 
 from __future__ import annotations
@@ -72,13 +72,13 @@ ELSEWHERE = {
     "byzantine faults": "nodes with hooks: plans/faults",
     "generated values": "a service that takes orders: plans/gateway, plans/models",
 }
-"""Entries whose examples stand in plans of their own, and where."""
+"""Entries whose examples are tested in separate plans, with the location."""
 LEFT_OUT = (
     "limit memory of n1 to 64MiB",  # possible for real processes only
     'expect history is linearizable as python "models:stack"',  # a model is code of its own
     'play anomalies over sessions at "repeatable read" showing ["write skew"]',  # plans/anomalies
 )
-"""Lines that the simulator cannot do, or that need more than this world."""
+"""Lines that the simulator cannot execute, or that need more than this cluster."""
 
 
 def test_every_statement_of_the_reference_is_executed(tmp_path: Path) -> None:
@@ -94,12 +94,12 @@ def test_every_statement_of_the_reference_is_executed(tmp_path: Path) -> None:
 
     found = {each["title"]: each for each in _summaries(tmp_path)}
     assert sorted(found) == sorted(entry.title for _, entry in entries)
-    troubles = {
+    problems = {
         title: (each["verdict"], each["because"], each["not_reached"])
         for title, each in found.items()
         if each["verdict"] in ("error", "skipped", "interrupted") or each["not_reached"]
     }
-    assert troubles == {}
+    assert problems == {}
 
 
 def _scenario(page: str, entry: Entry) -> str:

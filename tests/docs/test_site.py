@@ -1,4 +1,4 @@
-"""The site is built without a warning: every link leads somewhere, nothing is foreign."""
+"""The site builds without warnings, has no broken links, and loads no external resources."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from support.documents.blocks import ROOT
 LOADED = re.compile(
     r'<(?:script|img|iframe)[^>]* src="(https?:[^"]+)|<link[^>]* href="(https?:[^"]+)'
 )
-"""What a browser fetches without being asked."""
+"""Resources that a browser loads automatically."""
 
 
 @pytest.fixture(scope="module")

@@ -1,4 +1,4 @@
-"""The manual's tables have every word: properties, measures, functions, verbs, settings."""
+"""The manual's tables list every property, measure, function, command and setting."""
 
 from __future__ import annotations
 
@@ -25,31 +25,31 @@ def first_cells(page: str, heading: str = "") -> list[str]:
 
 
 def test_every_property_has_one_line() -> None:
-    told = first_cells("properties.md")
+    documented = first_cells("properties.md")
     models = first_cells("properties.md", "Models")
 
-    assert sorted(told) == sorted([*HISTORY_CHECKS, *models])
-    assert set(HISTORY_PROPERTIES) <= set(told)
+    assert sorted(documented) == sorted([*HISTORY_CHECKS, *models])
+    assert set(HISTORY_PROPERTIES) <= set(documented)
     assert sorted(models) == sorted(MODELS)
 
 
 def test_every_measure_has_its_line() -> None:
-    told = " ".join(first_cells("measures.md"))
+    documented = " ".join(first_cells("measures.md"))
 
-    missing = [name for name in MEASURES if name not in told]
+    missing = [name for name in MEASURES if name not in documented]
     assert missing == []
 
 
 def test_every_window_has_its_line() -> None:
-    told = [cell.partition(' "')[0] for cell in first_cells("measures.md", "Windows")]
+    documented = [cell.partition(' "')[0] for cell in first_cells("measures.md", "Windows")]
 
-    assert sorted(told) == sorted(WINDOWS)
+    assert sorted(documented) == sorted(WINDOWS)
 
 
 def test_every_function_has_its_line() -> None:
-    told = {cell.partition("(")[0] for cell in first_cells("functions.md", "Functions")}
+    documented = {cell.partition("(")[0] for cell in first_cells("functions.md", "Functions")}
 
-    assert told == set(FUNCTIONS)
+    assert documented == set(FUNCTIONS)
 
 
 def test_every_field_of_nodes_and_mocks_is_named() -> None:
@@ -62,8 +62,8 @@ def test_every_field_of_nodes_and_mocks_is_named() -> None:
 
 
 def test_every_verb_and_every_option_of_run_has_its_line() -> None:
-    told = first_cells("../command-line.md")
-    verbs = {word.split()[0] for word in told}
+    documented = first_cells("../command-line.md")
+    verbs = {word.split()[0] for word in documented}
     options = set(
         re.findall(r"--[a-z][a-z-]*", " ".join(first_cells("../command-line.md", "planc run")))
     )

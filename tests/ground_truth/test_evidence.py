@@ -114,7 +114,7 @@ def test_a_read_between_two_calls_is_evidence(project):
     assert results(project, template, "loses_data", DURABLE) == ["failed"]
 
 
-def test_a_fault_before_the_first_write_proves_nothing_and_recheck_agrees(project, capsys):
+def test_a_fault_before_the_first_write_is_inconclusive_and_recheck_agrees(project, capsys):
     template = plan("register", REGISTER, LOAD, "run traffic for 2s { crash n1 for 500ms }")
     assert results(project, template, "loses_data", DURABLE) == ["inconclusive"]
     assert recheck([str(history_file(project)), "--property", "no-acknowledged-write-lost"]) == 1

@@ -1,4 +1,4 @@
-"""The wheel from the outside: what is in it, and what somebody can do who has only that."""
+"""The wheel has the right contents, and works without the checkout."""
 
 from __future__ import annotations
 
@@ -156,7 +156,7 @@ def test_a_consumer_is_type_checked_against_the_wheel(installed: Installed) -> N
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-def test_a_consumers_mistake_is_found(installed: Installed) -> None:
+def test_a_consumers_type_error_is_found(installed: Installed) -> None:
     done = mypy(installed, CONSUMER.replace('source="plans/typed.plan"', "source=1"))
     assert done.returncode == 1
     assert "arg-type" in done.stdout

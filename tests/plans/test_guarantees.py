@@ -1,6 +1,6 @@
-"""The plans that users copy: all pass on healthy systems, and find what is planted.
+"""The example plans pass on healthy systems and catch their planted bugs.
 
-A few bugs stand for the rest; all of them: `planc mutate plans/guarantees`.
+This test samples the bugs. `planc mutate plans/guarantees` tries all of them.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ WEAKER = {"read-uncommitted", "read-committed", "read-atomic", "repeatable-read"
 
 
 def run(reports: Path, *what: str, on: str = "sim") -> dict[str, str]:
-    """Run plans; return the verdict of each scenario."""
+    """Run plans, and return the verdict of each scenario."""
     command = [sys.executable, "-m", "planc", "run", *what, "--on", on, "--no-coverage"]
     done = subprocess.run(
         [*command, "--reports", str(reports)], cwd=ROOT, capture_output=True, text=True, timeout=200
@@ -43,7 +43,7 @@ def test_healthy_systems_pass(tmp_path: Path) -> None:
     verdicts = run(tmp_path, "plans/guarantees")
     assert len(verdicts) == len(re.findall("^scenario ", _text(), re.MULTILINE))
     # Leaks are found on real processes only.
-    assert sum(told.startswith("skipped") for told in verdicts.values()) == 1
+    assert sum(each.startswith("skipped") for each in verdicts.values()) == 1
     assert {v for v in verdicts.values() if not v.startswith("skipped")} == {"passed"}, verdicts
 
 
@@ -56,7 +56,7 @@ def test_healthy_systems_pass(tmp_path: Path) -> None:
 )
 def test_a_planted_bug_is_found(plan: str, bug: str, tmp_path: Path) -> None:
     verdicts = run(tmp_path, f"plans/guarantees/{plan}", "--plant", bug)
-    assert all(told.startswith("failed") for told in verdicts.values()), verdicts
+    assert all(each.startswith("failed") for each in verdicts.values()), verdicts
 
 
 @pytest.mark.parametrize(
@@ -66,7 +66,7 @@ def test_real_processes_come_to_the_verdicts_of_the_simulator(
     options: tuple[str, ...], verdict: str, tmp_path: Path
 ) -> None:
     verdicts = run(tmp_path, "plans/guarantees/permits.plan", *options, on="local")
-    assert all(told.startswith(verdict) for told in verdicts.values()), verdicts
+    assert all(each.startswith(verdict) for each in verdicts.values()), verdicts
 
 
 def test_every_property_of_a_history_is_shown_by_some_plan() -> None:

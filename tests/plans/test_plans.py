@@ -1,4 +1,4 @@
-"""What the plans promise together: every row of the catalogue, every bug that the store carries."""
+"""Together, the plans cover every row of the catalogue and every bug of the store."""
 
 from __future__ import annotations
 
@@ -63,10 +63,10 @@ def test_every_planted_bug_is_claimed_by_a_scenario() -> None:
 
 
 def silent_scenarios(plan: Path) -> list[str]:
-    """Return the scenarios that nothing shows to be able to fail.
+    """Return the scenarios that have no evidence that they can fail.
 
-    Not those that catch a bug, nor those that pass because they find a weakness, nor their
-    controls, nor those of a plan that says why it has no bug to catch.
+    Exempt are scenarios that catch a bug, those that reproduce a weakness, their controls, and
+    those of a plan that says why it has no bug to catch.
     """
     head, *scenarios = re.split(r"^scenario ", plan.read_text(), flags=re.MULTILINE)
     weakness = r"expect .*( is not |some acknowledged write is lost)"
@@ -79,18 +79,18 @@ def silent_scenarios(plan: Path) -> list[str]:
 
 
 SILENT = {
-    # Systems as they are: no setting of theirs breaks just this.
+    # These are unmodified systems, and none of their settings breaks only this scenario.
     "redis/durability": 1,
     "redis/waiting": 1,
-    # Ours, whose bugs are caught by the scenarios beside these.
+    # These are our own systems, whose bugs neighbouring scenarios catch.
     "machines/vm": 1,
     "quickstart/first": 1,
 }
-"""By plan, how many scenarios catch nothing. A number here may only become smaller."""
+"""The number of scenarios that catch no bug, by plan. A number may only decrease."""
 
 
 def test_no_other_scenario_catches_nothing() -> None:
-    # Those of the track record find bugs in the versions that have them, which nobody plants.
+    # The track record reproduces real bugs, which are not planted.
     ours = (plan for plan in PLANS.rglob("*.plan") if "track_record" not in plan.parts)
     found = {plan: len(silent_scenarios(plan)) for plan in sorted(ours)}
     keys = {plan.relative_to(PLANS).with_suffix("").as_posix(): n for plan, n in found.items() if n}

@@ -1,8 +1,6 @@
-"""Scenarios of each real system, run on real processes as a newcomer would: `planc run`.
+"""A sample of each real system's scenarios runs through `planc run`, healthy and with a bug.
 
-A few that stand for the rest, healthy and with a bug planted. All of them, with all their planted
-bugs: `planc mutate plans/etcd plans/redis plans/haproxy plans/serf plans/nats plans/kademlia
-plans/beanstalkd plans/postgres plans/mesh --on local`.
+`planc mutate plans/SUITE --on local` runs a whole suite with all its planted bugs.
 """
 
 from __future__ import annotations
@@ -27,7 +25,7 @@ HEALTHY = [
     pytest.param(
         "track_record/etcd_watch.plan",
         "etcd_3_4_23_drops_the_delete",
-        # Where apt has another version, as on another Debian, nothing brings it.
+        # Another Debian release has a different version, and cannot install this one.
         marks=pytest.mark.skipif(
             not DEBIAN.exists(), reason="plans/track_record/install 3.4.23 brings it"
         ),
@@ -66,7 +64,7 @@ PLANTED = [
 ON_SIM = [
     ("storage/volumes.plan", "larger_part", None, "passed"),
     ("peers/peers.plan", "come_and_go", None, "passed"),
-    # Its small Redis in Python.
+    # This uses the mesh's Python implementation of Redis.
     ("mesh/tasks.plan", "taken_done_and_answered", None, "passed"),
     ("pbft/liars.plan", "two_of_four_that_say", None, "passed"),
     ("pbft/views.plan", "old_primary", "starts_afresh", "failed"),
@@ -78,13 +76,13 @@ IN_CONTAINERS = [
 
 
 @pytest.mark.parametrize(("plan", "scenario"), HEALTHY)
-def test_a_real_system_keeps_its_promise(plan: str, scenario: str, tmp_path: Path) -> None:
+def test_a_healthy_real_system_passes(plan: str, scenario: str, tmp_path: Path) -> None:
     summary = run(plan, scenario, tmp_path)
     assert summary["verdict"] == "passed", summary["because"]
 
 
 @pytest.mark.parametrize(("plan", "scenario", "bug", "verdict"), ON_SIM)
-def test_systems_that_real_ones_stand_for(
+def test_a_simulated_system_gets_its_verdict(
     plan: str, scenario: str, bug: str | None, verdict: str, tmp_path: Path
 ) -> None:
     planted = ["--plant", bug] if bug else []
@@ -93,7 +91,7 @@ def test_systems_that_real_ones_stand_for(
 
 
 @pytest.mark.parametrize(("plan", "scenario"), IN_CONTAINERS)
-def test_it_keeps_it_in_containers(plan: str, scenario: str, tmp_path: Path) -> None:
+def test_a_healthy_system_passes_in_containers(plan: str, scenario: str, tmp_path: Path) -> None:
     require_engine()
     summary = run(plan, scenario, tmp_path, on="docker")
     assert summary["verdict"] == "passed", summary["because"]

@@ -1,4 +1,4 @@
-"""Plans with anything at all in their strings, names and paths."""
+"""Generator of plans with hostile strings, names and paths."""
 
 from __future__ import annotations
 

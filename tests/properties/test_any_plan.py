@@ -1,4 +1,4 @@
-"""Whatever the grammar allows, the compiler answers with a module or with diagnostics."""
+"""For every plan that the grammar allows, the compiler returns a module or diagnostics."""
 
 from __future__ import annotations
 

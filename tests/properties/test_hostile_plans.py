@@ -1,4 +1,4 @@
-"""Nothing of a plan can become code: whatever it says arrives in its module as data."""
+"""No part of a plan can become code: its strings reach the generated module as data."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""A plan in which a word or a line is another one is answered, as is one that was never in order.
+"""The compiler handles real plans in which one word or line is changed.
 
-Random plans of the grammar seldom get as far as meaning anything. A real one with one thing changed
-does, and with it whatever is told about the rest of it.
+Random plans from the grammar rarely get past name resolution. A mutated real plan also exercises
+the later checks.
 """
 
 from __future__ import annotations
@@ -54,7 +54,7 @@ def kind(word: str) -> str:
 
 
 def changed(rng: random.Random, text: str) -> str:
-    """Change one thing: lose a line, insert one of anywhere, put a word in the place of another."""
+    """Delete a line, insert a line from another plan, or replace a word."""
     rows = text.split("\n")
     match rng.randrange(8):
         case 0:

@@ -1,1 +1,1 @@
-"""Soak tests, run by hand: too long for every change, too telling to be left out."""
+"""Soak tests, which are too slow to run for every change."""

@@ -1,9 +1,9 @@
-"""Start, trouble and end local clusters many times, and count what is left.
+"""Soak test that starts local clusters, injects faults, stops them, and counts the leftovers.
 
     python -m tests.soak [--cycles 200] [--seed 1]
 
-Half of the cycles run in this process, which must not grow; in the others a test process of its own
-is killed, or its guard, its warden, a keeper, or several of them, at a random moment.
+Half of the cycles run in this process, which must not grow. The others run in a child process, and
+kill it, its reaper, its supervisor, a node supervisor or several of them at a random moment.
 """
 
 from __future__ import annotations

@@ -1,10 +1,10 @@
-"""Judge millions of small histories of containers, each also by trying every order.
+"""Soak test that compares the container checkers with a brute-force oracle.
 
     python -m tests.soak.containers [--seconds 600] [--seed 1]
 
-Queues, stacks, elements of sets, sets and lists read whole; with lost puts and takes, takes that
-found nothing, values from nowhere. Held against the oracle: the near-linear methods' answers, their
-evidence by itself, and what the quick passes vouch for. Prints the first history that differs.
+It generates millions of small histories of queues, stacks, sets and lists, with lost operations,
+empty results and invented values. It compares the near-linear algorithms, their evidence and the
+fast paths with the oracle, and prints the first history on which they differ.
 """
 
 from __future__ import annotations
@@ -63,34 +63,32 @@ def main() -> int:
             calls = calls_of(model, operations)
             if not calls:
                 continue
-            wrong, answer, valid_history = differs(kind, model, operations, calls)
-            tally[kind, answer, valid_history] += 1
+            wrong, answer, valid = differs(kind, model, operations, calls)
+            tally[kind, answer, valid] += 1
             if wrong:
-                print(
-                    f"{kind}, seed {seed}: {wrong}; it was {answer}, the oracle says {valid_history}"
-                )
+                print(f"{kind}, seed {seed}: {wrong}; it was {answer}, the oracle says {valid}")
                 print(*operations, sep="\n")
                 return 1
-    for (kind, answer, valid_history), count in sorted(tally.items()):
-        print(f"{kind:8} {answer:10} {'lawful' if valid_history else 'unlawful':9} {count:12,}")
+    for (kind, answer, valid), count in sorted(tally.items()):
+        print(f"{kind:8} {answer:10} {'valid' if valid else 'invalid':9} {count:12,}")
     return 0
 
 
 def differs(
     kind: str, model: Model, operations: Sequence[Operation], calls: list[Call]
 ) -> tuple[str, str, bool]:
-    """Return what is wrong, if anything, the answer, and whether the history is lawful."""
+    """Return the discrepancy if there is one, the result, and whether the history is valid."""
     answer = check_without_search(model, calls)
-    valid_history = can_be_ordered(model, calls)
+    valid = can_be_ordered(model, calls)
     wrong = ""
-    if answer is not None and isinstance(answer, Linearizable) != valid_history:
+    if answer is not None and isinstance(answer, Linearizable) != valid:
         wrong = "the answer is wrong"
     elif isinstance(answer, Violation) and can_be_ordered(model, answer.calls):
-        wrong = "the evidence proves nothing"
+        wrong = "the evidence is not a violation"
     elif kind in ("queue", "stack", "element"):
         quick = bool(run_fast_path(history(*operations), {}).counts)
         wrong = "" if quick == isinstance(answer, Linearizable) else "the quick pass says otherwise"
-    return wrong, "open" if answer is None else type(answer).__name__, valid_history
+    return wrong, "open" if answer is None else type(answer).__name__, valid
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""What of a machine could be left behind, counted."""
+"""Counts of the host resources that a run could leak."""
 
 from __future__ import annotations
 
@@ -9,14 +9,14 @@ from pathlib import Path
 
 Counts = dict[str, int]
 SHARED = frozenset({"mounts", "interfaces", "leased addresses"})
-"""What others on this machine may change as well."""
+"""Resources that other programs on this host may also change."""
 
 
 def counts(reports: Path, mark: str) -> Counts:
-    """Count what would be ours, and what others share with us.
+    """Count our resources and the shared ones.
 
-    Among processes, only what bears our mark can be told from theirs; mounts, interfaces and leases
-    are all that this process can see.
+    Only processes with our marker can be attributed to us. Mounts, interfaces and address leases
+    are counted as far as this process can see them.
     """
     return {
         "processes with our mark": len(marked(mark)),

@@ -1,4 +1,4 @@
-"""One cycle of the soak: a cluster of three in trouble, ended in one of many ways."""
+"""One cycle of the soak test: a three-node cluster with faults, stopped in one of many ways."""
 
 from __future__ import annotations
 
@@ -28,12 +28,12 @@ from planc_runtime.interfaces.node import Launch, NodeInfo
 
 MARK = "PLANC_SOAK"
 LIMIT = 5.0
-"""Seconds after which nothing of a world may live."""
+"""Seconds after which every process of a world must be gone."""
 ENDS = (
-    ("test",), ("guard",), ("warden",), ("keeper",), ("test", "warden"), ("warden", "keeper"),
-    ("guard", "keeper"), ("guard", "warden"), ("test", "warden", "keeper"), ("node",),
+    ("test",), ("reaper",), ("supervisor",), ("node-supervisor",), ("test", "supervisor"), ("supervisor", "node-supervisor"),
+    ("reaper", "node-supervisor"), ("reaper", "supervisor"), ("test", "supervisor", "node-supervisor"), ("node",),
 )  # fmt: skip
-"""Who is killed with SIGKILL at the same time."""
+"""The sets of processes that are killed together."""
 
 
 @dataclass
@@ -72,14 +72,14 @@ def soak(cycles: int, seed: int, folder: Path, tell: Callable[[str], object]) ->
 
 
 async def cluster(world: Any, faults: random.Random) -> list[int]:
-    """Start three nodes, one of them a daemon, and lay troubles on them; return the keepers."""
-    keepers = []
+    """Start three nodes, one of them a daemon, inject faults, and return the node supervisors."""
+    node_supervisors = []
     for name, (source, _) in NODES.items():
         place = world.place(name, {})
         info = NodeInfo(name, place.address, place.ports, place.data, "c", 1, ())
         node = world.node(place)
         await node.start(Launch(info, argv=(sys.executable, "-S", "-c", source)))
-        keepers.append(node.incarnation.started.result().node_supervisor)
+        node_supervisors.append(node.incarnation.started.result().node_supervisor)
     leases: dict[str, Callable[[], Any]] = {
         "partition": lambda: world.impair(frozenset({("plain", "family")}), LinkRule(cut=True)),
         "slow": lambda: world.impair(frozenset({("plain", "daemon")}), LinkRule(delay=0.05)),
@@ -92,7 +92,7 @@ async def cluster(world: Any, faults: random.Random) -> list[int]:
     for fault in faults.sample(sorted(leases), 3):
         if fault in world.capabilities:
             await leases[fault]()
-    return keepers
+    return node_supervisors
 
 
 def _settings(folder: Path) -> Settings:
@@ -100,7 +100,7 @@ def _settings(folder: Path) -> Settings:
 
 
 class _Failed(Exception):
-    """A scenario that fails, as scenarios do."""
+    """A deliberate failure of the scenario."""
 
 
 def _within(folder: Path, draw: random.Random) -> str:

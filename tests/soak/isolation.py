@@ -1,9 +1,10 @@
-"""Judge the isolation of many small histories, each also by trying every order.
+"""Soak test that compares the isolation checker with a brute-force oracle.
 
     python -m tests.soak.isolation [--histories 100000] [--seed 1] [--most 5]
 
-Lists and registers, at every level; with own reads, failed and unknown transactions, sessions and
-real time. Prints the first verdict that is wrong; what is left open is counted.
+It covers lists and registers at every level, with reads of own writes, failed and unknown
+transactions, sessions and real time. It prints the first wrong verdict, and counts inconclusive
+ones.
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ def main() -> int:
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--most", type=int, default=5, help="transactions in a history")
     options = parser.parse_args()
-    unlawful: Counter[tuple[str, str]] = Counter()
+    invalid: Counter[tuple[str, str]] = Counter()
     for seed in range(options.seed, options.seed + options.histories):
         for lists, kind in ((True, "lists"), (False, "registers")):
             made = scribbled_transactions(random.Random(seed), lists=lists, most=options.most)
@@ -36,9 +37,11 @@ def main() -> int:
                 if wrong:
                     print(f"{kind}, seed {seed}: {wrong}")
                     return 1
-                unlawful[level, kind] += not allowed
-    for (level, kind), count in unlawful.items():
-        print(f"{level:26} {kind:10} {count:10,} of {options.histories:,} break it: all told")
+                invalid[level, kind] += not allowed
+    for (level, kind), count in invalid.items():
+        print(
+            f"{level:26} {kind:10} {count:10,} of {options.histories:,} violate it, and all were reported"
+        )
     return 0
 
 

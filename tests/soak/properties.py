@@ -1,9 +1,9 @@
-"""Property tests with examples that no landing has seen, seed after seed, until one fails.
+"""Soak test that runs the property tests with new seeds until one fails.
 
     python -m tests.soak.properties [--seeds 20] [--from 1] [-n 2] [PATHS ...]
 
-Each round is one run of pytest with a seed of Hypothesis; the seed of the round that failed is
-said, and gives the same examples again. Status 1 if a round failed.
+Each round is one pytest run with one Hypothesis seed. If a round fails, it prints the seed that
+reproduces it and exits with 1.
 """
 
 from __future__ import annotations

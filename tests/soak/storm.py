@@ -1,11 +1,10 @@
-"""Kill all of a run at once, at a random moment, and look for what is left of it.
+"""Soak test that kills every process of a run at a random moment, and looks for leftovers.
 
-    python -m tests.soak.storm [--times 20] [--seed 1] [--rung userns]
+    python -m tests.soak.storm [--times 20] [--seed 1] [--mode userns]
 
-Each time `planc run` is begun with a plan of three nodes, load and faults; a moment later every
-process of it gets SIGKILL in one sweep, from the command itself to the last program of a node. Who
-was forked while they were swept has to end by itself. Done on every rung that this machine and this
-user have.
+It starts `planc run` on a plan with three nodes, load and faults, and then sends SIGKILL to all its
+processes at once. A process that was forked meanwhile must exit by itself. It uses every network
+mode that is available to this user.
 """
 
 from __future__ import annotations
@@ -31,7 +30,7 @@ from planc_runtime.linux.netns.rpc_server import LOOPBACK
 ROOT = Path(__file__).parents[2]
 MARK = "PLANC_STORM"
 LIMIT = 5.0
-"""Seconds after which nothing may live."""
+"""Seconds after which every process must be gone."""
 LONGEST = 6.0
 """Seconds from the beginning of a run, or of its last node, within which it is ended."""
 EARLY = 0.25
@@ -86,10 +85,10 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.soak.storm", description=__doc__)
     parser.add_argument("--times", type=int, default=20)
     parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--rung", choices=network_mode.MODES)
+    parser.add_argument("--mode", choices=network_mode.MODES)
     options = parser.parse_args()
     who = "root" if os.geteuid() == 0 else "ordinary user"
-    print("| who | rung | runs | killed at once, on average | left | last one gone after, s |")
+    print("| who | mode | runs | killed at once, on average | left | last one gone after, s |")
     print("| --- | --- | ---: | ---: | ---: | ---: |")
     failed = False
     for mode in [options.mode] if options.mode else network_mode.MODES:
@@ -122,7 +121,7 @@ def storms(mode: str, times: int, draw: random.Random) -> tuple[int, list[str], 
 
 
 def storm(mode: str, moment: float, folder: Path, *, early: bool) -> tuple[int, Left, float]:
-    """Begin a run, sweep it away so many seconds later, and look."""
+    """Start a run, kill it after a delay, and collect the leftovers."""
     project, temporary = folder / "project", folder / "tmp"
     temporary.mkdir()
     shutil.copytree(ROOT / "plans/consensus/systems", project / "plans/systems")
@@ -178,7 +177,7 @@ def _places() -> set[str]:
 
 
 def _files(folder: Path) -> set[str]:
-    """What lies where a run has no business: beside its reports, modules and cache."""
+    """Return the files that a run left outside its reports, modules and cache."""
     own = ("project/reports", "project/generated", "project/.planc", "project/.pytest_cache")
     found = (path.relative_to(folder).as_posix() for path in folder.rglob("*"))
     return {path for path in found if not path.startswith(own)}

@@ -7,7 +7,7 @@ from tests.soak.counting import SHARED
 from tests.soak.cycles import MARK, soak
 
 
-def test_nothing_is_left_of_clusters_in_trouble(
+def test_clusters_with_faults_leave_nothing_behind(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv(MARK, "restored when the test is over")

@@ -1,4 +1,4 @@
-"""A test process to be killed: `python -m tests.soak.victim FOLDER SEED` prints who is who."""
+"""A test process to kill. `python -m tests.soak.victim FOLDER SEED` prints its process ids."""
 
 from __future__ import annotations
 
@@ -16,10 +16,14 @@ from planc_runtime.interfaces.backend import Settings
 
 
 async def main(world: Any) -> None:
-    keepers = await cluster(world, random.Random(sys.argv[2]))
+    node_supervisors = await cluster(world, random.Random(sys.argv[2]))
     control = world._control
     node = world._nodes["plain"].incarnation.started.result().pid
-    who = {"guard": control.reaper_pid, "warden": control.supervisor_pid, "keeper": keepers[2]}
+    who = {
+        "reaper": control.reaper_pid,
+        "supervisor": control.supervisor_pid,
+        "node-supervisor": node_supervisors[2],
+    }
     print(json.dumps({**who, "node": node}), flush=True)
     await asyncio.Event().wait()
 

@@ -1,4 +1,4 @@
-"""Run a command on a machine that refuses: chosen system calls fail, as a container lets them.
+"""Wrapper that runs a command with chosen system calls denied, as in a restricted container.
 
 python tests/support/denied.py unshare,seccomp COMMAND ARGUMENT...
 """
@@ -26,13 +26,13 @@ _REFUSALS = {
     "nft": ("socket", ((16, _NETLINK), (32, _NETFILTER))),
     "ipv6": ("socket", ((16, _INET6),)),
 }
-"""By word: the call, and what stands at which place of its arguments."""
+"""The system call for each option, and the argument value that selects it."""
 _LOAD, _EQUAL, _RETURN = 0x20, 0x15, 0x06
 _ALLOW, _FAIL = 0x7FFF_0000, 0x0005_0000
 
 
 def install(*words: str) -> None:
-    """Have the calls fail as where they are refused, in this process and all that it starts."""
+    """Make the calls fail in this process and its descendants."""
     lines: list[tuple[int, int, int, int]] = []
     for word in words:
         call, where = _REFUSALS[word]

@@ -1,4 +1,4 @@
-"""Nodes that are containers, and what their tests need; without an engine those are skipped."""
+"""Helpers for tests of container nodes. Without a container engine, those tests are skipped."""
 
 from __future__ import annotations
 

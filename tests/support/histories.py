@@ -1,7 +1,7 @@
-"""Histories for the judges: made by hand, or drawn at random from a run that was lawful.
+"""Histories for checker tests, built by hand or generated from a valid run.
 
-A lawful history comes from a little world in which every operation takes effect at one moment
-between its invocation and its completion; whatever a checker says against it is wrong.
+In a generated history, every operation takes effect at one moment between its invocation and its
+completion. A checker that rejects one is wrong.
 """
 
 from __future__ import annotations
@@ -81,7 +81,7 @@ class Shape:
     """Share of operations whose outcome is lost."""
     kinds: tuple[str, ...] = ("read", "write", "cas")
     hits: float = 0.0
-    """Share of cas that ask for what is there, besides those that do so by chance."""
+    """Share of cas operations that deliberately expect the current value."""
 
 
 def valid_history(rng: random.Random, model: Model, shape: Shape) -> History:
@@ -173,7 +173,9 @@ def _take_effect(draft: Operation, model: Model, states: dict[Any, Any]) -> None
 
 
 def brute_force(model: Model, operations: Iterable[Operation]) -> bool:
-    """Say whether any permutation of any choice of uncertain calls is lawful: the oracle."""
+    """Brute-force oracle: return whether any order of any subset of the uncertain calls is
+    valid.
+    """
     calls: list[Call] = []
     for operation in operations:
         if operation.outcome is not Outcome.FAIL:
@@ -183,7 +185,7 @@ def brute_force(model: Model, operations: Iterable[Operation]) -> bool:
     certain = [call for call in calls if call.certain]
     uncertain = [call for call in calls if not call.certain and not model.pure(call)]
     return any(
-        _lawful(model, order)
+        _is_valid(model, order)
         for choice in _subsets(uncertain)
         for order in permutations([*certain, *choice])
     )
@@ -194,7 +196,7 @@ def _subsets(calls: list[Call]) -> Iterable[list[Call]]:
         yield [call for bit, call in enumerate(calls) if mask & 1 << bit]
 
 
-def _lawful(model: Model, order: tuple[Call, ...]) -> bool:
+def _is_valid(model: Model, order: tuple[Call, ...]) -> bool:
     state = model.initial
     for position, call in enumerate(order):
         if any(precedes(later.operation, call.operation) for later in order[position + 1 :]):

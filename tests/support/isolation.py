@@ -1,8 +1,8 @@
-"""The oracle for isolation: every order of a few transactions is tried, none of it cleverly.
+"""Brute-force oracle for isolation levels, which tries every order of a few transactions.
 
-It shares no code with the checkers. What it holds them to are the definitions of
-docs/internals/isolation.md: transactions take effect one after the other, in some order, and each
-level says which of the states that this leaves behind a transaction may have read.
+It shares no code with the checkers, and implements the definitions in docs/internals/isolation.md.
+Transactions take effect in some serial order, and each level says which of the resulting states a
+transaction may read.
 """
 
 from __future__ import annotations
@@ -59,7 +59,7 @@ class IsolationOracle:
         )
 
     def _possible(self, txn: Txn) -> bool:
-        """Say whether everything read had been written by then, and stands once in a list."""
+        """Return whether every value read was written by then, and occurs once in its list."""
         for place, (f, key, found) in enumerate(txn.steps):
             if f != "r":
                 continue
@@ -80,7 +80,9 @@ class IsolationOracle:
         return self._continue(level, happened, before, [], [{}])
 
     def _earlier(self, level: str, txn: Txn, happened: Sequence[Txn]) -> set[int]:
-        """Return whom sessions and real time put before a transaction, where a level has them."""
+        """Return a transaction's predecessors in session and real-time order, if the level uses
+        them.
+        """
         found = set()
         for other in happened:
             if other is txn or other.outcome is not Outcome.OK:
@@ -118,7 +120,7 @@ class IsolationOracle:
         self, level: str, txn: Txn, before: set[int], order: list[Txn], states: list[State]
     ) -> bool:
         if txn.outcome is Outcome.UNKNOWN:
-            # What it read is not known; a snapshot taken just now is in nobody's way.
+            # Its reads are unknown, and a snapshot at this moment conflicts with nothing.
             return True
         match level:
             case "read-uncommitted":
@@ -174,7 +176,7 @@ class IsolationOracle:
         return True
 
     def _whole(self, txn: Txn, order: list[Txn], states: list[State]) -> bool:
-        """Say whether who is seen in one key is seen in all: read atomicity."""
+        """Check read atomicity: a transaction that is visible in one key is visible in all."""
         versions = dict(self._bases(txn))
         last: dict[str, int] = {}
         for key, base in versions.items():
@@ -227,10 +229,10 @@ def _read(number: int, operation: Operation) -> Txn:
 def scribbled_transactions(
     rng: random.Random, *, lists: bool, most: int = 5, initial: Any = None
 ) -> History:
-    """Draw a few transactions run by a database that is wrong in a way of its own, or not at all.
+    """Generate a few transactions of a database that is either correct or has one kind of bug.
 
-    They take effect one after the other; what they read is mostly of the latest state, of a common
-    older one, or each of its own, with small errors: of what failed, was half done, or is to come.
+    The transactions take effect serially. They read the latest state, a common older one, or one
+    each, with occasional reads of aborted, partial or future writes.
     """
     keys = "xyz"[: rng.choice((1, 2, 2, 3))]
     values = iter(range(1, 100))

@@ -1,6 +1,6 @@
-"""The oracle for histories of a few operations: every order is tried, none of it cleverly.
+"""Brute-force oracle for linearizability, which tries every order of a few operations.
 
-It shares no code with the checkers but the models, and is quick enough for millions of histories.
+It shares only the models with the checkers, and is fast enough for millions of histories.
 """
 
 from __future__ import annotations
@@ -23,7 +23,9 @@ def calls_of(model: Model, operations: Sequence[Operation]) -> list[Call]:
 
 
 def can_be_ordered(model: Model, calls: Sequence[Call]) -> bool:
-    """Say whether some order of the certain calls and of some uncertain ones is lawful."""
+    """Return whether some order of the certain calls and a subset of the uncertain ones is
+    valid.
+    """
     before = [
         sum(1 << n for n, other in enumerate(calls) if other.end < call.start) for call in calls
     ]
@@ -48,9 +50,10 @@ def can_be_ordered(model: Model, calls: Sequence[Call]) -> bool:
 def scribbled(
     rng: random.Random, puts: Sequence[str], takes: Sequence[str], most: int
 ) -> list[Operation]:
-    """Draw a small history of a container of unique values that owes nothing to any order.
+    """Generate a small, arbitrary history of a container of unique values.
 
-    Values are put in once, and taken at most once; times are few, so that many coincide.
+    Each value is inserted once and removed at most once. There are few distinct times, so many
+    coincide.
     """
     count = rng.randrange(1, most + 1)
     span = rng.choice((4, 8, 16, 30))

@@ -1,7 +1,7 @@
-"""Plans made at random from the grammar itself, for properties that must hold of every plan.
+"""Generator of random plans from the grammar, for properties that must hold for every plan.
 
-`plan_texts()` draws a text that parses without a diagnostic, whatever else it may be: every rule of
-plan.lark is used, names mean nothing, texts hold the nastiest characters there are.
+`plan_texts()` generates text that parses without a diagnostic. It uses every rule of plan.lark,
+with meaningless names and hostile strings.
 """
 
 from __future__ import annotations
@@ -75,7 +75,7 @@ _FIXED: dict[tuple[str, str, str], list[str]] = {
     ("function_call_by", "postfix", ""): ["foo"],
     ("stop_policy", "NAME", "THEN"): ["SIGKILL"],
 }
-"""(rule, symbol, the word before it) -> what alone may stand there."""
+"""The only allowed tokens, by rule, symbol and preceding word."""
 
 
 _DECLARATIONS = (
@@ -124,7 +124,7 @@ class Grammar:
             raise LookupError(f"plan.lark has nothing like {strangers}: was it renamed there?")
 
     def strangers(self) -> list[object]:
-        """Return what the tables here speak of and no rule has: it would be drawn like the rest."""
+        """Return the entries of these tables that match no rule of the grammar."""
         places = {
             (method, symbol, word)
             for each in self.rules.values()

@@ -1,4 +1,4 @@
-"""A plan compiled and run in this process: a second, where `planc run` takes several."""
+"""Helper that compiles and runs a plan in this process, which is faster than `planc run`."""
 
 from __future__ import annotations
 

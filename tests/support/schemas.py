@@ -1,4 +1,4 @@
-"""What other tools read, by their own schemas."""
+"""Validators for output formats, which use the consumers' own schemas."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Histories of anything at all: what careless clients of real systems may hand to a judge.
+"""Generator of malformed histories, such as careless clients may record.
 
-Verbs stand with the wrong arguments, answers are of any shape, sets are among them. `python -m
-support.scribbles` prints what all judges say of some, for comparing two runs.
+Operations have wrong arguments, and results have any shape. `python -m support.scribbles` prints
+every checker's result for a sample, to compare two versions.
 """
 
 from __future__ import annotations

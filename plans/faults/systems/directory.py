@@ -16,8 +16,8 @@ from starlette.routing import Route
 async def where(request: Request) -> Response:
     try:
         found = await asyncio.get_running_loop().getaddrinfo(request.path_params["name"], None)
-    except socket.gaierror as trouble:
-        return PlainTextResponse(str(trouble), 503)
+    except socket.gaierror as error:
+        return PlainTextResponse(str(error), 503)
     return PlainTextResponse(found[0][4][0])
 
 

@@ -13,7 +13,7 @@ def complete(history: Any, entries: list[dict[str, Any]]) -> bool:
     for operation in answered:
         assert operation.args[-1] in number, f"there is no entry for {operation}"
     last = 0.0
-    # Who began after another one had ended stands behind it.
+    # A request that began after another one ended comes after it.
     ended = sorted(answered, key=lambda o: number[o.args[-1]])
     for operation in ended:
         assert operation.completed > last, f"the entry of {operation} stands too late"

@@ -1,4 +1,4 @@
-"""The way out of an office: whoever asks here is seen outside under the office's address."""
+"""An office's forward proxy: its requests come from the office's address."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Keys that can be watched: every write is an event with a revision, told in that order."""
+"""Keys that can be watched: every write is an event with a revision, delivered in that order."""
 
 from __future__ import annotations
 
@@ -33,15 +33,15 @@ class Events:
             if self.first + len(self.log) > revision + 1:
                 break
             await asyncio.sleep(0.01)
-        # Right: from the one after `revision` on, which was told already.
-        told = revision if "tells_twice" in self.planted else revision + 1
-        found = self.log[max(told - self.first, 0) :]
+        # Right: from the one after `revision` on, which was already delivered.
+        first_new = revision if "tells_twice" in self.planted else revision + 1
+        found = self.log[max(first_new - self.first, 0) :]
         # Right: in the order of their revisions.
         return found[::-1] if "newest_first" in self.planted else found
 
 
 class Watcher:
-    """A client that remembers how far it was told, and asks again from there."""
+    """A client that remembers its last revision, and resumes from there."""
 
     def __init__(self, endpoint: Any) -> None:
         self.http = httpx.AsyncClient(base_url=f"http://{endpoint.address}:{endpoint.port}")

@@ -61,10 +61,10 @@ class Gossip:
     async def gossip(self) -> None:
         while True:
             await asyncio.sleep(PERIOD)
-            told = {"sets": {k: sorted(v) for k, v in self.sets.items()}, "counts": self.counts}
+            state = {"sets": {k: sorted(v) for k, v in self.sets.items()}, "counts": self.counts}
             for other in list(self.others):
                 try:
-                    await self.http.post(f"{other}/hear", json=told)
+                    await self.http.post(f"{other}/hear", json=state)
                 except httpx.HTTPError:
                     # Right: who was not there may be there the next time.
                     if "gives_up" in self.planted:

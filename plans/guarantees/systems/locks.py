@@ -42,7 +42,7 @@ class Locks:
             raise Refused(f"{owner} does not hold {lock}")
         self.leases.pop(lock, None)
         # Right: tokens grow for ever.
-        if "counts_anew" in self.planted:
+        if "resets_tokens" in self.planted:
             self.tokens.pop(lock, None)
         return True
 

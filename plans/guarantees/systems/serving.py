@@ -1,7 +1,7 @@
 """What the systems of this folder share: an object's methods, served as JSON over HTTP.
 
 POST /NAME with a JSON object calls the method NAME with these arguments. What it returns is the
-answer; `Refused` is told as 409: it certainly did not happen.
+answer; `Refused` is sent as 409: it certainly did not happen.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-"""A backend behind the balancer: says who it is, after as long as it was told to think.
+"""A backend behind the balancer: responds with its name after a configured delay.
 
-It can be told to fall ill (PUT /health/503), which its health check then says; requests are
+It can be made unhealthy (PUT /health/503), which its health check then says; requests are
 answered all the same, so that one which still comes here is seen. On a port of its own an agent
 tells the balancer what share of its work this backend can take: the scarcest of its resources,
 and how fast it has been of late.
@@ -36,7 +36,7 @@ class Backend:
                 path = target.partition("?")[0].strip("/").split("/")
                 status, body = await self.answer(method, path)
                 length = f"content-length: {len(body)}\r\n"
-                writer.write(f"HTTP/1.1 {status} Told\r\n{length}\r\n{body}".encode())
+                writer.write(f"HTTP/1.1 {status} Status\r\n{length}\r\n{body}".encode())
                 await writer.drain()
         except (asyncio.IncompleteReadError, ConnectionError):
             pass
@@ -70,10 +70,10 @@ class Backend:
 
     async def report(self, _: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         """Answer HAProxy's agent check: the share of its weight that this server can bear."""
-        writer.write(f"{self.ability()}\n".encode())
+        writer.write(f"{self.capacity()}\n".encode())
         writer.close()
 
-    def ability(self) -> str:
+    def capacity(self) -> str:
         # Right: the scarcest resource decides, and a slow backend bears less than a fast one.
         share = min(*self.free.values(), round(100 * FAST / max(self.pace, FAST)))
         if "boasts" in self.planted:

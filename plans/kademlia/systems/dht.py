@@ -4,7 +4,7 @@ SET key value   -> OK, or NO when no other node is known that could keep it
 GET key         -> the value, or NONE
 KNOWN           -> how many nodes of its own zone its routing table holds, and how many others
 
-A node joins through whoever it was told of, and does so again and again: the library forgets who
+A node joins through its bootstrap peers, and does so again and again: the library forgets who
 did not answer once, and by itself looks for lost neighbours once in an hour.
 """
 
@@ -27,7 +27,7 @@ REPLICAS = 8
 AT_ONCE = 100
 """Questions that a node answers at the same time."""
 REJOIN = 2.0
-"""Seconds between two visits to somebody this node was told of at its start."""
+"""Seconds between two visits to one of this node's bootstrap peers."""
 
 
 class Lines:

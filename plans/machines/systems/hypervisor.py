@@ -59,7 +59,7 @@ class Host:
         # Right: what was promised to one machine is not promised to another.
         if used + memory > self.memory and "overbooks" not in self.planted:
             raise Refused(f"no memory left: {used} of {self.memory} MiB are taken")
-        # Right: whoever waits for a guest is told as soon as it is up.
+        # Right: whoever waits for a guest is notified as soon as it is up.
         glance = 10.0 if "dozes" in self.planted else 0.02
         machine = Machine(name, memory, self.folder / name, glance)
         self.machines[name] = machine
@@ -215,7 +215,7 @@ class Host:
                 if machine.monitor:
                     await machine.arrived()
                     # Right: it goes on where it was.
-                    if "starts_anew" in self.planted:
+                    if "reboots_on_arrival" in self.planted:
                         await machine.end()
                         await machine.boot()
                     elif state == "running":

@@ -101,7 +101,7 @@ class Fleeting(Orders):
     storage = StorageType.MEMORY
 
 
-async def _quiet(trouble: Exception) -> None:
+async def _quiet(error: Exception) -> None:
     """The operations themselves tell what went wrong."""
 
 

@@ -1,7 +1,7 @@
 """A peer that sends messages straight to others: each arrives once, and in the order of sending.
 
 Between two peers a message is a line `SENDER NUMBER SIZE` and its body. The receiver answers `+`
-for every piece that it gets and `!` for the whole. Who hears nothing for a while connects anew and
+for every piece that it gets and `!` for the whole. Who hears nothing for a while connects again and
 sends the message again; by its number the receiver knows whether it has it.
 """
 
@@ -30,7 +30,7 @@ class Peer:
         self.planted: frozenset[str] = node.planted
         self.peers = {peer.name: (peer.address, peer.ports["peer"]) for peer in node.peers}
         self.patience = HASTE if "hasty" in node.planted else PATIENCE
-        # Whoever starts anew goes on with higher numbers.
+        # Whoever starts again goes on with higher numbers.
         self.numbers = itertools.count(time.time_ns())
         self.outboxes: dict[str, asyncio.Queue[tuple[int, bytes]]] = {}
         self.inbox: deque[bytes] = deque()

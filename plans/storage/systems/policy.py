@@ -1,4 +1,4 @@
-"""What a tiered store is told: its tiers from fast to cheap, what they cost, when objects move."""
+"""The policy of a tiered store: its tiers from fast to cheap, what they cost, when objects move."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""An object store with tiers: what is read often lies on a fast machine, the rest on a cheap one.
+"""An object store with tiers: what is read often is on a fast machine, the rest on a cheap one.
 
 The tiers are other machines (`shelf.py`). An object is a blob of its own for each version. To write
 or to move one is the same: the new blob first, then the index, then the old blob goes. So whatever
@@ -165,7 +165,7 @@ class Tiers:
             self.index.load()
         except (FileNotFoundError, Damaged):
             # Right: what the tiers have is still there.
-            if "begins_anew" not in self.planted:
+            if "starts_empty" not in self.planted:
                 await self.rebuild()
         self.ready = True
         while True:

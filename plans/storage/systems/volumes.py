@@ -1,4 +1,4 @@
-"""A replicated store of blocks: each lies on three machines, and is checked whenever it is read.
+"""A replicated store of blocks: each is on three machines, and is checked whenever it is read.
 
 No leader. The copies of a block belong on the three machines that rank first for its key among
 those that answer. A write is acknowledged when three machines have synced it; so whoever hears of
@@ -162,9 +162,9 @@ class Volume:
             for key in keys[turn : turn + CHECKED]:
                 await self.look(key, self.held.get(key, ""))
             turn = turn + CHECKED if turn + CHECKED < len(keys) else 0
-            # Right: a copy that is lost is made anew before the next one is.
-            if "never_mends" not in self.planted:
-                await self.mend()
+            # Right: a copy that is lost is made again before the next one is.
+            if "never_repairs" not in self.planted:
+                await self.repair()
                 await self.settle()
 
     async def settle(self) -> None:
@@ -174,7 +174,7 @@ class Volume:
                 await self.read(key)
                 self.damaged.discard(key)
 
-    async def mend(self) -> None:
+    async def repair(self) -> None:
         """Copy what is missing where it belongs, and drop what others have in its place."""
         try:
             answers = await self.ask_all("held")

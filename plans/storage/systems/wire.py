@@ -15,7 +15,7 @@ Answer = Callable[..., Awaitable[bytes | None]]
 Connection = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
 LARGEST = 4 * 1024 * 1024
-"""Bytes that may wait to be read before the sender is told to wait."""
+"""Bytes that may wait to be read before the sender must wait."""
 
 
 class Wire:

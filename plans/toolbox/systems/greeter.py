@@ -1,4 +1,4 @@
-"""A small program that greets over HTTP: started by a command, told by its environment and a file.
+"""A small program that greets over HTTP: started by a command, configured by its environment and a file.
 
 greeter.py ADDRESS PORT FOLDER [--rude]: GREETING is in the environment, greeter.json in FOLDER.
 """
@@ -22,8 +22,8 @@ class Greeter(BaseHTTPRequestHandler):
             self.answer(f"greetings_total {SERVED['greetings']}\n")
             return
         SERVED["greetings"] += 1
-        told = json.loads(Path(sys.argv[3], "greeter.json").read_text())
-        name = "you" if "--rude" in sys.argv else told["name"]
+        settings = json.loads(Path(sys.argv[3], "greeter.json").read_text())
+        name = "you" if "--rude" in sys.argv else settings["name"]
         self.answer(f"{os.environ['GREETING']}, {name}!")
 
     def answer(self, text: str) -> None:

@@ -94,8 +94,8 @@ def application(worker: Worker) -> Starlette:
             return JSONResponse({"value": await worker.number()})
         try:
             done = await worker.increment()
-        except httpx.HTTPError as trouble:
-            return JSONResponse({"error": repr(trouble)}, status_code=503)
+        except httpx.HTTPError as error:
+            return JSONResponse({"error": repr(error)}, status_code=503)
         return JSONResponse({"ok": done}, status_code=200 if done else 409)
 
     async def status(request: Request) -> Response:

@@ -1,4 +1,4 @@
-"""A watcher of etcd's history: what a client is told that begins to watch at an old revision.
+"""A watcher of etcd's history: the events of a client that begins to watch at an old revision.
 
 Over the JSON gateway, where a watch is a response that does not end: one JSON text a line.
 """
@@ -18,9 +18,9 @@ class Watcher:
         self._http = httpx.AsyncClient(base_url=url, timeout=5)
 
     async def watch(self, k: str, revision: int, until: str) -> list[dict[str, Any]]:
-        """Return what is told of a key from a revision on, up to the event of a last value."""
+        """Return the events of a key from a revision on, up to the event of a last value."""
         wanted = {"key": _coded(k), "start_revision": revision}
-        told: list[dict[str, Any]] = []
+        events: list[dict[str, Any]] = []
         async with self._http.stream(
             "POST", "/v3/watch", json={"create_request": wanted}
         ) as response:
@@ -29,9 +29,9 @@ class Watcher:
                 if result.get("canceled"):
                     raise RuntimeError(f"cancelled: {result}")
                 for event in result.get("events", ()):
-                    told.append(_readable(event))
-                    if told[-1]["value"] == until:
-                        return told
+                    events.append(_readable(event))
+                    if events[-1]["value"] == until:
+                        return events
         raise ConnectionError("the watch ended")
 
     async def close(self) -> None:

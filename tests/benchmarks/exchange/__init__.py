@@ -1,7 +1,7 @@
-"""One exchange, told to several simulators: a leader, four followers, a client.
+"""One message exchange, implemented for several simulators: a leader, four followers and a client.
 
-The leader sends a heartbeat to each follower every 50 ms and has it answered. The client asks for
-an operation every 10 ms; the leader sends it to all followers and answers when two of them did.
+The leader sends each follower a heartbeat every 50 ms, and the follower responds. The client sends
+an operation every 10 ms. The leader forwards it to all followers, and responds when two have.
 """
 
 HEARTBEAT = 0.05
@@ -11,4 +11,4 @@ OPERATION = 0.01
 FOLLOWERS = 4
 QUORUM = 2
 LATENCY = (0.000_2, 0.001)
-"""Least and greatest seconds that a message travels."""
+"""Minimum and maximum latency of a message, in seconds."""

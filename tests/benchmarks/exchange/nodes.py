@@ -1,4 +1,4 @@
-"""The exchange between six simulated machines of planc: followers are nodes, over the network."""
+"""The exchange on planc's simulator, with six hosts and a simulated network."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ class FarLeader(streams.Leader):
 
 
 async def exchange(world: World, seconds: float) -> streams.Counts:
-    """Run for so many seconds of the world's time; the leader runs on a machine of its own."""
+    """Run for the given virtual time, with the leader on its own host."""
     placements = [
         world.place(f"n{number}", {"peer": streams.PORT}) for number in range(1, FOLLOWERS + 1)
     ]

@@ -1,4 +1,4 @@
-"""The exchange as SimPy processes: generators, stores, and a time-out for a message's way."""
+"""The exchange as SimPy processes, with stores as inboxes and timeouts as latency."""
 
 from __future__ import annotations
 

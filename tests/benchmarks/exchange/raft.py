@@ -26,7 +26,7 @@ PARAMETERS = {
 
 
 class Connection:
-    """As little of an HTTP client as asking takes, so that the store is what is measured."""
+    """A minimal HTTP client, so that the benchmark measures the store."""
 
     def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self.reader, self.writer = reader, writer

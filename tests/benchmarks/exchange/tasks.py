@@ -1,4 +1,4 @@
-"""The exchange as plain asyncio tasks: queues, and `call_later` for a message's way."""
+"""The exchange as asyncio tasks, with queues as inboxes and `call_later` as latency."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ Message = tuple[str, int, int]
 
 
 class Net:
-    """An inbox per node, and messages on their way to them."""
+    """One inbox per node, and the messages in flight."""
 
     def __init__(self) -> None:
         self.loop = asyncio.get_running_loop()

@@ -1,1 +1,1 @@
-"""Parts of the benchmark of the network lab: sides, traffic, times."""
+"""Parts of the test network benchmark: peers, traffic and timing."""

@@ -1,4 +1,4 @@
-"""Functions in processes of their own, and in a network namespace: their results come back."""
+"""Helpers that run a function in a child process or a network namespace, and return its result."""
 
 from __future__ import annotations
 
@@ -26,9 +26,9 @@ def in_network(network: int, work: Callable[[], Any]) -> Any:
 
 @contextlib.contextmanager
 def started(network: int, work: Callable[[], Any]) -> Iterator[Callable[[], Any]]:
-    """Run something beside the block; the value is a function that waits for the result.
+    """Run a function concurrently with the block, and yield a function that waits for its result.
 
-    What has not ended by the end of the block is killed.
+    The process is killed when the block ends.
     """
     pid, reading = _fork(network, work)
     waited = False

@@ -1,4 +1,4 @@
-"""How late the faults of a plan begin: the plan's own time beside that of its events."""
+"""Measurement of how late the faults of a plan begin."""
 
 from __future__ import annotations
 
@@ -32,7 +32,9 @@ async def main(node):
 
 
 def lateness(count: int, every: float) -> tuple[list[float], list[float]]:
-    """Return how many seconds later than the promptest partitions began, and were proved."""
+    """Return the lag of each partition's start and of its verification, relative to the
+    earliest.
+    """
     due = [0.2 + number * every for number in range(count)]
     lines = [
         f"    at {round(at * 1000)}ms partition few.n1 | few.n2 for {round(every * 500)}ms"

@@ -1,6 +1,6 @@
-"""The networks that are compared: the lab, what `ip` makes, and proxies between client and server.
+"""The networks to compare: planc's, one built with `ip`, and proxies between client and server.
 
-Each side is made in namespaces of its own, in a process of its own, and is gone with it.
+Each has its own namespaces and process, and disappears with that process.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from planc_runtime.linux.netns.traffic_steering import Steering
 
 PORT, PROXY_PORT, TOXIPROXY_PORT = 8000, 9000, 8474
 DELAY = 0.002
-"""Seconds there and back, of delayed pairs."""
+"""Round-trip delay of a slowed pair, in seconds."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,7 +75,7 @@ def ip(script: dict[str | None, list[str]]) -> None:
 
 
 def private_names() -> None:
-    """Let names of namespaces that `ip` makes be nobody else's, and go with this process."""
+    """Make the names of `ip`'s namespaces private to this process."""
     os.makedirs("/run/netns", exist_ok=True)
     ctypes.CDLL(None).mount(b"tmpfs", b"/run/netns", b"tmpfs", 0, None)
 
@@ -93,19 +93,19 @@ def bare_bridge() -> Iterator[Pair]:
 
 @contextlib.contextmanager
 def clean_pair() -> Iterator[Pair]:
-    """Two hosts of the lab, with a trouble on the link of another pair."""
+    """Two hosts of the test network, with a fault on the link of another pair."""
     yield from _lab_pair([(("c", "a"), {"delay": DELAY})])
 
 
 @contextlib.contextmanager
 def delayed_pair() -> Iterator[Pair]:
-    """Two hosts of the lab that are half of DELAY away from each other, both ways."""
+    """Two hosts of the test network, with half of DELAY in each direction."""
     half = {"delay": DELAY / 2}
     yield from _lab_pair([(("a", "b"), half), (("b", "a"), half)])
 
 
 def shaped(rule: dict[str, float]) -> Side:
-    """Two hosts of the lab, with a rule on the way from client to server."""
+    """Two hosts of the test network, with a rule on the link from client to server."""
 
     @contextlib.contextmanager
     def side() -> Iterator[Pair]:

@@ -1,4 +1,4 @@
-"""How long it takes to bring so many hosts up and down, and to lay and heal a partition."""
+"""Measurement of the time to create and remove hosts, and to inject and heal a partition."""
 
 from __future__ import annotations
 
@@ -19,11 +19,13 @@ from planc_runtime.linux.netns.bridge import Bridge
 from planc_runtime.linux.netns.rpc_server import ROOT, enter_namespaces
 
 Seconds = tuple[float, float]
-"""Of coming and of going."""
+"""Set-up and tear-down times."""
 
 
 def by_lab(count: int) -> Seconds:
-    """The lab: namespaces held by descriptors, which let go of all when they are closed."""
+    """Measure planc's test network, whose namespaces disappear when their descriptors are
+    closed.
+    """
     enter_namespaces(ROOT)
     began = time.perf_counter()
     hub = Bridge()
@@ -89,8 +91,8 @@ def no_docker() -> str:
             change = 'CMD ["/wait"]'
             load = ["docker", "import", "--change", change, "-", _IMAGE]
             subprocess.run(load, input=packed, check=True, capture_output=True)
-    except (OSError, subprocess.CalledProcessError) as trouble:
-        return f"no image of a program that waits: {trouble}"
+    except (OSError, subprocess.CalledProcessError) as error:
+        return f"no image of a program that waits: {error}"
     return ""
 
 
@@ -102,7 +104,7 @@ def _docker(*words: str) -> None:
 
 
 def cuts(hosts: int, times: int) -> dict[str, list[Seconds]]:
-    """Lay and heal a partition of half the hosts from the other half, by the lab and by `nft`."""
+    """Inject and heal a partition into halves, with planc and with `nft`."""
     enter_namespaces(ROOT)
     hub = Bridge()
     names = [hub.add(f"h{number}").name for number in range(hosts)]
@@ -131,7 +133,7 @@ def cuts(hosts: int, times: int) -> dict[str, list[Seconds]]:
 
 
 def proved_cuts(hosts: int, times: int) -> list[Seconds]:
-    """Lay and heal the same partition as a scenario does, with the proof of each."""
+    """Inject and heal the same partition as a scenario does, including the verification."""
     names = [f"h{number}" for number in range(hosts)]
     half = hosts // 2
     forth = {(a, b) for a in names[:half] for b in names[half:]}

@@ -1,4 +1,4 @@
-"""Traffic between two hosts: how much, how soon, how late, how much of it lost."""
+"""Measurement of throughput, latency and loss between two hosts."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def _listening() -> socket.socket:
 
 
 def _accepted() -> socket.socket:
-    """Return the first connection over which anything is said: others only knock."""
+    """Return the first connection that carries data. The others are probes."""
     listener = _listening()
     while True:
         connection, _ = listener.accept()

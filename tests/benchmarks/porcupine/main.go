@@ -8,7 +8,7 @@
 // 0 is a read of `value` (-1: nothing), 1 a write, 2 a cas from `old` to `value`, 3 one that
 // answered that it found another value. A return of -1 means that the outcome is unknown; such an
 // operation returns after all others. It prints one line each time: the verdict, the seconds by the
-// clock, the seconds of processor time, and by how many MiB the memory that it holds grew at most.
+// clock, the CPU seconds, and by how many MiB the memory that it holds grew at most.
 package main
 
 import (
@@ -83,16 +83,16 @@ func read() []porcupine.Operation {
 	var history []porcupine.Operation
 	lines := bufio.NewScanner(os.Stdin)
 	for lines.Scan() {
-		var told [7]int
+		var numbers [7]int
 		for place, word := range strings.Fields(lines.Text()) {
 			number, err := strconv.Atoi(word)
 			if err != nil {
 				panic(err)
 			}
-			told[place] = number
+			numbers[place] = number
 		}
-		process, kind, key, value, old := told[0], told[1], told[2], told[3], told[4]
-		call, end := int64(told[5]), int64(told[6])
+		process, kind, key, value, old := numbers[0], numbers[1], numbers[2], numbers[3], numbers[4]
+		call, end := int64(numbers[5]), int64(numbers[6])
 		unknown := end < 0
 		if unknown {
 			end = math.MaxInt64

@@ -1,1 +1,1 @@
-"""How long clusters of three take to come up: by planc, and the same servers started by hand."""
+"""Measurement of the start-up time of three-node clusters, with planc and by hand."""

@@ -1,7 +1,6 @@
-"""The servers of a cluster as somebody starts them in a shell: on 127.0.77.N, nothing around them.
+"""Clusters started as in a shell, on 127.0.77.N and without isolation.
 
-Programs and their flags are those of the plans' own services; what is waited for is what the plans
-wait for.
+They use the same programs, flags and readiness conditions as the plans.
 """
 
 from __future__ import annotations

@@ -47,7 +47,7 @@ class Took(NamedTuple):
     up: float
     """From the start of the first node to the end of the waiting, which ends the scenario."""
     whole: float
-    """With the network and the warden before, and the end of everything after it."""
+    """Including the set-up of the network and the supervisor, and the tear-down."""
 
 
 def bring_up(name: str, backend: str, folder: Path) -> Took:

@@ -1,4 +1,4 @@
-"""Puts the reference store on the import path, and builds towns of its nodes."""
+"""Fixtures that import the reference store and build in-memory clusters of it."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from raft_town import Build, Town  # noqa: E402
 
 @pytest.fixture
 def build(tmp_path: Path) -> Iterator[Build]:
-    """Build a town of nodes named by single letters, started unless told otherwise."""
+    """Build a cluster whose nodes have one-letter names. The nodes are started by default."""
     towns: list[Town] = []
 
     def make(names: str = "abc", *planted: str, seed: int = 0, **timing: Any) -> Town:

@@ -1,7 +1,7 @@
-"""Nodes of the reference store without clock, network or process: a test plays the schedule.
+"""In-memory cluster of the reference store, without clock, network or processes.
 
-`Town` holds the cores of a few nodes and every message that is under way. A test, or chance, says
-which message arrives next, which is lost, who crashes and how time goes on.
+`MemoryCluster` holds the nodes' cores and the messages in flight. A test, or a random generator,
+decides which message arrives or is lost, which node crashes, and how time advances.
 """
 
 from __future__ import annotations
@@ -34,9 +34,9 @@ class Town:
         self.asks: list[tuple[str, str, Request]] = []
         self.replies: list[tuple[str, str, Request, Reply]] = []
         self.leaders: dict[int, set[str]] = {}
-        """Term -> who led in it."""
+        """The leader of each term."""
         self.committed: dict[int, tuple[int, str]] = {}
-        """Index -> term and text of what some node applied there first."""
+        """The term and text of the first entry applied at each index."""
 
     # --- nodes ---
 
@@ -96,7 +96,7 @@ class Town:
         self.settle(name)
 
     def ask(self, at: int, *, keep: bool = False) -> None:
-        """Deliver a request; `keep` leaves a duplicate under way."""
+        """Deliver a request. `keep` leaves a duplicate in flight."""
         source, target, ask = self.asks[at] if keep else self.asks.pop(at)
         if target in self.rafts:
             reply = self.rafts[target].handle(ask, self.now)

@@ -1,8 +1,4 @@
-"""Each planted bug of the core has a schedule that the right code survives and the bug does not.
-
-The schedules are the short ones that a paper would print; a schedule that no longer tells the two
-apart fails its test from either side.
-"""
+"""Each planted bug of the core has a schedule that fails with the bug and passes without it."""
 
 from __future__ import annotations
 
@@ -328,7 +324,7 @@ def a_snapshot_is_taken_with_a_write_under_way(build: Build, *bugs: str) -> None
 
 
 @pytest.mark.parametrize("bug", sorted(SCHEDULES))
-def test_the_schedule_tells_right_from_wrong(build: Build, bug: str) -> None:
+def test_the_schedule_fails_only_with_the_bug(build: Build, bug: str) -> None:
     SCHEDULES[bug](build)
     with pytest.raises((AssertionError, IndexError)):
         SCHEDULES[bug](build, bug)

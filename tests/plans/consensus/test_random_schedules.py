@@ -1,7 +1,7 @@
-"""Safety under schedules drawn by chance: any order, loss, duplication, crash and restart.
+"""The Raft core is safe under random reordering, loss, duplication, crashes and restarts.
 
-What must hold is checked by `Town` after every step: one leader a term, and no two nodes that
-apply different entries at one index. Each bug of the core breaks one of them within a few draws.
+`MemoryCluster` checks two invariants after every step: each term has one leader, and no two nodes
+apply different entries at one index. Each bug of the core violates one within a few examples.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ STEPS = 400
 
 
 def play(town: Town, rng: random.Random, steps: int) -> None:
-    """Take steps drawn by chance; every assertion of the town is a safety property."""
+    """Take random steps. Every assertion of the cluster is a safety property."""
     for number in range(steps):
         draw = rng.random()
         if draw < 0.45 and town.asks:

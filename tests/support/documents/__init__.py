@@ -1,1 +1,1 @@
-"""The documentation as tests see it: its code blocks, and how each of them is run."""
+"""Reader and runners for the code blocks of the manual."""

@@ -1,4 +1,4 @@
-"""Blocks that are run by themselves: pieces of plans, Python, settings, data."""
+"""Runners for self-contained blocks: plan fragments, Python, settings and data."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _SERVICE = ("command", "cwd", "env", "file", "hook", "needs", "param", "plant", 
 
 
 def plan(block: Block) -> None:
-    """Parse a plan, or a piece of one where its first word says it could stand."""
+    """Parse a plan, or a fragment in the context that its first word implies."""
     _, found = parse(from_text(CONTEXTS[_context(block.text)].format(block.text)))
 
     assert found == [], f"{block.place}: {found}"
@@ -38,19 +38,21 @@ def _context(text: str) -> str:
         return "file"
     if word in _SERVICE:
         return "service"
-    # `allow` and `let` stand in scenarios, too; in the first column both are declarations.
+    # `allow` and `let` also occur in scenarios. In the first column, both are declarations.
     return "declaration" if word in _DECLARATIONS else "statement"
 
 
 def python(block: Block) -> None:
-    """Execute a script; a file of a page's project is only read here, its story runs it."""
+    """Execute a script. A file of the page's project is only parsed here, and runs with its
+    page.
+    """
     code = compile(ast.parse(block.text), block.place, "exec")
     if not block.title:
         exec(code, {"__name__": "documentation"})
 
 
 def data(block: Block) -> None:
-    """Read data; what holds words of planc.yaml must be one without mistakes."""
+    """Parse data. A block that uses keys of planc.yaml must be a valid configuration."""
     found = _READERS[block.language](block.text)
     ours = block.title in ("", "planc.yaml")
     if ours and isinstance(found, dict) and found.keys() & set(File.model_fields):
@@ -68,4 +70,4 @@ RUNNERS: dict[str, Callable[[Block], None]] = {
     "python": python,
     **dict.fromkeys(_READERS, data),
 }
-"""What is done with a block of each language; a page's story does more with those it knows."""
+"""The runner for each language."""

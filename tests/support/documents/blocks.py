@@ -1,13 +1,13 @@
-"""Code blocks of the documentation: where they stand, what they are, how they are to be run.
+"""Reader for the code blocks of the manual and their annotations.
 
-A page is plain Markdown. What its blocks need beyond their language stands around them:
+A page is plain Markdown. These annotations say how a block runs:
 
     ```plan title="plans/first.plan"     the block is a file of the page's project
-    <!-- status: 1 -->                   the commands of the next console block end with this
-    <!-- needs: go -->                   the page's story is skipped where this program is missing
-    <!-- digits: any -->                 what the next block shows is one run of a changing system
-    <!-- brings: plans/x as y -->        a folder of the repository that the project has already
-    <!-- not run: REASON -->             the next block is not run, and why
+    <!-- status: 1 -->                   the exit status of the next console block's commands
+    <!-- needs: go -->                   the page is skipped if this program is missing
+    <!-- digits: any -->                 the numbers in the next block vary between runs
+    <!-- brings: plans/x as y -->        a folder of the repository to copy into the project
+    <!-- not run: REASON -->             the next block is not run, for this reason
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from markdown_it.token import Token
 
 ROOT = Path(__file__).parents[3]
 GENERATED = re.compile("<!-- Made from |This page is made from")
-"""What a page says that is made from data; the tests of its generator run its examples."""
+"""The marker of a generated page, whose examples its generator's tests run."""
 
 _WITH_FIGURES = ("docs/internals/", "docs/decisions/")
 _REMARK = re.compile(r"<!--\s*(status|needs|brings|digits|not run):\s*(.+?)\s*-->", re.DOTALL)
@@ -45,7 +45,7 @@ class Block:
 
     @property
     def is_figure(self) -> bool:
-        """Say whether it is a drawing in words: indented, where the inside is explained."""
+        """Return whether the block is an indented text diagram in the internals."""
         return not self.language and self.page.startswith(_WITH_FIGURES)
 
     @property

@@ -1,9 +1,8 @@
-"""Make the pictures of the documentation anew, from the runs that its pages tell of.
+"""Generator of the manual's screenshots, from the runs that its pages describe.
 
     PYTHONPATH=tests python -m support.documents.pictures
 
-Needs Chromium. The story of a page is told up to its picture, and what the report looks like then
-is the picture.
+It needs Chromium. It runs each page up to its picture, and takes a screenshot of the report.
 """
 
 from __future__ import annotations
@@ -27,7 +26,7 @@ class Picture:
     name: str
     page: str
     until: str
-    """A text of the first block that is not told before the picture is taken."""
+    """Text from the first block that does not run before the screenshot."""
     report: str
     size: tuple[int, int]
 

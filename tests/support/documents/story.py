@@ -1,7 +1,7 @@
-"""A page as a story: its files are written, its commands are run, in one project, in its order.
+"""Runner for a whole page: it writes the page's files and runs its commands in one project.
 
-What a command prints is held against what the page shows. Spaces count once, times not at all; a
-line `...` stands for any lines, and … for anything within a line.
+The output of each command is compared with the page. Repeated spaces and durations are ignored. A
+line `...` matches any lines, and … matches anything within a line.
 """
 
 from __future__ import annotations
@@ -100,7 +100,7 @@ def _plain(line: str) -> str:
 
 
 def _environment(here: Path) -> dict[str, str]:
-    """Return what a reader's shell would have, without what the tests say to their children."""
+    """Return a reader's environment, without the variables that the tests set."""
     ours = {
         name: text
         for name, text in os.environ.items()

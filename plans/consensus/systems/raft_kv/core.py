@@ -1,6 +1,6 @@
 """Raft, and nothing else: what happens to a node when a request, an answer or time arrives.
 
-No input, no output, no clock of its own: every method is told the time, changes the node's state
+No input, no output, no clock of its own: every method receives the time, changes the node's state
 and leaves requests for others in `outbox`. Whoever drives it must store `term`, `voted_for` and
 `log` before anything that the call led to leaves the node. The same inputs give the same state, so
 that every schedule of the paper can be played by a test.
@@ -247,7 +247,7 @@ class Raft:
             if self.log.term(index) != self.term and "commit_old_term" not in self.planted:
                 return
             holders = {p for p, progress in self._progress.items() if progress.match >= index}
-            # Right: a majority stores it before anybody is told, and nobody waits for the others.
+            # Right: a majority stores it before it is acknowledged, and nobody waits for the others.
             if "waits_for_all" in self.planted and not holders.issuperset(
                 set(self.members) - {self.name}
             ):
@@ -271,7 +271,7 @@ class Raft:
             return AppendReply(self.term, False, hint=self._hint(ask.prev_index))
         self._take(ask)
         checked = ask.prev_index + len(ask.entries)
-        # Right: what lies behind the entries just checked may differ from the leader's.
+        # Right: the log after the entries just checked may differ from the leader's.
         if "commit_past_match" in self.planted:
             checked = self.log.last_index
         # Right: a follower applies what the leader has committed, and no more.

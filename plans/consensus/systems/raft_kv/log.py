@@ -19,7 +19,7 @@ class Log:
         self.changed_from: int | None = None
         """Everything from this index on differs from what is stored; None when nothing does."""
         self.rewritten = False
-        """The beginning changed too: the stored log has to be written anew."""
+        """The beginning changed too: the stored log has to be written again."""
 
     @property
     def last_index(self) -> int:

@@ -32,7 +32,7 @@ class PeerInfo(Protocol):
 
 
 class NodeInfo(Protocol):
-    """What a node is told when it is started."""
+    """The settings of a node."""
 
     @property
     def name(self) -> str: ...
@@ -206,7 +206,7 @@ class KvNode:
             call.add_done_callback(self._calls.discard)
 
     def _set_timer(self) -> None:
-        """Wake up when the core is due; a timer that is early costs less than one set anew."""
+        """Wake up when the core is due; a timer that is early costs less than one set again."""
         if self._timer is None or self._timer.when() > self.raft.due:
             if self._timer is not None:
                 self._timer.cancel()

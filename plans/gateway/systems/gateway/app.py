@@ -82,14 +82,14 @@ class Refused(Exception):
 
 class Gateway:
     def __init__(self, node: Any) -> None:
-        self.told = told = Settings(**node.params)
+        self.settings = settings = Settings(**node.params)
         self.planted = planted = node.planted
-        self.vault = Vault(node.data / "vault", bytes.fromhex(told.key), planted)
+        self.vault = Vault(node.data / "vault", bytes.fromhex(settings.key), planted)
         self.audit = Audit(node.data / "audit.log", self.vault, planted)
-        self.tokens = Tokens(told.token_life, told.key_grace, planted)
-        self.limits = Limits(told.rate, planted)
-        self.desk = Desk(told.seats, told.waiting, planted)
-        self.breaker = Breaker(told.recovery, 5, told.pause, told.ramp, planted)
+        self.tokens = Tokens(settings.token_life, settings.key_grace, planted)
+        self.limits = Limits(settings.rate, planted)
+        self.desk = Desk(settings.seats, settings.waiting, planted)
+        self.breaker = Breaker(settings.recovery, 5, settings.pause, settings.ramp, planted)
         self.cache: dict[tuple[str, ...], Any] = {}
         self.http = httpx.AsyncClient(timeout=0.3)
 
@@ -133,7 +133,7 @@ class Gateway:
         # Right: the address of the connection. Anybody can write a header.
         if "believes_forwarded" in self.planted:
             address = request.headers.get("x-forwarded-for", address)
-        return address == urlsplit(self.told.office).hostname
+        return address == urlsplit(self.settings.office).hostname
 
     # --- documents ---
 
@@ -205,13 +205,15 @@ class Gateway:
 
     async def report(self, request: Request) -> Response:
         async with self.desk.seat():
-            pages = bytes(self.told.report_size)
-            await asyncio.sleep(self.told.work)
+            pages = bytes(self.settings.report_size)
+            await asyncio.sleep(self.settings.work)
         return JSONResponse({"ok": True, "size": len(pages)})
 
     async def quote(self, request: Request) -> Response:
         async def ask() -> Any:
-            return (await self.http.get(f"{self.told.exchange}/quote")).raise_for_status().json()
+            return (
+                (await self.http.get(f"{self.settings.exchange}/quote")).raise_for_status().json()
+            )
 
         try:
             return JSONResponse(await self.breaker.ask(ask))
@@ -220,7 +222,7 @@ class Gateway:
 
     async def exchange_is_healthy(self) -> bool:
         try:
-            return (await self.http.get(f"{self.told.exchange}/health")).is_success
+            return (await self.http.get(f"{self.settings.exchange}/health")).is_success
         except httpx.HTTPError:
             return False
 
@@ -231,20 +233,20 @@ class Gateway:
     # --- all together ---
 
     def application(self) -> Starlette:
-        async def refused(request: Request, trouble: Exception) -> Response:
-            status = {NotLetIn: 401, Busy: 503, Damaged: 500}.get(type(trouble))
-            words = {Busy: "too busy", Damaged: "this document is damaged"}.get(type(trouble))
-            status = trouble.status if isinstance(trouble, Refused) else status
-            return JSONResponse({"error": words or str(trouble)}, status or 500)
+        async def refused(request: Request, error: Exception) -> Response:
+            status = {NotLetIn: 401, Busy: 503, Damaged: 500}.get(type(error))
+            words = {Busy: "too busy", Damaged: "this document is damaged"}.get(type(error))
+            status = error.status if isinstance(error, Refused) else status
+            return JSONResponse({"error": words or str(error)}, status or 500)
 
-        async def exhausted(request: Request, trouble: Exception) -> Response:
-            code = trouble.errno if isinstance(trouble, OSError) else errno.ENOMEM
+        async def exhausted(request: Request, error: Exception) -> Response:
+            code = error.errno if isinstance(error, OSError) else errno.ENOMEM
             if code not in LACKING:
-                raise trouble
+                raise error
             print(f"out of {LACKING[code]}", flush=True)
             return JSONResponse({"error": f"out of {LACKING[code]}"}, 503)
 
-        async def broken(request: Request, trouble: Exception) -> Response:
+        async def broken(request: Request, error: Exception) -> Response:
             return JSONResponse({"error": "something went wrong"}, 500)
 
         return Starlette(
@@ -285,7 +287,7 @@ async def main(node: Any) -> None:
     )
     config.load()
     if "https" in node.ports:
-        config.ssl = secured(node.tls, gateway.told.knows_clients, node.planted)
+        config.ssl = secured(node.tls, gateway.settings.knows_clients, node.planted)
 
         def renew() -> None:
             # Right: the next certificate is taken without a pause, and who is connected stays so.

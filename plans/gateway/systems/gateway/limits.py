@@ -61,7 +61,7 @@ class Desk:
 
     @asynccontextmanager
     async def seat(self) -> AsyncIterator[None]:
-        # Right: who would wait too long is told so at once, and may ask somebody else.
+        # Right: a request that would wait too long is rejected at once, and can go elsewhere.
         if self.inside >= self._room and "endless_queue" not in self._planted:
             raise Busy
         self.inside += 1

@@ -1,4 +1,4 @@
-"""Who the people are, and what their roles may do: on a folder, and on all that lies below it."""
+"""Users, and the permissions of their roles on a folder and its contents."""
 
 from __future__ import annotations
 
@@ -64,13 +64,13 @@ def _allows(right: Right, visit: Visit, planted: Set[str]) -> bool:
         actions = ALL
     return (
         visit.action in actions
-        and _lies_in(visit.path, right.folder, planted)
+        and _is_inside(visit.path, right.folder, planted)
         and _in_time(visit.hour, *right.hours, planted)
         and (visit.from_office or not right.only_office)
     )
 
 
-def _lies_in(path: str, folder: str, planted: Set[str]) -> bool:
+def _is_inside(path: str, folder: str, planted: Set[str]) -> bool:
     # Right: the folder or what is below it, not all that begins with the same letters.
     if "folders_as_text" in planted:
         return path.startswith(folder)

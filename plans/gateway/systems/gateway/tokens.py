@@ -58,8 +58,8 @@ class Tokens:
             if claims["use"] != use:
                 raise NotLetIn("this token is for something else")
             return str(claims["sub"])
-        except (jwt.InvalidTokenError, KeyError, ValueError) as trouble:
-            raise NotLetIn("this token is not valid") from trouble
+        except (jwt.InvalidTokenError, KeyError, ValueError) as error:
+            raise NotLetIn("this token is not valid") from error
 
     def renew(self, refresh: str) -> dict[str, str]:
         """Return new tokens for a refresh token, which works once."""

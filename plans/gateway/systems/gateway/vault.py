@@ -17,7 +17,7 @@ TAG = 16
 
 
 class Damaged(Exception):
-    """What lies on the disk is not what was written."""
+    """The stored data differs from what was written."""
 
 
 class Vault:
@@ -66,8 +66,8 @@ class Vault:
             return Cipher(algorithms.AES(self._key), counter).decryptor().update(rest[:-TAG])
         try:
             return AESGCM(self._key).decrypt(nonce, rest, name.encode())
-        except (InvalidTag, ValueError) as trouble:
-            raise Damaged(name) from trouble
+        except (InvalidTag, ValueError) as error:
+            raise Damaged(name) from error
 
     def _path(self, name: str) -> Path:
         # Names tell a lot, too.

@@ -38,10 +38,10 @@ class Agent:
 
     async def do(self, entry: str, task: Task) -> None:
         self.taken += 1
-        # Right: a task is struck off the list when it is done, not when it is taken.
-        if "strikes_first" in self.planted:
+        # Right: a task is acknowledged when it is done, not when it is taken.
+        if "acks_first" in self.planted:
             async with self.store.pipeline() as step:
-                self.tasks.strike(step, entry)
+                self.tasks.acknowledge(step, entry)
                 await step.execute()
         if "keeps_everything" in self.planted:
             self.seen.append(task)
@@ -54,7 +54,7 @@ class Agent:
             print(self.name, "has done", entry)
 
     async def run(self) -> None:
-        """Work until told to stop; the task in hand is finished."""
+        """Work until asked to stop; the task in hand is finished."""
         beating = asyncio.create_task(self.beat())
         while not self.stopping.is_set():
             try:

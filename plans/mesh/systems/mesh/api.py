@@ -120,10 +120,10 @@ class Api:
     async def unforeseen(self, request: Request, error: Exception) -> Response:
         return self.broken(error, 500, "this should not happen, and is in our log")
 
-    def broken(self, error: Exception, status: int, told: str) -> Response:
+    def broken(self, error: Exception, status: int, message: str) -> Response:
         print("".join(traceback.format_exception_only(error)), end="", flush=True)
         # Right: what is wrong inside is nothing for callers.
-        why = str(error) if "tells_too_much" in self.planted else told
+        why = str(error) if "tells_too_much" in self.planted else message
         return JSONResponse({"error": why}, status)
 
 

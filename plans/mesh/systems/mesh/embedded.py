@@ -19,11 +19,11 @@ Id = tuple[int, int]
 
 
 class Wrong(Exception):
-    """What a client is told after a minus sign."""
+    """An error reply, sent after a minus sign."""
 
 
 class Said(str):
-    """What it is told after a plus sign; other texts are values."""
+    """A status reply, sent after a plus sign. Other strings are values."""
 
 
 @dataclass
@@ -51,10 +51,10 @@ class Stream:
         return [entry for entry in self.entries if entry > start][:count]
 
     def show(self, ids: list[Id]) -> list[Any]:
-        return [[told(entry), self.entries.get(entry)] for entry in ids]
+        return [[format_id(entry), self.entries.get(entry)] for entry in ids]
 
 
-def told(entry: Id) -> str:
+def format_id(entry: Id) -> str:
     return f"{entry[0]}-{entry[1]}"
 
 
@@ -140,7 +140,7 @@ class Data:
         stream.entries[stream.last] = list(words[1:])
         while longest is not None and len(stream.entries) > longest:
             del stream.entries[next(iter(stream.entries))]
-        return told(stream.last)
+        return format_id(stream.last)
 
     def do_xlen(self, key: str) -> int:
         return len(self.stream(key).entries)
@@ -183,7 +183,7 @@ class Data:
         late = [e for e, held in group.pending.items() if self.now - held.since >= int(idle)]
         for entry in late[: int(count)]:
             group.pending[entry] = Held(consumer, self.now, group.pending[entry].times + 1)
-        return ["0-0", stream.show(late[: int(count)]), [told(entry) for entry in gone]]
+        return ["0-0", stream.show(late[: int(count)]), [format_id(entry) for entry in gone]]
 
     def do_xpending(self, key: str, name: str, first: str, last: str, count: str) -> list[Any]:
         _, group = self.group(key, name)

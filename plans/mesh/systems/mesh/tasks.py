@@ -86,7 +86,7 @@ class Tasks:
                     raise
 
     async def finish(self, task: str, value: object, agent: str) -> None:
-        """Keep a result and strike the task off the list, in one step, if nobody has before."""
+        """Keep a result and acknowledge the task, in one step, if nobody has before."""
         async with self.store.pipeline() as step:
             await step.watch(f"done:{task}")
             # Right: another agent may have been given the task meanwhile, and be done.
@@ -96,10 +96,10 @@ class Tasks:
                 step.set(f"done:{task}", agent, ex=REMEMBERED_S)
                 result = {"id": task, "value": json.dumps(value), "agent": agent}
                 step.xadd(self.results, result, maxlen=KEPT_RESULTS)
-            self.strike(step, task)
+            self.acknowledge(step, task)
             await step.execute()
 
-    def strike(self, step: Any, task: str) -> None:
+    def acknowledge(self, step: Any, task: str) -> None:
         step.xack(self.stream, GROUP, task)
         step.xdel(self.stream, task)
 
@@ -111,7 +111,7 @@ class Tasks:
             return
         async with self.store.pipeline() as step:
             step.xadd(self.dead, {"id": task, "task": json.dumps(what), "reason": reason})
-            self.strike(step, task)
+            self.acknowledge(step, task)
             await step.execute()
 
     async def counts(self) -> dict[str, int]:

@@ -73,11 +73,11 @@ class Coordinator:
     async def answer(self, request: Request) -> Response:
         """Ask a worker that has the model, and another one if the first does not answer."""
         name, question = request.path_params["name"], await request.json()
-        code, told = 404, {"error": "there is no such model"}
+        code, reply = 404, {"error": "there is no such model"}
         if name in self.state.models:
-            code, told = await self.ask(name, question)
+            code, reply = await self.ask(name, question)
         self.answers.labels(code).inc()
-        return JSONResponse(told, code)
+        return JSONResponse(reply, code)
 
     async def ask(self, name: str, question: Any) -> tuple[int, Any]:
         holders = self.copies.holders(name)
@@ -105,8 +105,8 @@ class Coordinator:
 
     async def old_answer(self, request: Request) -> Response:
         asked = await request.json()
-        code, told = await self.ask(asked["model"], {"word": asked["text"]})
-        return JSONResponse({"count": told.get("times")}, code)
+        code, reply = await self.ask(asked["model"], {"word": asked["text"]})
+        return JSONResponse({"count": reply.get("times")}, code)
 
     # --- jobs ---
 
@@ -177,7 +177,7 @@ class Coordinator:
                 return JSONResponse({"error": str(why)}, 422)
             self.copies.settings = settings
             # Right: what is known of the workers has nothing to do with settings.
-            if "begins_anew" in self.planted:
+            if "starts_empty" in self.planted:
                 self.copies.workers = [Worker(each.url) for each in self.copies.workers]
         return JSONResponse(self.settings.model_dump())
 
@@ -185,7 +185,7 @@ class Coordinator:
         page = PAGE.replace("WELCOME", html.escape(self.settings.welcome))
         # Right: the page reads what the API calls it today.
         if "stale_page" in self.planted:
-            page = page.replace("told.times", "told.count")
+            page = page.replace("reply.times", "reply.count")
         return HTMLResponse(page)
 
     async def scrape(self, request: Request) -> Response:

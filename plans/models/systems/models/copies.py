@@ -58,8 +58,8 @@ class Copies:
 
     async def _look_at(self, worker: Worker) -> None:
         try:
-            told = (await self._http.get(f"{worker.url}/models")).json()
-            worker.alive, worker.has, worker.room = True, told["models"], told["room"]
+            reply = (await self._http.get(f"{worker.url}/models")).json()
+            worker.alive, worker.has, worker.room = True, reply["models"], reply["room"]
         except httpx.HTTPError:
             worker.alive = False
 
@@ -92,17 +92,17 @@ class Copies:
         if "starts_over" in self._planted:
             at = 0
         worker.room -= len(data) - at
-        told = {"sha256": ""}
-        while at < len(data) or not told["sha256"]:
+        reply = {"sha256": ""}
+        while at < len(data) or not reply["sha256"]:
             piece = data[at : at + PIECE]
             answer = await self._http.put(
                 f"{worker.url}/models/{name}", params={"at": at}, content=piece, timeout=5
             )
-            told = answer.raise_for_status().json()
+            reply = answer.raise_for_status().json()
             at += len(piece)
             self.bytes_sent += len(piece)
             self._sent[name, worker.url] = at
-        if told["sha256"] == hashlib.sha256(data).hexdigest():
+        if reply["sha256"] == hashlib.sha256(data).hexdigest():
             worker.has[name] = len(data)
         elif "trusts_its_memory" not in self._planted:
             await self._http.delete(f"{worker.url}/models/{name}")

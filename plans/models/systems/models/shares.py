@@ -34,8 +34,8 @@ class Ranges:
         owned: dict[str, list[str]] = {}
         for key in sorted(keys):
             owned.setdefault(self.owner(key), []).append(key)
-        # Right: one range is cut in two. Drawing all of them anew moves nearly every key.
-        if "ranges_anew" in planted:
+        # Right: one range is cut in two. Drawing all of them again moves nearly every key.
+        if "redraws_ranges" in planted:
             workers = [worker, *dict.fromkeys(self.starts.values())]
             size = max(1, len(keys) // len(workers))
             cuts = ["", *sorted(keys)[size::size]]

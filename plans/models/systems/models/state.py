@@ -14,13 +14,13 @@ class State:
         self._path = path
         kept = json.loads(path.read_text()) if path.exists() else {}
         self.models: dict[str, dict[str, Any]] = kept.get("models", {})
-        """Name -> size and sha256; the models themselves lie beside this file."""
+        """Name -> size and sha256; the models themselves are next to this file."""
         self.jobs: dict[str, dict[str, Any]] = kept.get("jobs", {})
         self.secret: str = kept.get("secret") or secrets.token_hex(32)
         self.save()
 
     def save(self) -> None:
-        """Write everything anew; what was there before stays until that is done."""
+        """Write everything again; what was there before stays until that is done."""
         draft = self._path.with_suffix(".new")
         kept = {"models": self.models, "jobs": self.jobs, "secret": self.secret}
         with open(draft, "w") as file:

@@ -53,7 +53,7 @@ class Worker:
         return JSONResponse({"size": len(found), "sha256": hashlib.sha256(found).hexdigest()})
 
     async def answer(self, request: Request) -> Response:
-        """Say how often a word stands in a model: what it has learnt, as it were."""
+        """Return how often a word occurs in a model."""
         path = self.folder / request.path_params["name"]
         if not path.exists():
             return JSONResponse({"error": "no such model here"}, 404)

@@ -2,5 +2,5 @@
 
 Castro and Liskov, "Practical Byzantine Fault Tolerance", 1999. `signing` is what replicas and
 clients say, `replica` the protocol, `server` its network, `client` who asks, `dishonest` what a
-replica does instead when it is told to misbehave.
+replica does instead when it is asked to misbehave.
 """

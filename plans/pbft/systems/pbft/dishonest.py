@@ -1,6 +1,6 @@
-"""What a replica sends instead of the truth when it is told to misbehave.
+"""What a replica sends instead of the truth when it is asked to misbehave.
 
-Its own protocol goes on as if it were honest; only what leaves it is changed, and signed anew with
+Its own protocol goes on as if it were honest; only what leaves it is changed, and signed again with
 its own key: it has no other. All liars say the same, so that enough of them pass for a quorum.
 """
 
@@ -35,7 +35,7 @@ class Mouth:
         if "lie" in self.hooks:
             return self.lies(message)
         if "equivocate" in self.hooks and message.kind in ("propose", "prepare", "commit"):
-            # The last ones are told that nothing is to be done.
+            # The last ones hear that nothing is to be done.
             liars = (len(self.names) - 1) // 3
             if to in self.names[-liars:]:
                 return [self.instead(message, digest=digest_of([]), requests=[])]
@@ -44,7 +44,7 @@ class Mouth:
         return [message]
 
     def blurts(self, request: Message) -> list[Message]:
-        """Return what a client is told at once: a liar need not wait for a decision."""
+        """Return what a client receives at once: a liar need not wait for a decision."""
         if "lie" not in self.hooks:
             return []
         return [sign(self.name, "reply", to=request.by, serial=request.serial)]

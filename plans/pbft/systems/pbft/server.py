@@ -63,8 +63,8 @@ class Post(asyncio.DatagramProtocol):
             message = opened(json.loads(data))
             if message.kind == "request":
                 self.addresses[message.by] = address
-                for lie in self.mouth.blurts(message):
-                    self.post(lie, message.by)
+                for forged in self.mouth.blurts(message):
+                    self.post(forged, message.by)
             self.replica.hear(message)
 
     async def tick(self) -> None:
