@@ -1,4 +1,4 @@
-# What teams test by hand in three real distributed systems: a peer-to-peer cluster that serves
+# Requirements that teams test by hand in three kinds of system: a peer-to-peer cluster that serves
 # models, a service mesh on Redis Streams, a platform for machines and storage. A row is done when a
 # scenario that `covers` it passes on the healthy system and catches a planted bug.
 # `planc list --rows` says where each is tested.

@@ -35,7 +35,7 @@ def main() -> None:
         sys.exit("it takes root: the sides are made in namespaces of this machine")
     parts = [
         TITLE,
-        "`python tests/benchmarks/lab.py --write`, as root, on both cores of one machine.",
+        "`python tests/benchmarks/lab.py --write` runs as root, on both cores.",
         *topologies(options.rounds),
         *partitions(options.rounds),
         *pairs(options.rounds, options.toxiproxy),
@@ -57,7 +57,7 @@ def topologies(rounds: int) -> Iterable[str]:
         note = f"Containers are not compared: {reason}."
     else:
         makers["docker"] = topology.by_docker
-        note = "Containers are those of a static program that waits, on a bridge of their own."
+        note = "The containers run an idle static program on their own bridge."
     rows: list[Row] = []
     for count in (5, 20):
         found: dict[str, list[topology.Seconds]] = {name: [] for name in makers}
@@ -80,7 +80,7 @@ def partitions(rounds: int) -> Iterable[str]:
     words = {
         "lab": "planc, one message to the kernel",
         "nft": "`nft -f -`, spawned",
-        "proved": "a scenario's, with a probe per link as proof",
+        "proved": "a whole scenario, with one probe per link as evidence",
     }
     rows = [
         (words[name], f"{lay * 1e6:,.0f}", f"{heal * 1e6:,.0f}", f"{lay / middle['lab'][0]:.0f}")
@@ -153,16 +153,16 @@ def accuracy(rounds: int) -> Iterable[str]:
     lost = 1 - len(apart(lambda: _delays({"loss": 0.05}, sent, 50e-6))) / sent
     begun, proved = schedule.lateness(60, 0.05)
     rows = [
-        ("delay of 50 ms: too late by", *_spread(late)),
+        ("error of a 50 ms delay", *_spread(late)),
         ("no delay, bare bridge: one way", *_spread(bare)),
-        ("partition at a time of the plan: begins late by", *_spread(begun)),
-        ("... is proved to hold", *_spread(proved)),
+        ("lag of a scheduled partition", *_spread(begun)),
+        ("lag until the partition is verified", *_spread(proved)),
     ]
     head = ("milliseconds", "p50", "p95", "p99")
     share = 1448 / 1514
     words = (
-        f"10 Mbit/s carry {rate / share / 1e6:.2f} Mbit/s of frames; "
-        f"of {sent:,} datagrams under 5 % loss {lost:.2%} are lost."
+        f"A link limited to 10 Mbit/s carries {rate / share / 1e6:.2f} Mbit/s of frames. "
+        f"With 5 % loss, {lost:.2%} of {sent:,} datagrams are lost."
     )
     return (_table(head, rows, right=3), words)
 
@@ -205,9 +205,6 @@ def _put(text: str) -> None:
     before, _, rest = page.partition(TITLE)
     kept = rest[rest.index(_WORDS) :] if _WORDS in rest else _after(rest)
     PAGE.write_text(before + text + "\n" + kept, "utf-8")
-
-
-_WORDS = "What makes the lab so:"
 
 
 def _after(rest: str) -> str:

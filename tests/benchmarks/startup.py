@@ -21,9 +21,9 @@ PAGE = Path(__file__).parents[2] / "docs" / "performance.md"
 TITLE = "## Start-up of real clusters"
 WORDS = """
 *By hand* starts the same programs with the same settings on 127.0.77.N, and waits for the same
-conditions. *Whole scenario* includes the network, the supervisor and the tear-down. The time of etcd
-varies on both sides, because a split vote costs a second. For Redis, a scenario first runs six set-up
-commands.
+conditions. *Whole scenario* includes the network, the supervisor and the tear-down. The time of
+etcd varies on both sides, because a split vote costs a second. For Redis, a scenario first runs
+six set-up commands.
 """.strip()
 T = TypeVar("T")
 HANDS: dict[str, Callable[[Path], float]] = {
@@ -31,7 +31,7 @@ HANDS: dict[str, Callable[[Path], float]] = {
     "redis": by_hand.redis,
     "nats": by_hand.nats,
 }
-DESCRIPTIONS = {
+LABELS = {
     "etcd": "etcd: three healthy members, one leader",
     "redis": "Redis: a primary, two replicas, three sentinels that know them",
     "nats": "NATS JetStream: three servers, one leader",
@@ -77,7 +77,7 @@ def table(rounds: int, backends: list[str]) -> list[str]:
             up = statistics.median(each.up for each in all_of_them)
             whole = statistics.median(each.whole for each in all_of_them)
             lines.append(
-                f"| {DESCRIPTIONS[name]} | {middle:.2f} | {backend} | {up:.2f} | {up / middle:.2f} |"
+                f"| {LABELS[name]} | {middle:.2f} | {backend} | {up:.2f} | {up / middle:.2f} |"
                 f" {whole:.2f} |"
             )
     return lines

@@ -30,8 +30,9 @@ MARK = "PLANC_SOAK"
 LIMIT = 5.0
 """Seconds after which every process of a world must be gone."""
 ENDS = (
-    ("test",), ("reaper",), ("supervisor",), ("node-supervisor",), ("test", "supervisor"), ("supervisor", "node-supervisor"),
-    ("reaper", "node-supervisor"), ("reaper", "supervisor"), ("test", "supervisor", "node-supervisor"), ("node",),
+    ("test",), ("reaper",), ("supervisor",), ("node-supervisor",), ("test", "supervisor"),
+    ("supervisor", "node-supervisor"), ("reaper", "node-supervisor"), ("reaper", "supervisor"),
+    ("test", "supervisor", "node-supervisor"), ("node",),
 )  # fmt: skip
 """The sets of processes that are killed together."""
 

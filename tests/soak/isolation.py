@@ -39,9 +39,7 @@ def main() -> int:
                     return 1
                 invalid[level, kind] += not allowed
     for (level, kind), count in invalid.items():
-        print(
-            f"{level:26} {kind:10} {count:10,} of {options.histories:,} violate it, and all were reported"
-        )
+        print(f"{level:26} {kind:10} {count:10,} of {options.histories:,} violations found")
     return 0
 
 

@@ -1,4 +1,4 @@
-"""A small program that greets over HTTP: started by a command, configured by its environment and a file.
+"""A small HTTP program that a command starts, configured by its environment and a file.
 
 greeter.py ADDRESS PORT FOLDER [--rude]: GREETING is in the environment, greeter.json in FOLDER.
 """

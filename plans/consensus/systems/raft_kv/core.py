@@ -247,7 +247,7 @@ class Raft:
             if self.log.term(index) != self.term and "commit_old_term" not in self.planted:
                 return
             holders = {p for p, progress in self._progress.items() if progress.match >= index}
-            # Right: a majority stores it before it is acknowledged, and nobody waits for the others.
+            # Right: a majority stores it before the response, which does not wait for the others.
             if "waits_for_all" in self.planted and not holders.issuperset(
                 set(self.members) - {self.name}
             ):

@@ -6,7 +6,8 @@ may be lost with the power. The log is appended to and synced; a line for an ind
 already overrules it and everything after it, so that the log is never cut in place.
 
 A line begins with its checksum. A damaged last line is a write that was cut off, which nobody was
-notified of; damage anywhere else means that acknowledged entries are gone, and the node must not start.
+notified of. Damage anywhere else means that acknowledged entries are gone, and the node must not
+start.
 """
 
 from __future__ import annotations

@@ -37,7 +37,7 @@ class Replica:
         post: Callable[[Message, str | None], None],
         decided: Callable[[int, str], None],
     ) -> None:
-        """`post` sends a message to one, or to all others; `decided` is called with each decision."""
+        """`post` sends a message to one, or to all others; `decided` gets each decision."""
         self.name, self.names, self.planted = name, names, planted
         self.post, self.decided = post, decided
         self.patience = patience
