@@ -197,13 +197,13 @@ def _table(head: Row, rows: Iterable[Row], right: int) -> str:
 
 
 def _put(text: str) -> None:
-    """Replace the section of the page, or add it; what follows the tables there is kept."""
+    """Replace the section of the page, or add it."""
     page = PAGE.read_text("utf-8")
     if TITLE not in page:
         PAGE.write_text(page.rstrip("\n") + "\n\n" + text, "utf-8")
         return
     before, _, rest = page.partition(TITLE)
-    kept = rest[rest.index(_WORDS) :] if _WORDS in rest else _after(rest)
+    kept = _after(rest)
     PAGE.write_text(before + text + "\n" + kept, "utf-8")
 
 

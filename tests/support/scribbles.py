@@ -1,6 +1,6 @@
 """Generator of malformed histories, such as careless clients may record.
 
-Operations have wrong arguments, and results have any shape. `python -m support.scribbles` prints
+Operations have wrong arguments, and results have any shape. `python -m support.malformed_histories` prints
 every checker's result for a sample, to compare two versions.
 """
 
