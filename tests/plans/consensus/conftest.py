@@ -13,7 +13,7 @@ import pytest
 HERE = Path(__file__).parent
 sys.path[:0] = [str(HERE), str(HERE.parents[2] / "plans" / "consensus" / "systems")]
 
-from raft_town import Build, Town  # noqa: E402
+from memory_cluster import Build, Town  # noqa: E402
 
 
 @pytest.fixture

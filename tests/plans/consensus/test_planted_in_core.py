@@ -6,8 +6,8 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
+from memory_cluster import Build, Town
 from raft_kv.state import Role
-from raft_town import Build, Town
 
 Schedule = Callable[..., None]
 SCHEDULES: dict[str, Schedule] = {}

@@ -9,7 +9,7 @@ from __future__ import annotations
 import random
 
 import pytest
-from raft_town import Build, Town
+from memory_cluster import Build, Town
 
 STEPS = 400
 
