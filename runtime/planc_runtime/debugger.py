@@ -15,22 +15,20 @@ from contextlib import suppress
 from types import FrameType
 from typing import Any, TextIO
 
-LENT = "PLANC_TERMINAL"
-"""Set by `planc run` where it has a terminal to lend."""
-_PATIENCE = 10.0
-"""Seconds until the terminal must have been lent."""
-_PAUSE = 0.01
-_NOT_THE_AUTHORS = ("planc_runtime.*", "asyncio", "asyncio.*", "contextlib")
-"""Modules in which no step ends."""
+from planc_runtime.request import TERMINAL_VARIABLE
 
-Ask = Callable[[], None]
+_HANDOVER_TIMEOUT = 10.0
+"""Seconds until the terminal must have been lent."""
+_POLL_INTERVAL = 0.01
+_SKIPPED_MODULES = ("planc_runtime.*", "asyncio", "asyncio.*", "contextlib")
+"""Modules in which no step ends."""
 
 
 class DebuggerState:
     """Whom to ask for the terminal; the plug-in of pytest says it."""
 
-    ask: Ask | None = None
-    looked: bool = False
+    request_terminal: Callable[[], None] | None = None
+    inspected: bool = False
     """Whether somebody has looked around at a failure of this run."""
 
 
@@ -48,25 +46,25 @@ def _terminal() -> tuple[TextIO, TextIO] | None:
         descriptor = os.open("/dev/tty", os.O_RDWR | os.O_CLOEXEC)
     except OSError:
         return None
-    if not _is_ours(descriptor):
+    if not _acquire_foreground(descriptor):
         os.close(descriptor)
         return None
     writer = open(descriptor, "w", buffering=1, encoding="utf-8")  # noqa: SIM115
     return open(os.dup(descriptor), encoding="utf-8", errors="replace"), writer
 
 
-def _is_ours(descriptor: int) -> bool:
+def _acquire_foreground(descriptor: int) -> bool:
     """Say whether what is typed comes to us, after having asked for that."""
     with suppress(OSError):
         if os.tcgetpgrp(descriptor) == os.getpgrp():
             return True
-        if os.environ.get(LENT) and DebuggerState.ask is not None:
-            DebuggerState.ask()
+        if os.environ.get(TERMINAL_VARIABLE) and DebuggerState.request_terminal is not None:
+            DebuggerState.request_terminal()
             # Nobody tells a process that it has come to the foreground.
-            for _ in range(int(_PATIENCE / _PAUSE)):
+            for _ in range(int(_HANDOVER_TIMEOUT / _POLL_INTERVAL)):
                 if os.tcgetpgrp(descriptor) == os.getpgrp():
                     return True
-                threading.Event().wait(_PAUSE)
+                threading.Event().wait(_POLL_INTERVAL)
     return False
 
 
@@ -74,16 +72,16 @@ class Debugger(pdb.Pdb):
     """Python's own debugger; `q` ends the run as Ctrl-C does, not just the code in view."""
 
     def __init__(self, reader: TextIO, writer: TextIO) -> None:
-        super().__init__(stdin=reader, stdout=writer, skip=_NOT_THE_AUTHORS, nosigint=True)
-        self._left = False
+        super().__init__(stdin=reader, stdout=writer, skip=_SKIPPED_MODULES, nosigint=True)
+        self._quit = False
 
     def interaction(self, *where: Any) -> None:
         super().interaction(*where)
-        if self._left:
+        if self._quit:
             raise KeyboardInterrupt
 
     def do_quit(self, arg: str) -> bool | None:
-        self._left = True
+        self._quit = True
         self.set_continue()
         return True
 
@@ -95,7 +93,7 @@ class Debugger(pdb.Pdb):
         return self.do_quit(arg)
 
 
-def stop(frame: FrameType, said: str) -> bool:
+def stop(frame: FrameType, message: str) -> bool:
     """Stop at the next line of a frame; returns False where there is no terminal.
 
     The caller has to return at once: whatever it calls afterwards is stepped through.
@@ -104,19 +102,19 @@ def stop(frame: FrameType, said: str) -> bool:
     if found is None:
         return False
     debugger = Debugger(*found)
-    debugger.message(said)
+    debugger.message(message)
     debugger.set_trace(frame)
     return True
 
 
-def inspect_frame(frame: FrameType, said: str) -> bool:
+def inspect_frame(frame: FrameType, message: str) -> bool:
     """Look around in a frame as it is, and go on; returns False where there is no terminal."""
     found = terminal()
     if found is None:
         return False
     debugger = Debugger(*found)
-    debugger.message(said)
+    debugger.message(message)
     debugger.reset()
-    DebuggerState.looked = True
+    DebuggerState.inspected = True
     debugger.interaction(frame, None)
     return True

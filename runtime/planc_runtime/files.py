@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import shutil
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
@@ -36,3 +37,11 @@ def replacing(path: Path) -> Iterator[IO[str]]:
 def write_whole(path: Path, text: str) -> None:
     with replacing(path) as file:
         file.write(text)
+
+
+def remove_tree(path: Path) -> None:
+    """Remove a file or folder if it exists. Raises OSError."""
+    if path.is_symlink() or path.is_file():
+        path.unlink()
+    elif path.exists():
+        shutil.rmtree(path)

@@ -23,12 +23,15 @@ import selectors
 import signal
 import socket
 import sys
+from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
-from planc_runtime import run_direct
 from planc_runtime.backends.sim.code_cache import CODE_CACHE
 from planc_runtime.backends.sim.stdlib_patching import install
 from planc_runtime.report.html import compile_templates
+from planc_runtime.request import REQUEST_OPTION, ForkRequest, SessionRequest
+from planc_runtime.run_direct import run_direct
 
 PRELOADED = (
     "pytest",
@@ -45,18 +48,18 @@ PRELOADED = (
     "planc_runtime.pytest_plugin",
     "planc_runtime.report",
 )
-_LARGEST = 1 << 20
+_MAX_MESSAGE = 1 << 20
 """Bytes of a request."""
-_MOST = 16
+_MAX_DESCRIPTORS = 16
 """Descriptors of a request."""
-_ABOVE = 64
+_FIRST_SPARE = 64
 """Descriptors wait from this number on while others get the numbers that they must have."""
 
 
 class ForkServer:
     def __init__(self, requests: socket.socket) -> None:
         self._requests = requests
-        self._told: dict[int, int] = {}
+        self._status_pipes: dict[int, int] = {}
         """Process -> where its end is told."""
 
     def serve(self) -> list[str] | None:
@@ -68,89 +71,91 @@ class ForkServer:
         with selectors.DefaultSelector() as selector:
             selector.register(self._requests, selectors.EVENT_READ)
             selector.register(reading, selectors.EVENT_READ)
-            asked = self._fork(selector, reading)
+            forked = self._fork(selector, reading)
         # The selector is closed first: its descriptor may have a number that the run must have.
-        if asked is None:
+        if forked is None:
             return None
         signal.set_wakeup_fd(-1)
         signal.signal(signal.SIGCHLD, signal.SIG_DFL)
-        return _become(*asked)
+        return _enter_session(*forked)
 
     def _fork(
         self, selector: selectors.BaseSelector, ends: int
-    ) -> tuple[dict[str, Any], list[int]] | None:
+    ) -> tuple[ForkRequest, list[int]] | None:
         """Return, in the process of a run, what was asked for and the descriptors sent with it."""
         while True:
             for key, _ in selector.select():
                 if key.fd == ends:
                     os.read(ends, 4096)
-                    self._tell_ends()
+                    self._report_exits()
                     continue
                 data, descriptors = _receive(self._requests)
                 if not data:
                     return None
-                request = json.loads(data)
-                if self._begin(request, descriptors):
+                request = ForkRequest.decode(data)
+                if self._begin(descriptors):
                     return request, descriptors
 
-    def _begin(self, request: dict[str, Any], descriptors: list[int]) -> bool:
+    def _begin(self, descriptors: list[int]) -> bool:
         """Fork; return whether this is the process of the run."""
-        output, told, *others = descriptors
-        load_what_runs_want()
+        output, status_pipe, *others = descriptors
+        preload_node_packages()
         process = os.fork()
         if process:
-            os.write(told, b"%d\n" % process)
-            self._told[process] = told
+            os.write(status_pipe, b"%d\n" % process)
+            self._status_pipes[process] = status_pipe
             for each in (output, *others):
                 os.close(each)
             return False
         # A group of its own, as that of a run that is started.
         os.setpgid(0, 0)
         self._requests.close()
-        for each in (told, *self._told.values()):
+        for each in (status_pipe, *self._status_pipes.values()):
             os.close(each)
         return True
 
-    def _tell_ends(self) -> None:
-        while self._told:
+    def _report_exits(self) -> None:
+        while self._status_pipes:
             process, status = os.waitpid(-1, os.WNOHANG)
             if not process:
                 return
-            told = self._told.pop(process)
+            status_pipe = self._status_pipes.pop(process)
             try:
-                os.write(told, b"%d\n" % os.waitstatus_to_exitcode(status))
+                os.write(status_pipe, b"%d\n" % os.waitstatus_to_exitcode(status))
             except BrokenPipeError:
                 """Nobody waits for it any more."""
-            os.close(told)
+            os.close(status_pipe)
 
 
-def _become(request: dict[str, Any], descriptors: list[int]) -> list[str]:
+def _enter_session(request: ForkRequest, descriptors: list[int]) -> list[str]:
     """Give this process what its run must have; return the arguments of pytest."""
     output, _, *others = descriptors
     _arrange([os.open(os.devnull, os.O_RDONLY), output, output, *others],
-             [0, 1, 2, *request["places"]])  # fmt: skip
+             [0, 1, 2, *request.descriptors])  # fmt: skip
     os.environ.clear()
-    os.environ.update(request["environment"])
+    os.environ.update(request.environment)
     sys.dont_write_bytecode = True
-    return list(request["arguments"])
+    return list(request.arguments)
 
 
 def _receive(requests: socket.socket) -> tuple[bytes, list[int]]:
     numbers = array.array("i")
-    data, extra, _, _ = requests.recvmsg(_LARGEST, socket.CMSG_SPACE(_MOST * numbers.itemsize))
+    data, extra, _, _ = requests.recvmsg(
+        _MAX_MESSAGE, socket.CMSG_SPACE(_MAX_DESCRIPTORS * numbers.itemsize)
+    )
     for level, kind, content in extra:
         if level == socket.SOL_SOCKET and kind == socket.SCM_RIGHTS:
             numbers.frombytes(content[: len(content) - len(content) % numbers.itemsize])
     return data, list(numbers)
 
 
-def _arrange(descriptors: list[int], places: list[int]) -> None:
+def _arrange(descriptors: list[int], numbers: list[int]) -> None:
     """Give descriptors their numbers, whatever stands there now."""
-    waiting = [fcntl.fcntl(each, fcntl.F_DUPFD, _ABOVE) for each in descriptors]
-    for each in set(descriptors) - set(places):
+    waiting = [fcntl.fcntl(each, fcntl.F_DUPFD, _FIRST_SPARE) for each in descriptors]
+    for each in set(descriptors) - set(numbers):
         os.close(each)
-    for each, place in zip(waiting, places, strict=True):
-        os.dup2(each, place)
+    for each, number in zip(waiting, numbers, strict=True):
+        os.dup2(each, number)
         os.close(each)
 
 
@@ -164,7 +169,7 @@ def prepare() -> None:
         CODE_CACHE.share()
 
 
-def load_what_runs_want() -> None:
+def preload_node_packages() -> None:
     """Import the well-known packages that earlier runs have imported for their simulated nodes.
 
     They are those that keep nothing a program could tell, so that a run finds them as a second
@@ -177,6 +182,14 @@ def load_what_runs_want() -> None:
                 gc.freeze()
 
 
+def _session_request(arguments: list[str]) -> SessionRequest:
+    options = SimpleNamespace()
+    for name, _, path in (each.partition("=") for each in arguments):
+        if name == REQUEST_OPTION:
+            SessionRequest.load_into(options, Path(path))
+    return SessionRequest.from_options(options)
+
+
 def main() -> None:
     requests = socket.socket(fileno=int(sys.argv[1]))
     # As `python -m pytest` does, where the run's own process would be started.
@@ -187,8 +200,9 @@ def main() -> None:
     if arguments is not None:
         import pytest
 
-        if run_direct.WANTED in os.environ:
-            run_direct.run(arguments)
+        request = _session_request(arguments)
+        if request.direct:
+            run_direct(request, Path(arguments[-1]))
         gc.unfreeze()
         sys.argv[:] = ["pytest", *arguments]
         sys.exit(pytest.console_main())

@@ -1,8 +1,8 @@
-"""A pytest plug-in that ends the run when the process that asked for it is gone.
+"""A pytest plug-in that stops the session when the process that started it exits.
 
-`planc run` holds one end of a pipe and lets this process have the other (`-p planc_runtime.parent_watchdog
---planc-lifeline FD`). A SIGKILL gives it no chance to pass an interrupt on, but its end of the pipe
-closes all the same: then the run is interrupted from here, and killed if it does not listen.
+The runner holds the writing end of a pipe and passes the reading end to the session. If the runner
+receives SIGKILL, it cannot forward an interrupt, but its end of the pipe still closes. The watchdog
+then interrupts the session, and kills it if it does not exit in time.
 """
 
 from __future__ import annotations
@@ -13,41 +13,60 @@ import threading
 
 import pytest
 
-PATIENCE = 10.0
-"""Seconds for the clean-up until SIGKILL follows."""
+from planc_runtime.request import SessionRequest
+
+GRACE_PERIOD = 10.0
+"""Seconds that the session has for cleanup before it is killed."""
+_PARENT_GONE = threading.Event()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    group = parser.getgroup("planc")
-    group.addoption("--planc-lifeline", type=int, metavar="FD", help="end when this closes")
-    group.addoption("--planc-held", type=int, metavar="FD", help="keep this open until the end")
+    option = parser.getgroup("planc").addoption
+    option(
+        "--planc-lifeline",
+        dest="planc_watchdog_fd",
+        type=int,
+        metavar="FD",
+        help="stop the session when the other end of this pipe closes",
+    )
+    option(
+        "--planc-held",
+        dest="planc_lock_fd",
+        type=int,
+        metavar="FD",
+        help="a descriptor that already holds the lock on the report directory",
+    )
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    descriptor = config.getoption("--planc-lifeline")
-    # A worker of pytest-xdist inherits the options, not the descriptors: its own controller
-    # ends it.
-    if descriptor is None or hasattr(config, "workerinput"):
+    request = SessionRequest.from_options(config.option)
+    # A pytest-xdist worker inherits the options but not the descriptors. Its controller stops it.
+    if request.watchdog_fd is None or hasattr(config, "workerinput"):
         return
-    if (held := config.getoption("--planc-held")) is not None:
-        # It holds the reports' folder, also when the process that took it is gone.
-        os.set_inheritable(held, False)
-    os.set_inheritable(descriptor, False)
-    start_watchdog(descriptor)
+    if request.lock_fd is not None:
+        # The session keeps the lock if the runner dies, but nodes must not inherit it.
+        os.set_inheritable(request.lock_fd, False)
+    os.set_inheritable(request.watchdog_fd, False)
+    start_watchdog(request.watchdog_fd)
 
 
-def start_watchdog(descriptor: int, patience: float = PATIENCE) -> threading.Thread:
-    """Watch a pipe in the background until its other end closes."""
+def start_watchdog(descriptor: int, grace_period: float = GRACE_PERIOD) -> threading.Thread:
+    """Start a thread that stops this process when the other end of a pipe closes."""
     thread = threading.Thread(
-        target=_watch, args=(descriptor, patience), name="planc-lifeline", daemon=True
+        target=_watch, args=(descriptor, grace_period), name="planc-watchdog", daemon=True
     )
     thread.start()
     return thread
 
 
-def _watch(descriptor: int, patience: float) -> None:
+def parent_is_gone() -> bool:
+    return _PARENT_GONE.is_set()
+
+
+def _watch(descriptor: int, grace_period: float) -> None:
     while os.read(descriptor, 1024):
         pass
+    _PARENT_GONE.set()
     os.kill(os.getpid(), signal.SIGINT)
-    threading.Event().wait(patience)
+    threading.Event().wait(grace_period)
     os.kill(os.getpid(), signal.SIGKILL)

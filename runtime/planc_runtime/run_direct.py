@@ -1,12 +1,12 @@
-"""One scenario to its verdict, without pytest: to begin and end a session takes as long as a short
-run of a hunt. It takes pytest's command line, and tells the end as the plug-in does.
+"""Execution of a single scenario without pytest, for the short trials of a hunt.
+
+Starting and ending a pytest session takes as long as such a trial. The result is reported with the
+same progress line that the plug-in writes.
 """
 
 from __future__ import annotations
 
-import json
 import os
-from collections.abc import Sequence
 from pathlib import Path
 from typing import NoReturn
 
@@ -15,26 +15,22 @@ from planc_runtime.engine.run import run_scenario
 from planc_runtime.parent_watchdog import start_watchdog
 from planc_runtime.plan.scenario import DECLARATION
 from planc_runtime.pytest_plugin.collection import import_generated
-from planc_runtime.pytest_plugin.execution import end_line
-
-WANTED = "PLANC_BARE"
-"""In the environment of a run that is to be so."""
+from planc_runtime.request import SessionRequest
+from planc_runtime.results.progress import ScenarioResult, encode
 
 
-def run(arguments: Sequence[str]) -> NoReturn:
-    """Run the one scenario of the module that is named last, and end the process."""
-    given = dict(each.split("=", 1) for each in arguments if each.startswith("--planc-"))
-    start_watchdog(int(given["--planc-lifeline"]))
+def run_direct(request: SessionRequest, module_path: Path) -> NoReturn:
+    """Run the last scenario of a generated module, write its result and exit the process."""
+    assert request.watchdog_fd is not None
+    assert request.progress is not None
+    start_watchdog(request.watchdog_fd)
     options = Options(
-        backend=given["--planc-backend"],
-        reports=Path(given["--planc-reports"]),
-        plant=given.get("--planc-plant"),
-        verdict_only=True,
+        backend=request.backend, reports=request.reports, plant=request.plant, verdict_only=True
     )
-    module = import_generated(Path(arguments[-1]).resolve())
+    module = import_generated(module_path.resolve())
     name = [each for each in vars(module) if each.startswith("test_")][-1]
     declaration = getattr(getattr(module, name), DECLARATION)
     summary, folder = run_scenario(declaration, {}, options, Test(name))
-    line = end_line(name, summary, folder.relative_to(options.reports).as_posix())
-    Path(given["--planc-progress"]).write_text(json.dumps(line) + "\n", encoding="utf-8")
+    result = ScenarioResult.of(name, summary, folder.relative_to(request.reports).as_posix())
+    Path(request.progress).write_text(encode(result) + "\n", encoding="utf-8", errors="replace")
     os._exit(0)

@@ -1,11 +1,8 @@
-"""The command line: one file per verb, each imported only when it is asked for.
+"""The command line: argument parsing and terminal output.
 
-Exit status everywhere: 0 clean, 1 findings, 2 could not run. Of a run also 3: nothing failed, but
-something proved nothing; and 4: all of it was skipped.
+Each command is a module in `verbs`, which is imported only when that command runs.
 """
 
-CLEAN = 0
-FINDINGS = 1
-CANNOT_RUN = 2
-INCONCLUSIVE = 3
-SKIPPED = 4
+from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS, INCONCLUSIVE, SKIPPED
+
+__all__ = ["CANNOT_RUN", "CLEAN", "FINDINGS", "INCONCLUSIVE", "SKIPPED"]

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import argparse
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from itertools import pairwise
+from pathlib import Path
 from typing import Any, NoReturn
 
 from planc.errors import UsageError, suggestion
+from planc.exit_status import CANNOT_RUN, CLEAN
 from planc_vocabulary.limits import STRETCH, Limit
 
 OUTPUT_FORMATS = ("full", "concise", "json", "github", "gitlab", "sarif")
@@ -21,13 +23,51 @@ HUMAN_FORMATS = ("full", "concise")
 class Parser(argparse.ArgumentParser):
     """Options of one verb. Abbreviations are refused: scripts must not break by a new option."""
 
-    def __init__(self, verb: str, description: str, **more: Any) -> None:
+    def __init__(
+        self,
+        verb: str,
+        description: str,
+        *,
+        examples: Sequence[str] = (),
+        statuses: Mapping[int, str] | None = None,
+    ) -> None:
+        """`statuses` explains the exit statuses other than CANNOT_RUN, which is always listed."""
+        table = {CLEAN: "success", CANNOT_RUN: "the command could not run", **(statuses or {})}
+        lines = [f"example{'s' * (len(examples) > 1)}:", *(f"  {each}" for each in examples), ""]
+        lines = lines if examples else []
+        lines += ["exit status:", *(f"  {n}  {text}" for n, text in sorted(table.items()))]
         super().__init__(
             prog=f"planc {verb}",
             description=description,
+            epilog="\n".join(lines),
             allow_abbrev=False,
             formatter_class=argparse.RawDescriptionHelpFormatter,
-            **more,
+        )
+        self._section: argparse._ActionsContainer = self
+
+    def format_help(self) -> str:
+        # The default usage line repeats every option, which buries the positional arguments.
+        forms = {"*": " [{} ...]", "?": " [{}]", "None": " {}"}
+        positionals = (
+            forms[str(e.nargs)].format(e.metavar) for e in self._get_positional_actions()
+        )
+        self.usage = f"{self.prog} [options]{''.join(positionals)}"
+        return super().format_help()
+
+    def section(self, title: str) -> None:
+        """List the options that are added from now on under this heading."""
+        self._section = self.add_argument_group(title)
+
+    def option(self, *names: str, **settings: Any) -> None:
+        """Add an option to the current section. It takes the arguments of `add_argument`."""
+        self._section.add_argument(*names, **settings)
+
+    def reports(self) -> None:
+        self.option(
+            "--reports",
+            type=Path,
+            metavar="DIR",
+            help="the report directory (default: from planc.yaml, else reports)",
         )
 
     def read(self, arguments: Sequence[str]) -> argparse.Namespace:
@@ -52,7 +92,7 @@ class Parser(argparse.ArgumentParser):
         self.add_argument("paths", nargs="*", metavar="PATHS", help=what)
 
     def output_format(self) -> None:
-        self.add_argument(
+        self.option(
             "--output-format",
             type=one_of("output format", OUTPUT_FORMATS),
             default="full",
@@ -62,10 +102,10 @@ class Parser(argparse.ArgumentParser):
 
     def switch(self, name: str, help: str, default: bool | None = False) -> None:
         action = argparse.BooleanOptionalAction
-        self.add_argument(name, action=action, default=default, help=help)
+        self.option(name, action=action, default=default, help=help)
 
     def dask(self) -> None:
-        self.add_argument(
+        self.option(
             "--dask", metavar="ADDRESS", help="run on the workers of this scheduler of Dask"
         )
 
@@ -73,7 +113,7 @@ class Parser(argparse.ArgumentParser):
         from planc.vocabulary.backends import BACKENDS
 
         metavar = "|".join((*BACKENDS, "..."))
-        self.add_argument("--on", type=backend_name, metavar=metavar, help=help)
+        self.option("--on", type=backend_name, metavar=metavar, help=help)
 
 
 def backend_name(word: str) -> str:

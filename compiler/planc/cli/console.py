@@ -41,6 +41,11 @@ def prepare() -> None:
             reconfigure(errors="backslashreplace")
 
 
+def print_line(text: str) -> None:
+    """Print and flush a message in one write, so that messages of several threads do not mix."""
+    print(f"{text}\n", end="", flush=True)
+
+
 def print_error(error: UsageError) -> None:
     paint = colored(sys.stderr)
     head = f"{RED}error{RESET}{BOLD}: " if paint else "error: "

@@ -1,43 +1,68 @@
-"""The gates for whoever reads the reports: a file of their own, and the pages completed with it.
-
-The reports are made by the runtime, in another process, before the gates are judged. It is the
-runtime that puts them into pages and summaries, and again when reports are made again.
-"""
+"""The inputs of the gates, collected from the results of a run and from git."""
 
 from __future__ import annotations
 
-import json
-import subprocess
-import sys
-from collections.abc import Sequence
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field
 from pathlib import Path
+from typing import TYPE_CHECKING
 
-from planc.atomic_write import write_atomically
-from planc.gates.thresholds import Gate
+from planc.gates.weakening import Weakening, gone_rows, weakened
+from planc.project.project import Compiled
+from planc_runtime.results.line_coverage import LineCoverage, read_line_coverage
+from planc_runtime.results.manifest import OmittedScenario
+from planc_runtime.results.progress import ScenarioResult
+from planc_runtime.results.run_summary import RunSummary
+from planc_runtime.results.summary import ScenarioSummary
+from planc_runtime.results.trends import MeasureTrend
 
-FILE = "gates.json"
-
-
-def add(reports: Path, profile: str | None, gates: Sequence[Gate]) -> str:
-    """Put the gates into the reports; return what was in the way, or nothing."""
-    try:
-        write_atomically(reports / FILE, json.dumps(as_json(profile, gates), indent=2) + "\n")
-    except OSError as error:
-        return f"{error.filename or reports / FILE}: {error.strerror}"
-    command = [sys.executable, "-m", "planc_runtime.report", "--gates", str(reports)]
-    done = subprocess.run(command, check=False, capture_output=True, text=True, errors="replace")
-    return done.stderr.strip() if done.returncode else ""
+if TYPE_CHECKING:
+    from planc.config.schema import Gates
 
 
-def as_json(profile: str | None, gates: Sequence[Gate]) -> dict[str, object]:
-    rows = [
-        {
-            "name": gate.name,
-            "verdict": gate.state.value,
-            "measured": gate.measured,
-            "wanted": gate.wanted,
-            "details": list(gate.details),
-        }
-        for gate in gates
-    ]
-    return {"profile": profile, "gates": rows}
+@dataclass(frozen=True, slots=True)
+class GateInputs:
+    outcomes: Sequence[ScenarioResult]
+    compiled: Compiled
+    not_reached: Sequence[OmittedScenario] = ()
+    """The selected scenarios that did not start before the run ended."""
+    summaries: Sequence[ScenarioSummary] = ()
+    """The summaries of the scenarios that were not skipped."""
+    coverage: LineCoverage = field(default_factory=LineCoverage)
+    trends: Sequence[MeasureTrend] = ()
+    trends_error: str = ""
+    catalogue: Collection[str] | None = None
+    """The rows of the catalogue. Without one, the rows that the plans name are used."""
+    removed_rows: Mapping[str, str] = field(default_factory=dict)
+    """The rows that an earlier commit of the catalogue had, each with its former location."""
+    weakening: Weakening | None = None
+
+
+def collect_inputs(
+    config: Gates,
+    outcomes: Sequence[ScenarioResult],
+    compiled: Compiled,
+    summary: RunSummary | None,
+    *,
+    reports: Path,
+    root: Path,
+    catalogue: Collection[str] | None = None,
+) -> GateInputs:
+    """Read the files and commits that the configured gates need, and no others."""
+    ran = [each for each in outcomes if each.verdict != "skipped"]
+    folders = [reports / each.folder for each in ran if config.power is not None]
+    # The coverage file of a plan that did not run belongs to an earlier run.
+    plans = {each.plan for each in ran if config.code_coverage is not None}
+    needs_rows = config.plan_coverage is not None and catalogue is not None
+    return GateInputs(
+        outcomes,
+        compiled,
+        not_reached=[row for row in summary.did_not_run if row.because] if summary else (),
+        summaries=list(filter(None, map(ScenarioSummary.find, folders))),
+        coverage=read_line_coverage(reports / plan / "coverage.xml" for plan in plans),
+        trends=summary.trends if summary else (),
+        trends_error=summary.trends_error if summary else "this run has no summary",
+        catalogue=catalogue,
+        removed_rows=gone_rows(root, config.weakening) if needs_rows else {},
+        weakening=None if config.weakening is None else weakened(root, config.weakening),
+    )

@@ -1,74 +1,60 @@
-"""What the greens of a run would have noticed: read from what its scenarios left."""
+"""The gate `power`: the share of injected anomalies that each history check detected."""
 
 from __future__ import annotations
 
-import json
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
-from pathlib import Path
-from typing import Any
 
-from planc.gates.thresholds import Gate, GateVerdict, at_least, percent
-from planc.runner.flake_rates import wilson
-from planc.runner.result import ScenarioResult
+from planc.gates.thresholds import at_least, gate, percent
+from planc_runtime.results.gates import Gate, GateVerdict
+from planc_runtime.results.power import power_of
+from planc_runtime.results.statistics import wilson
+from planc_runtime.results.summary import ScenarioSummary
 
 
 @dataclass(slots=True)
-class Strength:
-    """The invented violations of one expectation, over all runs of its scenario."""
+class ExpectationPower:
+    """The injected anomalies of one expectation, summed over all runs of its scenario."""
 
     line: str
     text: str
-    noticed: int = 0
-    invented: int = 0
+    detected: int = 0
+    injected: int = 0
 
     @property
     def share(self) -> float:
-        """Return the share that was noticed; where none could be invented, none was."""
-        return self.noticed / self.invented if self.invented else 0.0
+        return self.detected / self.injected if self.injected else 0.0
 
     def __str__(self) -> str:
-        if not self.invented:
-            return "no violation could be invented"
-        low, high = wilson(self.noticed, self.invented)
-        counted = f"{percent(self.share)}, {self.noticed} of {self.invented}"
+        if not self.injected:
+            return "no anomaly could be injected"
+        low, high = wilson(self.detected, self.injected)
+        counted = f"{percent(self.share)}, {self.detected} of {self.injected}"
         return f"{counted} (95 % interval {percent(low)} to {percent(high)})"
 
 
-def strengths(outcomes: Sequence[ScenarioResult], reports: Path) -> list[Strength]:
-    """Return what each expectation on a history would have noticed, the weakest first."""
-    found: dict[tuple[str, str, str], Strength] = {}
-    for outcome in outcomes:
-        for expectation, power in _powers(reports / outcome.folder):
-            line, text = str(expectation.get("line")), str(expectation.get("text"))
-            each = found.setdefault((outcome.plan, line, text), Strength(line, text))
-            each.noticed += int(power.get("noticed", 0))
-            each.invented += int(power.get("invented", 0))
-    return sorted(found.values(), key=lambda each: each.share)
-
-
-def _powers(folder: Path) -> Iterator[tuple[dict[str, Any], dict[str, Any]]]:
-    try:
-        summary = json.loads((folder / "summary.json").read_text(encoding="utf-8"))
-    except (OSError, ValueError):
-        return
-    for expectation in summary.get("expectations", []):
-        power = expectation.get("data", {}).get("power")
-        if isinstance(power, dict):
-            yield expectation, power
-
-
-def power(outcomes: Sequence[ScenarioResult], reports: Path, share: float) -> Gate:
-    """Judge the share of invented violations that the weakest expectation would have noticed."""
+def power(summaries: Sequence[ScenarioSummary], share: float) -> Gate:
+    """Evaluate the power of the weakest expectation on a history."""
     wanted = f"at least {percent(share)} by each expectation on a history"
-    found = strengths(outcomes, reports)
-    if not found:
-        nothing = "no expectation on a history held"
-        return Gate("power", GateVerdict.UNKNOWN, nothing, wanted)
+    powers = _weakest_first(summaries)
+    if not powers:
+        return gate("power", GateVerdict.INCONCLUSIVE, "no expectation on a history held", wanted)
     below = [
         f"{each.line}  {each.text}: {each}"
-        for each in found
-        if at_least(each.noticed, each.invented, share) is GateVerdict.FAILED or not each.invented
+        for each in powers
+        if not each.injected or at_least(each.detected, each.injected, share) is GateVerdict.FAILED
     ]
-    state = GateVerdict.FAILED if below else GateVerdict.PASSED
-    return Gate("power", state, f"{found[0]}, the weakest of {len(found)}", wanted, below)
+    verdict = GateVerdict.FAILED if below else GateVerdict.PASSED
+    return gate("power", verdict, f"{powers[0]}, the weakest of {len(powers)}", wanted, below)
+
+
+def _weakest_first(summaries: Sequence[ScenarioSummary]) -> list[ExpectationPower]:
+    totals: dict[tuple[str, str, str], ExpectationPower] = {}
+    for summary in summaries:
+        for each in summary.expectations:
+            if (measured := power_of(each.data)) is not None:
+                key = (summary.plan, each.line, each.text)
+                total = totals.setdefault(key, ExpectationPower(each.line, each.text))
+                total.detected += measured.noticed
+                total.injected += measured.invented
+    return sorted(totals.values(), key=lambda each: each.share)

@@ -1,63 +1,83 @@
-"""Rates of a run: of all scenarios together, and of each one for itself.
+"""The gates on the rates of passed, inconclusive and unavailable scenarios.
 
-Nineteen scenarios that pass hide one that never does. So a rate holds where all of them together
-reach it, and where of none it is proven that it doesn't: Wilson's interval of 95 % of its own runs
-lies beyond. One red run of one scenario proves that it does not pass in 95 % of them; of 60 % it
-doesn't.
+Nineteen scenarios that pass can hide one that never does. A rate is therefore met only if all runs
+together meet it and no single scenario provably misses it, which means that the 95 % Wilson
+interval of its own runs lies beyond the threshold. One failed run proves that a scenario misses a
+success rate of 95 %, but not one of 60 %.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 
-from planc.gates.thresholds import Gate, GateVerdict, at_least, percent
-from planc.runner.flake_rates import by_scenario, wilson
-from planc.runner.result import ScenarioResult
+from planc.gates.thresholds import at_least, gate, percent
+from planc.runner.flake_rates import by_scenario
+from planc_runtime.results.gates import Gate, GateVerdict
+from planc_runtime.results.progress import ScenarioResult
+from planc_runtime.results.statistics import wilson
+from planc_vocabulary.text_sanitizer import sanitize
 
 
 def success(outcomes: Sequence[ScenarioResult], share: float, *, each: bool = True) -> Gate:
-    """Judge the share of runs that passed; `each`: also of every scenario for itself."""
+    """Evaluate the share of runs that passed. With `each`, also evaluate every scenario alone."""
     name = "success rate" if each else "total success rate"
     wanted = f"at least {percent(share)}"
-    passed = _hits(outcomes, "passed")
     if not outcomes:
-        return Gate(name, GateVerdict.UNKNOWN, "no scenario ran", wanted)
-    below = list(_beyond(outcomes, "passed", lambda low, high: high < share)) if each else []
-    state = GateVerdict.FAILED if below else at_least(passed, len(outcomes), share)
-    return Gate(name, state, _measured(passed, len(outcomes), below), wanted, below)
+        return gate(name, GateVerdict.INCONCLUSIVE, "no scenario ran", wanted)
+    count = _count(outcomes, "passed")
+    below = list(_outliers(outcomes, "passed", lambda low, high: high < share)) if each else []
+    verdict = GateVerdict.FAILED if below else at_least(count, len(outcomes), share)
+    return gate(name, verdict, _describe(count, len(outcomes), below), wanted, below)
 
 
 def inconclusive(outcomes: Sequence[ScenarioResult], share: float, *, each: bool = True) -> Gate:
-    """Judge the share of runs that proved nothing."""
+    """Evaluate the share of runs that were inconclusive."""
     name = "inconclusive rate" if each else "total inconclusive rate"
     wanted = f"at most {percent(share)}"
-    open_ = _hits(outcomes, "inconclusive")
     if not outcomes:
-        return Gate(name, GateVerdict.UNKNOWN, "no scenario ran", wanted)
-    above = list(_beyond(outcomes, "inconclusive", lambda low, high: low > share)) if each else []
-    state = GateVerdict.FAILED if above else at_least(-open_, len(outcomes), -share)
-    return Gate(name, state, _measured(open_, len(outcomes), above), wanted, above)
+        return gate(name, GateVerdict.INCONCLUSIVE, "no scenario ran", wanted)
+    count = _count(outcomes, "inconclusive")
+    above = list(_outliers(outcomes, "inconclusive", lambda low, _: low > share)) if each else []
+    verdict = GateVerdict.FAILED if above else at_least(-count, len(outcomes), -share)
+    return gate(name, verdict, _describe(count, len(outcomes), above), wanted, above)
 
 
-def _hits(outcomes: Sequence[ScenarioResult], verdict: str) -> int:
+def unavailable(outcomes: Sequence[ScenarioResult], share: float) -> Gate:
+    """Evaluate the share of scenarios that were skipped although their plan declares no skip."""
+    due = [each for each in outcomes if each.verdict != "skipped" or each.unavailable]
+    missing = [each for each in due if each.unavailable]
+    details = dict.fromkeys(
+        f"{each.line}  {each.title}: {' '.join(sanitize(each.because).split())}" for each in missing
+    )
+    remedy = "provide what is missing, or declare the skip with `skip on` or `only on`"
+    return gate(
+        "unavailable rate",
+        at_least(len(due) - len(missing), len(due), 1 - share),
+        f"{len(missing)} of {len(due)} skipped for a missing program or capability",
+        f"at most {percent(share)}",
+        [remedy, *details] if missing else (),
+    )
+
+
+def _count(outcomes: Sequence[ScenarioResult], verdict: str) -> int:
     return sum(each.verdict == verdict for each in outcomes)
 
 
-def _beyond(
-    outcomes: Sequence[ScenarioResult], verdict: str, proven: Callable[[float, float], bool]
+def _outliers(
+    outcomes: Sequence[ScenarioResult], verdict: str, misses: Callable[[float, float], bool]
 ) -> Iterator[str]:
-    """Yield a line for each scenario whose own runs prove that it does not reach the rate."""
+    """Yield a line for each scenario whose own confidence interval misses the rate."""
     for runs in by_scenario(outcomes).values():
-        hits = _hits(runs, verdict)
-        if proven(*wilson(hits, len(runs))):
-            yield f"{runs[0].line}  {runs[0].title}: {hits} of {len(runs)} {verdict}"
+        count = _count(runs, verdict)
+        if misses(*wilson(count, len(runs))):
+            yield f"{runs[0].line}  {runs[0].title}: {count} of {len(runs)} {verdict}"
 
 
-def _measured(hits: int, ran: int, beyond: Sequence[str]) -> str:
-    low, high = wilson(hits, ran)
-    text = f"{percent(hits / ran)}, {hits} of {ran}"
+def _describe(count: int, runs: int, outliers: Sequence[str]) -> str:
+    low, high = wilson(count, runs)
+    text = f"{percent(count / runs)}, {count} of {runs}"
     text += f" (95 % interval {percent(low)} to {percent(high)})"
-    if beyond:
-        miss = "scenario certainly misses" if len(beyond) == 1 else "scenarios certainly miss"
-        text += f"; {len(beyond)} {miss} it"
+    if outliers:
+        miss = "scenario certainly misses" if len(outliers) == 1 else "scenarios certainly miss"
+        text += f"; {len(outliers)} {miss} it"
     return text

@@ -1,38 +1,27 @@
-"""One gate: what was measured beside what was wanted, and which of three answers that is."""
+"""Helpers that compare shares with thresholds and build the result of a gate."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass
-from enum import StrEnum
+from collections.abc import Iterable
+
+from planc_runtime.results.gates import Gate, GateVerdict
+
+_EPSILON = 1e-9
+"""The tolerance for rounding errors, so that 49 of 50 meets a threshold of 98 %."""
 
 
-class GateVerdict(StrEnum):
-    PASSED = "passed"
-    FAILED = "failed"
-    UNKNOWN = "can't tell"
-
-
-@dataclass(frozen=True, slots=True)
-class Gate:
-    name: str
-    state: GateVerdict
-    measured: str
-    wanted: str
-    details: Sequence[str] = ()
-    """What a failed gate failed for, or what would let it tell, a line each."""
-
-
-_EXACT = 1e-9
-"""What a product of floating-point numbers may be wrong by: 98 % of 50 is 49."""
+def gate(
+    name: str, verdict: GateVerdict, measured: str, wanted: str, details: Iterable[str] = ()
+) -> Gate:
+    return Gate(name=name, verdict=verdict, measured=measured, wanted=wanted, details=list(details))
 
 
 def at_least(hits: int, of: int, share: float) -> GateVerdict:
-    return GateVerdict.PASSED if hits >= share * of - _EXACT else GateVerdict.FAILED
+    return GateVerdict.PASSED if hits >= share * of - _EPSILON else GateVerdict.FAILED
 
 
 def percent(share: float) -> str:
-    """Return a share as people write it; one that is not whole never looks as if it were."""
+    """Format a share as a percentage that is never rounded to exactly 0 % or 100 %."""
     for digits in (1, 2, 3, 6):
         text = f"{share * 100:.{digits}f}"
         if (float(text) == 100) == (share == 1) and (float(text) == 0) == (share == 0):

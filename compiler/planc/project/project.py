@@ -150,24 +150,17 @@ class Project:
 
         return pipeline.compile(self.files(paths), root=self.root)
 
-    def compile(
-        self,
-        paths: Sequence[str],
-        output_format: str,
-        broken: Callable[[Result], None] = lambda result: None,
-    ) -> Compiled | None:
-        """Write the modules; None when there are errors, which have been shown.
+    def snapshot(self, paths: Sequence[str]) -> Snapshot:
+        """Return the models of the plans, with the errors of those that have no model."""
+        from planc.pipeline.diff_snapshots import snapshot
 
-        `broken` is told of a result that has some.
-        """
-        result = self.generate(paths)
-        if not result.has_errors:
-            write_modules(result)
-        show_diagnostics(result, output_format)
-        if result.has_errors:
-            broken(result)
-            return None
-        return compiled_plans(result)
+        root = self.root.absolute()
+        files = [os.path.relpath(path.absolute(), root).replace(os.sep, "/")
+                 for path in self.files(paths)]  # fmt: skip
+        outside = [path for path in files if path.startswith("../")]
+        if outside:
+            raise UsageError(f"`{outside[0]}` is outside the project", "name plans of this project")
+        return snapshot(str(root), files)
 
 
 def write_modules(result: Result) -> list[Drift]:
@@ -179,49 +172,6 @@ def write_modules(result: Result) -> list[Drift]:
     except pipeline.OutputError as error:
         result.add(error.diagnostics)
         return []
-
-
-def show_diagnostics(result: Result, output_format: str, verb: str = "check") -> None:
-    """Print what was found, in the format that was asked for."""
-    from planc.cli.arguments import DOCUMENT_FORMATS
-
-    if result.clean and output_format not in DOCUMENT_FORMATS:
-        return
-    from planc.diagnostics.render import render
-    from planc.source import load
-
-    diagnostics = result.diagnostics
-    paths = {span.path for each in diagnostics for span in _spans(each)}
-    root = Path(result.root)
-    sources = {path: load(root / path, root) for path in paths}
-    text = render(diagnostics, sources, output_format, color=colored(sys.stdout), verb=verb)
-    print(text, end="")
-
-
-def _spans(diagnostic: Diagnostic) -> Iterable[Span]:
-    yield diagnostic.span
-    yield from (related.span for related in diagnostic.related)
-
-
-def resolve_plans(project: Project, paths: Sequence[str]) -> Snapshot | None:
-    """Return the resolved plans for those who read them; None when some have errors, now shown."""
-    from planc.pipeline.diff_snapshots import snapshot
-
-    root = project.root.absolute()
-    files = [os.path.relpath(path.absolute(), root).replace(os.sep, "/")
-             for path in project.files(paths)]  # fmt: skip
-    outside = [path for path in files if path.startswith("../")]
-    if outside:
-        raise UsageError(f"`{outside[0]}` lies outside the project", "name plans of this project")
-    found = snapshot(str(root), files)
-    if not found.broken:
-        return found
-    from planc.diagnostics import Diagnostics
-    from planc.diagnostics.render import render
-
-    wrong = Diagnostics(each for held in found.broken.values() for each in held)
-    print(render(wrong, found.sources, color=colored(sys.stderr)), end="", file=sys.stderr)
-    return None
 
 
 def compiled_plans(result: Result) -> Compiled:

@@ -1,4 +1,4 @@
-"""`planc run --dask`: each plan runs on a worker, and its folders come back for one report."""
+"""The executor for `planc run --dask`, which runs each plan on a worker and merges the results."""
 
 from __future__ import annotations
 
@@ -12,89 +12,86 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from planc.cli.output.progress import progress_display
-from planc.errors import UsageError
 from planc.project.project import Project
 from planc.runner.dask_cluster import DaskCluster, pack, unpack
-from planc.runner.phases import joined
-from planc.runner.report_dir import LOG, gather, open_log, scratch_dir
-from planc.runner.result import RunProgress
-from planc.runner.session import (
-    PytestSession,
-    RunRequest,
-    RunResult,
-    SilentObserver,
-    on_stop_signal,
-)
+from planc.runner.report_dir import LOG, as_usage_error, open_log, scratch_dir
+from planc.runner.request import RunRequest
+from planc.runner.result import RunProgress, RunResult, combine
+from planc.runner.session import PytestSession, RunObserver, SilentObserver
+from planc_runtime.results.merge import replace_run
 
 
-def spread(project: Project, settings: RunRequest, address: str) -> RunResult:
-    """Run on the workers of a scheduler; what has come back is reported, however it ends."""
-    began, parts = time.monotonic(), list[RunResult]()
-    with (
-        closing(DaskCluster(project, address)) as workers,
-        scratch_dir(settings.reports, "afar-") as folder,
-    ):
-        try:
-            interrupted = _collect(workers, settings, folder, parts)
-        finally:
-            gather(
-                settings.reports,
-                [_part(folder, number) for number in range(len(parts))],
+class DaskExecutor:
+    """Runs one request on the workers of a scheduler. It leaves the reports to its caller."""
+
+    def __init__(self, project: Project, address: str) -> None:
+        """Connect to the scheduler and upload the project. Raises UsageError."""
+        self._cluster = DaskCluster(project, address)
+        self._done: queue.SimpleQueue[Any] = queue.SimpleQueue()
+        """Finished tasks, and None after `stop`."""
+
+    def stop(self) -> None:
+        self._done.put(None)
+
+    def run(self, request: RunRequest, observer: RunObserver | None = None) -> RunResult:
+        """Run every plan and disconnect. Results that have arrived are kept even after an error."""
+        began, parts = time.monotonic(), list[RunResult]()
+        with closing(self._cluster), scratch_dir(request.reports, "dask-") as folder:
+            try:
+                interrupted, lost = self._collect(
+                    request, observer or SilentObserver(), folder, parts
+                )
+            finally:
+                with as_usage_error():
+                    replace_run(request.reports, [_part(folder, n) for n in range(len(parts))])
+        result = combine(parts) if parts else RunResult(0, RunProgress(), 0.0, True)
+        if lost:
+            result.progress.record_error(
+                f"no result arrived for `{lost}`: several workers or their scheduler died",
+                "see the logs of Dask; the report has the results that did arrive",
             )
-    ended = joined(parts) if parts else RunResult(0, RunProgress(), 0.0, True)
-    return replace(ended, wall=time.monotonic() - began, interrupted=interrupted)
+        return replace(result, wall=time.monotonic() - began, interrupted=interrupted)
+
+    def _collect(
+        self, request: RunRequest, observer: RunObserver, folder: Path, parts: list[RunResult]
+    ) -> tuple[bool, str]:
+        """Append results as they arrive. Return whether it was stopped, and any lost module."""
+        portable = replace(request, lock_fd=None, render_reports=False)
+        modules = [os.path.relpath(each, request.root) for each in request.modules]
+        tasks = {self._cluster.submit(_run_on_worker, portable, each): each for each in modules}
+        for task in tasks:
+            task.add_done_callback(self._done.put)
+        with open_log(request.reports) as log:
+            while tasks:
+                if (task := self._done.get()) is None:
+                    return True, ""
+                module = tasks.pop(task)
+                try:
+                    result, archive = task.result()
+                except (self._cluster.deadly, CancelledError):
+                    return False, module
+                unpack(archive, part := _part(folder, len(parts)))
+                log.write((part / LOG).read_bytes())
+                parts.append(result)
+                for outcome in result.outcomes:
+                    observer.ended(outcome)
+                observer.tick(replace(combine(parts).progress, expected=None))
+        return False, ""
 
 
 def _part(folder: Path, number: int) -> Path:
     return folder / f"{folder.name}-{number}"
 
 
-def _collect(
-    workers: DaskCluster, settings: RunRequest, folder: Path, parts: list[RunResult]
-) -> bool:
-    """Take in one plan after the other, as they end; return whether somebody stopped it."""
-    done: queue.SimpleQueue[Any] = queue.SimpleQueue()
-    portable = replace(settings, terminal=None, held=None, phase=1)
-    modules = [os.path.relpath(each, settings.root) for each in settings.modules]
-    tasks = {workers.submit(_run_here, portable, each): each for each in modules}
-    for task in tasks:
-        task.add_done_callback(done.put)
-    with (
-        open_log(settings.reports) as log,
-        progress_display() as watcher,
-        on_stop_signal(lambda: done.put(None)),
-    ):
-        while tasks:
-            if (task := done.get()) is None:
-                return True
-            module = tasks.pop(task)
-            try:
-                ended, archive = task.result()
-            except (workers.deadly, CancelledError) as error:
-                raise UsageError(
-                    f"`{module}` did not come back: several workers died, or their scheduler",
-                    "their logs say why; what has come back is in the report",
-                ) from error
-            unpack(archive, place := _part(folder, len(parts)))
-            log.write((place / LOG).read_bytes())
-            parts.append(ended)
-            for outcome in ended.outcomes:
-                watcher.ended(outcome)
-            watcher.tick(replace(joined(parts).progress, expected=None))
-    return False
-
-
-def _run_here(project: Project, settings: RunRequest, module: str) -> tuple[RunResult, bytes]:
+def _run_on_worker(project: Project, request: RunRequest, module: str) -> tuple[RunResult, bytes]:
     with scratch_dir(project.reports(None), "run-") as folder:
         reports = folder / "reports"
-        here = replace(
-            settings, modules=[project.root / module], reports=reports, root=project.root
+        local = replace(
+            request, modules=[project.root / module], reports=reports, root=project.root
         )
-        with open_log(reports) as log:
-            ended = PytestSession(here, SilentObserver(), log).run()
-        # Verdicts name logs, which are going to lie elsewhere.
-        old, new = os.fsencode(reports), json.dumps(str(settings.reports))[1:-1].encode()
+        result = PytestSession(local).run()
+        # Summaries contain the paths of logs, which must be valid on the client.
+        old, new = os.fsencode(reports), json.dumps(str(request.reports))[1:-1].encode()
         for path in reports.glob("**/scenarios/*/summary.json"):
             path.write_bytes(path.read_bytes().replace(old, new))
-        return ended, pack(reports, sorted(reports.rglob("*")))
+        return result, pack(reports, sorted(reports.rglob("*")))

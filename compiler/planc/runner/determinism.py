@@ -26,42 +26,31 @@ WIDEST = 200
 @dataclass(frozen=True, slots=True)
 class Difference:
     outcome: ScenarioResult
-    told: tuple[str, ...]
+    lines: tuple[str, ...]
 
 
-def keep(outcomes: Sequence[ScenarioResult], reports: Path, aside: Path) -> None:
-    """Put aside what the first run has left, before the second takes its place."""
+def save_first_run(outcomes: Sequence[ScenarioResult], reports: Path, saved: Path) -> None:
+    """Put saved what the first run has left, before the second takes its place."""
     for outcome in outcomes:
-        (aside / outcome.folder).mkdir(parents=True, exist_ok=True)
+        (saved / outcome.folder).mkdir(parents=True, exist_ok=True)
         for name in (TRACE, *COMPARED):
             path = reports / outcome.folder / name
             if path.exists():
-                shutil.move(path, aside / outcome.folder / name)
+                shutil.move(path, saved / outcome.folder / name)
 
 
 def differences(
-    outcomes: Sequence[ScenarioResult], reports: Path, aside: Path
+    outcomes: Sequence[ScenarioResult], reports: Path, saved: Path
 ) -> Iterator[Difference]:
     """Compare both runs, scenario by scenario; the traces are removed."""
     for outcome in outcomes:
-        before, after = aside / outcome.folder, reports / outcome.folder
-        told = _of_traces(before / TRACE, after / TRACE)
+        before, after = saved / outcome.folder, reports / outcome.folder
+        lines = _of_traces(before / TRACE, after / TRACE)
         for name in COMPARED:
-            told = told or _of_files(before / name, after / name)
+            lines = lines or _of_files(before / name, after / name)
         (after / TRACE).unlink(missing_ok=True)
-        if told:
-            yield Difference(outcome, told)
-
-
-def show(found: Sequence[Difference], count: int) -> None:
-    """Print where runs parted, or that they did not."""
-    print()
-    if not found:
-        what = "1 scenario" if count == 1 else f"{count} scenarios"
-        print(f"deterministic: {what} ran the same twice, with other hashes")
-    for difference in found:
-        print(f"{difference.outcome.line}  {difference.outcome.title}")
-        print("  not deterministic: " + "\n    ".join(difference.told))
+        if lines:
+            yield Difference(outcome, lines)
 
 
 def _of_traces(one: Path, other: Path) -> tuple[str, ...]:
@@ -84,8 +73,8 @@ def _of_traces(one: Path, other: Path) -> tuple[str, ...]:
 def _callback(line: str) -> str:
     if not line:
         return "nothing more"
-    _, process, name, asked = line.rstrip("\n").split("\t")
-    where = f", asked for at {os.path.relpath(asked)}" if asked else ""
+    _, process, name, origin = line.rstrip("\n").split("\t")
+    where = f", asked for at {os.path.relpath(origin)}" if origin else ""
     return f"{process} runs {name} at {_second(line):.6f} s{where}"
 
 

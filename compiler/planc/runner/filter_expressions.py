@@ -13,27 +13,6 @@ from pathlib import Path
 from planc.runner.selection import UnaffectedScenario
 
 
-def report(reports: Path, left_out: Sequence[UnaffectedScenario], nothing_ran: str = "") -> None:
-    """Add scenarios to the reports, each with why it was left out.
-
-    Where nothing ran, the reports say so: those of an earlier run would be taken for this one's.
-    """
-    rows = [
-        {
-            "plan": each.plan.key,
-            "title": each.scenario.title,
-            "line": f"{posixpath.basename(each.plan.source)}:{each.scenario.line}",
-            "source": each.plan.source,
-            "severity": each.scenario.severity,
-            "spared": each.because,
-        }
-        for each in left_out
-    ]
-    command = [sys.executable, "-m", "planc_runtime.report", str(reports), "--left-out"]
-    command += ["--never-began", nothing_ran] if nothing_ran else []
-    subprocess.run(command, input=json.dumps(rows).encode(), check=False, capture_output=True)
-
-
 def matches_any(
     left_out: Sequence[UnaffectedScenario], names: str | None, tags: str | None
 ) -> bool:

@@ -11,9 +11,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from planc.runner.result import ScenarioResult
-
-Z_95 = 1.959963984540054
-"""Quantile of the normal distribution for a two-sided interval of 95 %."""
+from planc_runtime.results.statistics import wilson
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,22 +30,11 @@ class FlakeRate:
         return wilson(self.failures, self.runs)
 
 
-def wilson(hits: int, trials: int, z: float = Z_95) -> tuple[float, float]:
-    """Return Wilson's score interval for a proportion; (0, 1) when nothing was tried."""
-    if trials == 0:
-        return (0.0, 1.0)
-    share = hits / trials
-    weight = 1 + z * z / trials
-    centre = (share + z * z / (2 * trials)) / weight
-    spread = z / weight * math.sqrt(share * (1 - share) / trials + z * z / (4 * trials * trials))
-    return (max(0.0, centre - spread), min(1.0, centre + spread))
-
-
 def flake_rates(outcomes: Iterable[ScenarioResult]) -> list[FlakeRate]:
     """Count the runs of each scenario; skipped ones did not run."""
     ran = [each for each in outcomes if each.verdict != "skipped"]
     return [
-        FlakeRate(runs[0].line, runs[0].title, len(runs), sum(not each.green for each in runs))
+        FlakeRate(runs[0].line, runs[0].title, len(runs), sum(not each.ok for each in runs))
         for runs in by_scenario(ran).values()
     ]
 

@@ -1,8 +1,7 @@
-"""Runs that begin at once: forks of a process that has loaded the runtime once for all of them."""
+"""Client for the fork server, which starts runs without importing the runtime each time."""
 
 from __future__ import annotations
 
-import json
 import os
 import signal
 import socket
@@ -13,29 +12,31 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import IO
 
+from planc_runtime.request import ForkRequest
+
 
 class ForkedProcess:
-    """The process of a run, with what there is to one that was started."""
+    """A child of the fork server, with the methods of `subprocess.Popen` that sessions use."""
 
-    def __init__(self, told: IO[bytes]) -> None:
-        self._told = told
-        self.pid = int(told.readline() or 0)
+    def __init__(self, status_pipe: IO[bytes]) -> None:
+        self._status_pipe = status_pipe
+        self.pid = int(status_pipe.readline() or 0)
         self.returncode: int | None = None
-        self._ended = threading.Event()
-        threading.Thread(target=self._listen, name="planc-run", daemon=True).start()
+        self._exited = threading.Event()
+        threading.Thread(target=self._await_status, name="planc-run", daemon=True).start()
 
-    def _listen(self) -> None:
-        # Where the process that forks it is gone, nobody knows how it ended.
-        self.returncode = int(self._told.readline() or -signal.SIGKILL)
-        self._told.close()
-        self._ended.set()
+    def _await_status(self) -> None:
+        # If the fork server has died, the exit status is lost and counts as a kill.
+        self.returncode = int(self._status_pipe.readline() or -signal.SIGKILL)
+        self._status_pipe.close()
+        self._exited.set()
 
     def poll(self) -> int | None:
         return self.returncode
 
     def wait(self, timeout: float | None = None) -> int:
-        if not self._ended.wait(timeout):
-            raise subprocess.TimeoutExpired("a run", timeout or 0.0)
+        if not self._exited.wait(timeout):
+            raise subprocess.TimeoutExpired("pytest", timeout or 0.0)
         assert self.returncode is not None
         return self.returncode
 
@@ -51,27 +52,24 @@ class ForkedProcess:
 
 
 class ForkServer:
-    """The process that forks. It ends with this one, however that ends."""
+    """A running `planc_runtime.forkserver`. It exits on `close`, or when this process dies."""
 
     def __init__(self, root: Path, environment: Mapping[str, str]) -> None:
         self._lock = threading.Lock()
-        self._requests, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-        with theirs:
+        self._requests, server_end = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        with server_end:
             self._process = subprocess.Popen(
-                [sys.executable, "-m", "planc_runtime.forkserver", str(theirs.fileno())],
+                [sys.executable, "-m", "planc_runtime.forkserver", str(server_end.fileno())],
                 cwd=root,
                 env=environment,
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.DEVNULL,
                 stderr=subprocess.DEVNULL,
-                pass_fds=[theirs.fileno()],
+                pass_fds=[server_end.fileno()],
                 process_group=0,
             )
 
-    def __enter__(self) -> ForkServer:
-        return self
-
-    def __exit__(self, *_: object) -> None:
+    def close(self) -> None:
         self._requests.close()
         self._process.wait()
 
@@ -82,25 +80,20 @@ class ForkServer:
         output: IO[bytes],
         descriptors: Sequence[int],
     ) -> ForkedProcess | None:
-        """Run pytest; None where it cannot be asked for. `descriptors` keep their numbers."""
+        """Start pytest, or return None if the request cannot be sent.
+
+        The `descriptors` have the same numbers in the new process.
+        """
         reading, writing = os.pipe()
-        request = {
-            "arguments": list(arguments),
-            "environment": dict(environment),
-            "places": list(descriptors),
-        }
-        told = open(reading, "rb", buffering=0)  # noqa: SIM115
+        message = ForkRequest(arguments, environment, descriptors).encode()
+        status_pipe = open(reading, "rb", buffering=0)  # noqa: SIM115
         try:
             with self._lock:
-                socket.send_fds(
-                    self._requests,
-                    [json.dumps(request).encode()],
-                    [output.fileno(), writing, *descriptors],
-                )
+                socket.send_fds(self._requests, [message], [output.fileno(), writing, *descriptors])
         except OSError:
-            # It is gone, or the environment is larger than a packet may be.
-            told.close()
+            # The server has died, or the environment does not fit into one packet.
+            status_pipe.close()
             return None
         finally:
             os.close(writing)
-        return ForkedProcess(told)
+        return ForkedProcess(status_pipe)

@@ -13,18 +13,15 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
-from planc.cli.output.run_summary import assemble
-from planc.cli.output.verdicts import not_reached
 from planc.errors import UsageError, suggestion
 from planc.project.project import Compiled, Project
-from planc.runner.report_dir import LOG
-from planc.runner.result import RunProgress
-from planc.runner.session import RunRequest, RunResult
+from planc.runner.report_dir import LOG, as_usage_error
+from planc.runner.request import RunRequest
+from planc.runner.result import NO_TESTS, RunResult, combine, record_errors
+from planc_runtime.results.manifest import DID_NOT_RUN, PhaseSummary, read_manifest, record_phases
 
 _GOES_ON = frozenset({"passed", "skipped", "inconclusive"})
 """Verdicts after which the next phase is worth its time."""
-_NOTHING = 5
-"""pytest's exit status when nothing was selected."""
 _REST = "all others"
 """The name of the last phase; it is no expression, so no other has it."""
 _EMPTY = "empty"
@@ -93,52 +90,61 @@ def expressions(phases: Sequence[str]) -> Iterator[str]:
     yield " and ".join(before)
 
 
-def in_phases(
-    settings: RunRequest, phases: Sequence[str], run: Callable[[RunRequest], RunResult]
+def run_phases(
+    request: RunRequest,
+    phases: Sequence[str],
+    run: Callable[[RunRequest], RunResult],
+    log: Callable[[str], None],
 ) -> RunResult:
-    """Run one phase after the other, and make the reports of all; return them as one run."""
-    ended: list[RunResult] = []
-    told: list[dict[str, object]] = []
-    logs, stopped = [], ""
+    """Run the phases in order, record them in the manifest and return their combined result."""
+    results: list[RunResult] = []
+    summaries: list[PhaseSummary] = []
+    logs, stop_reason = [], ""
     for name, tags in zip((*phases, _REST), expressions(phases), strict=True):
-        begun = sum(each.progress.expected is not None for each in ended)
-        if begun and not not_reached(settings.reports) and not _is_cut_off(ended[-1]):
-            told += [{"name": name, "verdict": _EMPTY}] if name != _REST else []
-        elif stopped:
-            told.append({"name": name, "verdict": "did not run"})
+        begun = sum(each.progress.expected is not None for each in results)
+        if begun and not _remaining(request) and not _ended_abruptly(results[-1]):
+            summaries += [PhaseSummary(name=name, verdict=_EMPTY)] if name != _REST else []
+        elif stop_reason:
+            summaries.append(PhaseSummary(name=name, verdict=DID_NOT_RUN))
         else:
             label = "the last phase" if name == _REST else f"the phase `{name}`"
-            print(f"phase: {name}", flush=True)
-            ended.append(last := run(replace(settings, phase=begun + 1, phase_tags=tags)))
+            log(f"phase: {name}")
+            results.append(last := run(replace(request, phase=begun + 1, phase_tags=tags)))
             with suppress(OSError):
-                logs.append((settings.reports / LOG).read_bytes())
-            counts = Counter(each.verdict for each in last.outcomes)
-            told.append({"name": name, "verdict": (verdict := _verdict(last)), "counts": counts})
+                logs.append((request.reports / LOG).read_bytes())
+            verdict, counts = _verdict(last), Counter(each.verdict for each in last.outcomes)
+            summaries.append(PhaseSummary(name=name, verdict=verdict, counts=counts))
             if verdict == _EMPTY:
-                print("  it has no scenario to run")
-            elif why := _why_stop(verdict, last, settings):
-                stopped = f"{label} {why}"
+                log("  it has no scenario to run")
+            elif why := _why_stop(verdict, last, request):
+                stop_reason = f"{label} {why}"
     with suppress(OSError):
-        (settings.reports / LOG).write_bytes(b"".join(logs))
-    whole = joined(ended)
-    if whole.progress.expected is not None:
-        if stopped and (left := len(not_reached(settings.reports))):
-            print(f"{stopped}: {left} scenario{' does' if left == 1 else 's do'} not run")
-        trouble = assemble(settings, "--phases", json.dumps(told), f"--stopped={stopped}")
-        whole.progress.trouble = whole.progress.trouble or trouble.removeprefix("error: ")
-    return whole
+        (request.reports / LOG).write_bytes(b"".join(logs))
+    result = combine(results)
+    if result.progress.expected is not None:
+        if stop_reason and (left := _remaining(request)):
+            log(f"{stop_reason}: {left} scenario{' does' if left == 1 else 's do'} not run")
+        with record_errors(result), as_usage_error():
+            record_phases(request.reports, summaries, stop_reason)
+    return result
 
 
-def _is_cut_off(phase: RunResult) -> bool:
-    """Say whether it ended without a word of what is still to be run."""
-    return phase.status != _NOTHING and not phase.progress.finished
+def _remaining(request: RunRequest) -> int:
+    """Count the selected scenarios that no phase has run so far."""
+    manifest = read_manifest(request.reports)
+    return len(manifest.not_reached()) if manifest else 0
+
+
+def _ended_abruptly(phase: RunResult) -> bool:
+    """Return whether a phase ended without recording the scenarios that remain."""
+    return phase.status != NO_TESTS and not phase.progress.finished
 
 
 def _verdict(phase: RunResult) -> str:
     seen = {each.verdict for each in phase.outcomes}
     if phase.interrupted:
         return "interrupted"
-    if phase.status == _NOTHING:
+    if phase.status == NO_TESTS:
         return _EMPTY
     if seen - _GOES_ON:
         return "failed"
@@ -147,31 +153,11 @@ def _verdict(phase: RunResult) -> str:
     return "error"
 
 
-def _why_stop(verdict: str, phase: RunResult, settings: RunRequest) -> str:
+def _why_stop(verdict: str, phase: RunResult, request: RunRequest) -> str:
     """Return why nothing else is begun after a phase; nothing where the run goes on."""
     if verdict not in _GOES_ON:
         return {"failed": "failed", "interrupted": "was interrupted"}.get(verdict, "could not end")
     # To pytest, which is told to stop at a failure, what proves nothing is one.
-    cut_short = "-x" in settings.extra or len(phase.outcomes) < (phase.progress.expected or 0)
+    expected = phase.progress.expected or 0
+    cut_short = "-x" in request.pytest_args or len(phase.outcomes) < expected
     return "was inconclusive" if verdict == "inconclusive" and cut_short else ""
-
-
-def joined(ended: Sequence[RunResult]) -> RunResult:
-    """Return the parts of a run as one."""
-    told = [each for each in ended if each.status != _NOTHING] or list(ended)
-    expected = [each.progress.expected for each in told if each.progress.expected is not None]
-    last = told[-1].progress
-    progress = RunProgress(
-        expected=sum(expected) if expected else None,
-        backend=last.backend,
-        seed=last.seed,
-        running=last.running,
-        outcomes=[outcome for each in told for outcome in each.outcomes],
-        trouble=last.trouble,
-        help=last.help,
-        finished=last.finished,
-    )
-    # That a part could not run says more than that another one failed.
-    status = max((each.status for each in told), key=lambda each: (each not in (0, 1), each))
-    wall = sum(each.wall for each in ended)
-    return RunResult(status, progress, wall, any(each.interrupted for each in ended))

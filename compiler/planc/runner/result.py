@@ -1,54 +1,28 @@
-"""The progress lines of a run as values."""
+"""The state of a run while it executes, and its result."""
 
 from __future__ import annotations
 
-import json
-import re
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, field
-from typing import Any
 
-OK_VERDICTS = frozenset({"passed", "skipped"})
-_REPETITION = re.compile(r"[-\[]planc_repeat\d+\]?$")
-"""How pytest's id of a test says which repetition it is."""
+from planc.errors import UsageError
+from planc_runtime.results.progress import (
+    ScenarioAdvanced,
+    ScenarioResult,
+    ScenarioStarted,
+    SessionError,
+    SessionFinished,
+    SessionStarted,
+    TerminalRequested,
+    decode,
+)
 
-
-@dataclass(frozen=True, slots=True)
-class ScenarioResult:
-    """How one scenario ended."""
-
-    id: str
-    plan: str
-    title: str
-    line: str
-    verdict: str
-    because: str
-    wall: float
-    folder: str
-    """Relative to the reports' folder."""
-    replay: str
-    seed: int = 0
-    remarks: tuple[str, ...] = ()
-    """What its author would want to know, although nothing in the plan asks about it."""
-    skip: str = ""
-    """Why it was skipped: "declared" by the plan, or something it needs is "unavailable"."""
-
-    @property
-    def unavailable(self) -> bool:
-        return self.verdict == "skipped" and self.skip == "unavailable"
-
-    @property
-    def green(self) -> bool:
-        return self.verdict in OK_VERDICTS
-
-    @property
-    def case(self) -> str:
-        """The test without its repetition: the same for all runs of a scenario's row."""
-        return _REPETITION.sub("", self.id)
-
-    @property
-    def function(self) -> str:
-        """The name of the test's function, which all cases of a scenario share."""
-        return self.id.rpartition("::")[2].partition("[")[0]
+INTERRUPTED = 2
+"""The exit status of pytest after an interrupt."""
+NO_TESTS = 5
+"""The exit status of pytest if no test was selected."""
 
 
 @dataclass(slots=True)
@@ -57,72 +31,113 @@ class RunningScenario:
     title: str
     line: str
     since: float
-    """On the watcher's clock."""
+    """The start time, on the runner's monotonic clock."""
     phase: str = ""
     text: str = ""
 
 
 @dataclass(slots=True)
 class RunProgress:
-    """What is known of a run so far."""
+    """The state of a run, accumulated from its progress lines."""
 
     expected: int | None = None
+    """The number of selected scenarios. It is None until the session has started."""
     backend: str = ""
     seed: int | None = None
     running: dict[str, RunningScenario] = field(default_factory=dict)
     outcomes: list[ScenarioResult] = field(default_factory=list)
-    trouble: str = ""
+    error: str = ""
+    """The first error that kept the run from completing."""
     help: str = ""
     finished: bool = False
     wants_terminal: bool = False
-    """Whether a debugger has asked for the terminal."""
 
-    def take(self, line: str, now: float) -> ScenarioResult | None:
-        """Take one line in; return the outcome when it ends a scenario. Nonsense is ignored."""
-        try:
-            event = json.loads(line)
-            kind = event["kind"]
-        except (ValueError, KeyError, TypeError):
-            return None
-        match kind:
-            case "session":
-                self.expected = event.get("scenarios")
-                self.backend = str(event.get("backend", ""))
-                self.seed = event.get("seed")
-            case "begin":
-                id = str(event.get("id"))
-                title, place = str(event.get("title", id)), str(event.get("line", ""))
-                self.running[id] = RunningScenario(id, title, place, now)
-            case "phase" if event.get("id") in self.running:
-                started = self.running[event["id"]]
-                started.phase = str(event.get("phase") or started.phase)
-                started.text = str(event.get("text", ""))
-            case "end":
-                return self._end(event)
-            case "trouble":
-                self.trouble = str(event.get("text", ""))
-                self.help = str(event.get("help", ""))
-            case "terminal":
+    def apply(self, line: str, now: float) -> ScenarioResult | None:
+        """Apply a progress line, and return the result if it ends a scenario."""
+        match message := decode(line):
+            case SessionStarted():
+                self.expected, self.seed = message.scenarios, message.seed
+                self.backend = message.backend
+            case ScenarioStarted(id=id):
+                self.running[id] = RunningScenario(id, message.title or id, message.line, now)
+            case ScenarioAdvanced() if message.id in self.running:
+                scenario = self.running[message.id]
+                scenario.phase, scenario.text = message.phase or scenario.phase, message.text
+            case ScenarioResult():
+                self.running.pop(message.id, None)
+                self.outcomes.append(message)
+                return message
+            case SessionError():
+                self.record_error(message.text, message.help)
+            case TerminalRequested():
                 self.wants_terminal = True
-            case "finished":
+            case SessionFinished():
                 self.finished = True
         return None
 
-    def _end(self, event: dict[str, Any]) -> ScenarioResult:
-        self.running.pop(str(event.get("id")), None)
-        outcome = ScenarioResult(
-            id=str(event.get("id")),
-            plan=str(event.get("plan", "")),
-            title=str(event.get("title", event.get("id"))),
-            line=str(event.get("line", "")),
-            verdict=str(event.get("verdict", "error")),
-            because=str(event.get("because", "")),
-            wall=float(event.get("wall") or 0.0),
-            folder=str(event.get("folder", "")),
-            replay=str(event.get("replay", "")),
-            seed=int(event.get("seed") or 0),
-            remarks=tuple(map(str, event.get("remarks") or ())),
-            skip=str(event.get("skip") or ""),
-        )
-        self.outcomes.append(outcome)
-        return outcome
+    def record_error(self, message: str, help: str = "") -> None:
+        if not self.error:
+            self.error, self.help = message, help
+
+
+@dataclass
+class RunResult:
+    status: int
+    """The exit status of pytest, or the negated number of the signal that killed it."""
+    progress: RunProgress
+    wall: float
+    """The duration in seconds of real time."""
+    interrupted: bool
+    """True if the runner was asked to stop the run."""
+
+    @property
+    def outcomes(self) -> list[ScenarioResult]:
+        return self.progress.outcomes
+
+    @property
+    def started(self) -> bool:
+        return self.progress.expected is not None or bool(self.outcomes)
+
+    @property
+    def completed(self) -> bool:
+        """True if the run ended normally, so that its verdicts decide the exit status."""
+        normal = self.status == 0 or (self.status == 1 and bool(self.outcomes))
+        return normal and not self.interrupted and not self.progress.error
+
+
+@contextmanager
+def record_errors(result: RunResult) -> Iterator[None]:
+    """Record a UsageError in the result, so that the verdicts are still shown before it."""
+    try:
+        yield
+    except UsageError as error:
+        result.progress.record_error(error.message, error.help)
+
+
+def combine(parts: Sequence[RunResult]) -> RunResult:
+    """Combine the results of the phases or shards of one run."""
+    ran = [each for each in parts if each.status != NO_TESTS] or list(parts)
+    expected = [each.progress.expected for each in ran if each.progress.expected is not None]
+    last = ran[-1].progress
+    progress = RunProgress(
+        expected=sum(expected) if expected else None,
+        backend=last.backend,
+        seed=last.seed,
+        running=last.running,
+        outcomes=[outcome for each in ran for outcome in each.outcomes],
+        error=last.error,
+        help=last.help,
+        finished=last.finished,
+    )
+    # A part that could not run takes precedence over a part that failed.
+    status = max((each.status for each in ran), key=lambda each: (each not in (0, 1), each))
+    wall = sum(each.wall for each in parts)
+    return RunResult(status, progress, wall, any(each.interrupted for each in parts))
+
+
+def totals(outcomes: Sequence[ScenarioResult]) -> str:
+    """Return the number of scenarios by verdict: "1 failed, 3 passed"."""
+    counts = Counter(outcome.verdict for outcome in outcomes)
+    text = ", ".join(f"{number} {verdict}" for verdict, number in sorted(counts.items()))
+    unavailable = sum(outcome.unavailable for outcome in outcomes)
+    return f"{text} ({unavailable} unavailable)" if unavailable else text

@@ -11,10 +11,9 @@ from planc.project.project import Compiled, CompiledPlan, CompiledScenario, Proj
 from planc_vocabulary.severities import SEVERITIES
 
 if TYPE_CHECKING:
-    from planc.impact.affected_scenarios import PlannedRun
+    from planc.impact.affected_scenarios import Impact
 
 MARK = "::"
-_LISTED = 20
 
 ScenarioFilter = Callable[[CompiledPlan, CompiledScenario], bool]
 
@@ -36,7 +35,7 @@ class Selection:
     """The plans of which something is run."""
     only: tuple[str, ...] = ()
     """Single tests, as `PLAN::TEST[CASE]`; of a plan without one all are run."""
-    left_out: tuple[UnaffectedScenario, ...] = ()
+    unaffected: tuple[UnaffectedScenario, ...] = ()
 
     def narrowed(self, wanted: ScenarioFilter) -> Selection:
         """Keep the scenarios that are wanted, of those that are chosen."""
@@ -55,6 +54,16 @@ class Selection:
                 only += [f"{plan.source}{MARK}{test}" for test in left]
         return replace(self, compiled=Compiled(tuple(plans)), only=tuple(only))
 
+    def affected_by(self, impact: Impact) -> Selection:
+        """Keep the scenarios that a change can affect, and record the others as unaffected."""
+        unaffected = tuple(
+            UnaffectedScenario(plan, each, impact.why_not(plan.source, each.title))
+            for plan, each in self.scenarios()
+            if not impact.why(plan.source, each.title)
+        )
+        affected = self.narrowed(lambda plan, each: bool(impact.why(plan.source, each.title)))
+        return replace(affected, unaffected=unaffected)
+
     def scenarios(self) -> list[tuple[CompiledPlan, CompiledScenario]]:
         """Return the scenarios that are run."""
         found = []
@@ -68,45 +77,3 @@ class Selection:
 def at_least(severity: str) -> ScenarioFilter:
     least = SEVERITIES.index(severity)
     return lambda plan, scenario: SEVERITIES.index(scenario.severity) >= least
-
-
-def since(
-    project: Project, ref: str, selection: Selection, run: PlannedRun | None = None
-) -> Selection:
-    """Keep what a change since a commit can affect, and say why, and what is left out."""
-    from planc.impact.affected_scenarios import analyze_impact
-
-    found = analyze_impact(project, ref, selection.compiled.plans, run)
-    chosen = selection.scenarios()
-    left_out = tuple(
-        UnaffectedScenario(plan, each, found.why_not(plan.source, each.title))
-        for plan, each in chosen
-        if not found.why(plan.source, each.title)
-    )
-    rest = f"; left out: {len(left_out)}" if left_out else ""
-    some = len(chosen) - len(left_out)
-    print(f"changed since {ref}: {some} of {len(chosen)} scenarios can be affected{rest}")
-    reasons = Counter(found.why(plan.source, each.title) for plan, each in chosen)
-    _list([f"{reason}: {count} scenario{'s' if count > 1 else ''}"
-           for reason, count in reasons.items() if reason])  # fmt: skip
-    for because in dict.fromkeys(each.because for each in left_out):
-        print(f"left out, because {because}:")
-        _list([f"{each.plan.source}:{each.scenario.line}  {each.scenario.title}"
-               for each in left_out if each.because == because])  # fmt: skip
-    if found.idle and left_out:
-        print("changed, and out of the reach of these plans:")
-        _list(found.idle)
-    if found.unmeasured and not found.all:
-        print(f"note: which lines {len(found.unmeasured)} of them run is not known, so whole files "
-              f"count; the same run of everything with --coverage, at {ref}, tells")  # fmt: skip
-    if found.note:
-        print(f"note: {found.note}")
-    left = selection.narrowed(lambda plan, each: bool(found.why(plan.source, each.title)))
-    return replace(left, left_out=left_out)
-
-
-def _list(rows: Sequence[str]) -> None:
-    for row in rows[:_LISTED]:
-        print(f"  {row}")
-    if len(rows) > _LISTED:
-        print(f"  and {len(rows) - _LISTED} more")

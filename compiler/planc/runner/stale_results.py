@@ -1,31 +1,29 @@
-"""Results of plans that are gone: build servers collect every junit.xml that they find."""
+"""Removal of the JUnit files of deleted plans, which a CI server would otherwise collect."""
 
 from __future__ import annotations
 
-import json
 import os
 from pathlib import Path
 
+from planc_runtime.results.run_summary import read_plan_source
+
 JUNIT = "junit.xml"
-SCENARIOS = "scenarios"
+_SCENARIOS = "scenarios"
 
 
 def remove_stale_junit(reports: Path, root: Path) -> None:
-    """Remove the junit.xml of each plan below a reports' folder whose file is not there any more.
+    """Remove the junit.xml of each plan in the report directory whose file no longer exists.
 
-    What else its last run left can still be read; the index says that it is of an earlier run.
+    The plan's other results stay readable, and the index marks them as an earlier run's.
     """
     for here, folders, files in os.walk(reports):
-        if SCENARIOS not in folders:
+        if _SCENARIOS not in folders:
             continue
-        folders.remove(SCENARIOS)
-        if JUNIT in files and _is_gone(Path(here), root):
+        folders.remove(_SCENARIOS)
+        if JUNIT in files and _is_deleted(Path(here), root):
             Path(here, JUNIT).unlink(missing_ok=True)
 
 
-def _is_gone(folder: Path, root: Path) -> bool:
-    try:
-        source = json.loads((folder / "summary.json").read_text(encoding="utf-8"))["source"]
-        return str(source).endswith(".plan") and not (root / source).exists()
-    except (OSError, ValueError, KeyError, TypeError):
-        return False
+def _is_deleted(folder: Path, root: Path) -> bool:
+    source = read_plan_source(folder) or ""
+    return source.endswith(".plan") and not (root / source).exists()

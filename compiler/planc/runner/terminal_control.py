@@ -15,10 +15,10 @@ from contextlib import suppress
 class Terminal:
     def __init__(self, descriptor: int) -> None:
         self._descriptor = descriptor
-        self.lent = False
+        self.handed_over = False
 
     @classmethod
-    def found(cls) -> Terminal | None:
+    def find(cls) -> Terminal | None:
         """Return the terminal that somebody sits at and that is ours to lend.
 
         Those of build servers have nobody; a job in the background has none.
@@ -31,18 +31,18 @@ class Terminal:
                 return cls(descriptor)
         return None
 
-    def lend(self, group: int) -> None:
+    def hand_over(self, group: int) -> None:
         """Bring a process group to the foreground."""
-        self.lent = True
-        self._give(group)
+        self.handed_over = True
+        self._set_foreground(group)
 
     def take_back(self) -> None:
         """Come to the foreground again."""
-        if self.lent:
-            self.lent = False
-            self._give(os.getpgrp())
+        if self.handed_over:
+            self.handed_over = False
+            self._set_foreground(os.getpgrp())
 
-    def _give(self, group: int) -> None:
+    def _set_foreground(self, group: int) -> None:
         # Who is in the background is stopped when it does this, unless it ignores that.
         before = signal.signal(signal.SIGTTOU, signal.SIG_IGN)
         # The group may have ended, or the terminal be gone.

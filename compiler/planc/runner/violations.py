@@ -1,42 +1,40 @@
-"""Which expectation caught a planted bug, and whether it is about what the bug breaks.
+"""The failed expectations of a scenario, classified by what they protect.
 
-A bug that acknowledges what it then loses should be caught where the plan says that nothing
-acknowledged is lost. Caught only because availability fell, or because a call got no answer, it was
-met by chance: the guarantee that it breaks is still untested. That is no failure of the plan, and
-for a bug of availability it is as it should be; who reviews the plan is told and decides.
+A bug that loses acknowledged writes should violate the expectation that no acknowledged write is
+lost. If it only lowers availability or fails a step, it was caught incidentally and the safety
+property remains untested. That is not an error of the plan, and it is correct for an availability
+bug, so the reports point it out and leave the decision to the reviewer.
 """
 
 from __future__ import annotations
 
-import json
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+
+from planc_runtime.results.summary import ScenarioSummary
 
 SAFETY = "safety"
-"""As the runtime calls an expectation of something that must not be, at any time."""
-IN_WORDS = {
-    SAFETY: "a guarantee",
-    "liveness": "what did not come about",
-    "service": "how well it served",
-    "step": "a step that failed",
+_CONCERN_NAMES = {
+    SAFETY: "a safety property",
+    "liveness": "a liveness property",
+    "service": "a service level",
+    "step": "a failed step",
 }
-"""What the runtime's words for an expectation's concern mean to a reader."""
 
 
 @dataclass(frozen=True, slots=True)
 class Violation:
-    """An expectation that did not hold while a bug was planted."""
+    """An expectation that failed."""
 
     line: str
-    """Where it stands: "first.plan:34"."""
+    """Its location: "first.plan:34"."""
     text: str
-    """In the plan's words."""
+    """Its source text, on one line."""
     measured: str
     concern: str = SAFETY
     test: str = ""
-    """The case of the scenario that it was seen in."""
+    """The case of the scenario in which it failed."""
 
     @property
     def is_safety(self) -> bool:
@@ -44,33 +42,32 @@ class Violation:
 
     @property
     def kind(self) -> str:
-        return IN_WORDS.get(self.concern, self.concern)
+        return _CONCERN_NAMES.get(self.concern, self.concern)
 
 
 def read_violations(folder: Path) -> tuple[Violation, ...]:
-    """Return the expectations that failed, from a scenario's summary; none when there is none."""
-    try:
-        summary = json.loads((folder / "summary.json").read_text(encoding="utf-8"))
-        return tuple(_catches(summary))
-    except (OSError, ValueError, TypeError, AttributeError):
-        return ()
+    """Return the violations in a scenario's folder, or none if it has no readable summary."""
+    summary = ScenarioSummary.find(folder)
+    return () if summary is None else violations_of(summary)
 
 
-def _catches(summary: dict[str, Any]) -> Iterator[Violation]:
-    for each in summary.get("expectations", []):
-        if each.get("result") == "failed":
-            yield Violation(
-                line=str(each.get("line", "")),
-                text=" ".join(str(each.get("text", "")).split()),
-                measured=str(each.get("measured", "")).partition("\n")[0],
-                concern=str(each.get("concern", SAFETY)),
-                test=str(summary.get("test", "")),
-            )
+def violations_of(summary: ScenarioSummary) -> tuple[Violation, ...]:
+    return tuple(
+        Violation(
+            line=each.line,
+            text=" ".join(each.text.split()),
+            measured=each.measured.partition("\n")[0],
+            concern=each.concern.value,
+            test=summary.test,
+        )
+        for each in summary.expectations
+        if each.result == "failed"
+    )
 
 
-def safety_first(catches: Sequence[Violation]) -> list[Violation]:
-    """Return each expectation once, guarantees first, else in the order they were seen."""
-    once: dict[tuple[str, str], Violation] = {}
-    for each in catches:
-        once.setdefault((each.line, each.text), each)
-    return sorted(once.values(), key=lambda each: not each.is_safety)
+def safety_first(violations: Sequence[Violation]) -> list[Violation]:
+    """Return each expectation once: safety properties first, and otherwise in the given order."""
+    unique: dict[tuple[str, str], Violation] = {}
+    for each in violations:
+        unique.setdefault((each.line, each.text), each)
+    return sorted(unique.values(), key=lambda each: not each.is_safety)

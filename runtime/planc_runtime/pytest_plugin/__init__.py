@@ -11,6 +11,8 @@ import argparse
 from argparse import ArgumentTypeError
 from collections.abc import Callable
 from dataclasses import replace
+from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -27,7 +29,8 @@ from planc_runtime.pytest_plugin.execution import pytest_pyfunc_call as pytest_p
 from planc_runtime.pytest_plugin.execution import (
     pytest_runtest_makereport as pytest_runtest_makereport,
 )
-from planc_runtime.pytest_plugin.session import SESSION, Session
+from planc_runtime.pytest_plugin.session import SESSION, Session, request_of
+from planc_runtime.request import REQUEST_OPTION, SessionRequest
 from planc_vocabulary.limits import RUNS, STRETCH, Limit
 from planc_vocabulary.plant_option import AddPlant
 from planc_vocabulary.simulator_versions import VERSIONS
@@ -42,6 +45,16 @@ def _within(limit: Limit, kind: Callable[[str], float]) -> Callable[[str], float
         return value
 
     return number
+
+
+class _LoadRequest(argparse.Action):
+    """Expands a request file in place, so that later options override it as usual."""
+
+    def __call__(self, parser: Any, namespace: Any, value: Any, flag: str | None = None) -> None:
+        try:
+            SessionRequest.load_into(namespace, Path(value))
+        except (OSError, ValueError) as error:
+            raise argparse.ArgumentError(self, f"cannot read the request: {error}") from None
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -92,6 +105,10 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         "--planc-phase-tags", default=None, metavar="EXPR",
         help="of what is chosen, this part runs the scenarios with these tags",
     )  # fmt: skip
+    option(
+        REQUEST_OPTION, action=_LoadRequest, metavar="FILE",
+        help="read the other options from a file that the planc command wrote",
+    )  # fmt: skip
     option("--planc-progress", default=None, metavar="FILE", help="write progress lines (- : out)")
 
 
@@ -106,10 +123,7 @@ def _control(text: str) -> str:
 
 def pytest_configure(config: pytest.Config) -> None:
     config.pluginmanager.register(Session(config), SESSION)
-    if (
-        config.getoption("--planc-backend") != "sim"
-        and config.getoption("maxschedchunk", 1) is None
-    ):
+    if request_of(config).backend != "sim" and config.getoption("maxschedchunk", 1) is None:
         # A worker of pytest-xdist that still has a pile when the exclusive scenarios begin would
         # take turns with them, and run its pile alone.
         config.option.maxschedchunk = 1

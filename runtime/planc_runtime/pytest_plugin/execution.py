@@ -11,7 +11,8 @@ import pytest
 
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE, host_lock
 from planc_runtime.pytest_plugin.scenario_items import REPEAT, declaration_of, test_name
-from planc_runtime.pytest_plugin.session import SESSION, Session
+from planc_runtime.pytest_plugin.session import RESULT_ATTRIBUTE, SESSION, Session, request_of
+from planc_runtime.results.progress import ScenarioResult, encode
 from planc_vocabulary.controls.settings import SURVEY
 
 if TYPE_CHECKING:
@@ -45,27 +46,27 @@ def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSum
 
     session = item.config.pluginmanager.get_plugin(SESSION)
     assert isinstance(session, Session)
-    get = item.config.getoption
-    control = _control_of(item, declaration)
+    request = request_of(item.config)
+    control = request.control_for(f"{declaration.plan.source}::{test_name(item)}")
     options = Options(
-        backend=get("--planc-backend"),
-        seed=get("--planc-seed"),
-        simulator=get("--planc-simulator"),
-        reports=Path(get("--planc-reports")),
-        plant=get("--planc-plant"),
+        backend=request.backend,
+        seed=request.seed,
+        simulator=request.simulator,
+        reports=request.reports,
+        plant=request.plant,
         control=None if control == SURVEY else control,
-        survey=control == SURVEY or bool(get("--planc-control-of")),
-        coverage=get("--planc-coverage"),
-        stretch=get("--planc-stretch"),
-        new_baseline=get("--planc-new-baseline"),
+        survey=control == SURVEY or bool(request.control_of),
+        coverage=request.coverage,
+        stretch=request.stretch,
+        new_baseline=request.new_baseline,
         progress=session.listener(item.nodeid),
-        debug=bool(get("usepdb", False)),
+        debug=bool(item.config.getoption("usepdb", False)),
     )
     names = [name for columns, _ in declaration.parameters for name in columns]
     parameters = {name: item.funcargs[name] for name in names}
     test = Test(test_name(item), item.nodeid, _repetition(item))
     try:
-        with _turn(item):
+        with _host_lock(item):
             summary, folder = run_scenario(declaration, parameters, options, test)
     except PlancError as trouble:
         pytest.fail("\n".join(filter(None, (trouble.message, trouble.help))), pytrace=False)
@@ -73,15 +74,8 @@ def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSum
     return summary
 
 
-def _control_of(item: pytest.Function, declaration: ScenarioDeclaration) -> str | None:
-    prefix = f"{declaration.plan.source}::{test_name(item)}="
-    given: list[str] = item.config.getoption("--planc-control-of") or []
-    own = (each.removeprefix(prefix) for each in given if each.startswith(prefix))
-    return next(own, item.config.getoption("--planc-control"))
-
-
-def _turn(item: pytest.Function) -> AbstractContextManager[None]:
-    if item.config.getoption("--planc-backend") == "sim":
+def _host_lock(item: pytest.Function) -> AbstractContextManager[None]:
+    if request_of(item.config).backend == "sim":
         return nullcontext()
     return host_lock(item.config.rootpath, exclusive=item.get_closest_marker(EXCLUSIVE) is not None)
 
@@ -100,12 +94,12 @@ def pytest_runtest_makereport(
     if call.when != "call" or _SUMMARY not in item.stash:
         return report
     summary, folder = item.stash[_SUMMARY]
-    vars(report)["planc"] = end_line(item.nodeid, summary, folder)
+    vars(report)[RESULT_ATTRIBUTE] = encode(ScenarioResult.of(item.nodeid, summary, folder))
     if report.failed and call.excinfo is not None and _is_verdict(call.excinfo.value):
         from planc_runtime.debugger import DebuggerState
 
         report.longrepr = _representation(item, summary)
-        if DebuggerState.looked:
+        if DebuggerState.inspected:
             # The debugger has been there when it failed; pytest's would come when all is over.
             call.excinfo = None
     elif report.skipped:
@@ -135,22 +129,3 @@ def _representation(item: pytest.Item, summary: ScenarioSummary) -> Any:
     return ReprExceptionInfo(
         reprtraceback=ReprTraceback([entry], None, style="native"), reprcrash=crash
     )
-
-
-def end_line(node_id: str, summary: ScenarioSummary, folder: str) -> dict[str, Any]:
-    return {
-        "kind": "end",
-        "id": node_id,
-        "plan": summary.plan,
-        "title": summary.title,
-        "line": summary.line,
-        "verdict": summary.verdict.value,
-        "because": summary.because,
-        "skip": summary.skip,
-        "remarks": summary.remarks,
-        "duration": summary.duration,
-        "wall": summary.wall,
-        "folder": folder,
-        "replay": summary.replay,
-        "seed": summary.seed,
-    }

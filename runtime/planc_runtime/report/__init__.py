@@ -1,28 +1,12 @@
-"""Reports: what the scenarios' folders say, put together so that people and tools can read it.
+"""HTML, Markdown, JUnit and JSON reports, rendered from the folders of the scenarios.
 
-The engine leaves one folder per scenario. Nothing here runs or judges anything: a report can be
-made again at any time, by anyone, from those folders alone (`python -m planc_runtime.report DIR`),
-also when the run that should have made it was killed.
+The engine writes one folder per scenario. This package runs and checks nothing, so reports can be
+rendered again at any time from those folders alone (`python -m planc_runtime.report DIR`), even if
+the run was killed.
 """
 
 from __future__ import annotations
 
-from planc_runtime.report.assemble import (
-    Assembled,
-    assemble,
-    begin_run,
-    continue_run,
-    record_omitted,
-)
-from planc_runtime.results.manifest import OmittedScenario
-from planc_runtime.results.merge import settle
+from planc_runtime.report.assemble import Analysis, Assembled, analyze, assemble, render
 
-__all__ = [
-    "Assembled",
-    "OmittedScenario",
-    "assemble",
-    "begin_run",
-    "continue_run",
-    "record_omitted",
-    "settle",
-]
+__all__ = ["Analysis", "Assembled", "analyze", "assemble", "render"]

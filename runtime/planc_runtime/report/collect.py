@@ -10,14 +10,14 @@ from pathlib import Path
 
 from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
 from planc_runtime.results import manifest
+from planc_runtime.results.events import last_event
+from planc_runtime.results.manifest import line_number
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.format_versions import UnsupportedVersion
 
 SCENARIOS = "scenarios"
 _OF_A_RUN = frozenset({manifest.FILE_NAME, "summary.md", "pytest.log"})
 """Files that stand in a reports' folder itself and in none of a plan."""
-TAIL = 64 * 1024
-"""Bytes at the end of an event log in which its last whole line is looked for."""
 
 
 def read_run(reports: Path) -> RunReport:
@@ -62,32 +62,11 @@ def read_scenario(key: str, folder: Path) -> ScenarioSummary:
         summary = ScenarioSummary(plan=key, source=key, title=folder.name, test=folder.name)
         summary.because = str(error) if isinstance(error, UnsupportedVersion) else ""
     if summary.verdict is ScenarioVerdict.INTERRUPTED and not summary.because:
-        summary.because = f"the run ended before the scenario did{_last_sign(folder)}"
+        summary.because = "the run ended before the scenario did"
+        if (event := last_event(folder)) is not None:
+            summary.because += f"; its last event was {event.kind} at {event.t:.1f} s"
     return summary
-
-
-def _last_sign(folder: Path) -> str:
-    """Say what happened last, as far as the event log was written."""
-    try:
-        with (folder / "events.jsonl").open("rb") as file:
-            file.seek(max(0, file.seek(0, os.SEEK_END) - TAIL))
-            lines = file.read().decode("utf-8", "replace").splitlines()
-    except OSError:
-        return ""
-    for line in reversed(lines):
-        try:
-            event = json.loads(line)
-            return f"; its last event was {event['kind']} at {float(event['t']):.1f} s"
-        except (KeyError, TypeError, ValueError):
-            continue
-    return ""
 
 
 def _plan_order(scenario: ScenarioReport) -> tuple[int, str]:
     return (line_number(scenario.summary.line), scenario.name)
-
-
-def line_number(place: str) -> int:
-    """Return the number in "first.plan:22"."""
-    _, _, line = place.rpartition(":")
-    return int(line) if line.isdecimal() else 0

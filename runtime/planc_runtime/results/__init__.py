@@ -1,1 +1,17 @@
-"""Typed records of everything that a run writes, with their readers and writers."""
+"""Typed records of everything that a run writes, with their readers and writers.
+
+| module | file |
+| --- | --- |
+| `summary`, `power` | `summary.json` of a scenario |
+| `events` | `events.jsonl` |
+| `controls` | `controls.json` |
+| `manifest` | `run.json` |
+| `run_summary`, `trends` | `summary.json` of a plan and of a run |
+| `gates` | `gates.json` |
+| `junit` | `junit.xml` |
+| `line_coverage` | `coverage.xml` |
+| `progress` | the progress lines of a pytest session |
+
+`record.read_record` reads every JSON document and checks its version. This file imports nothing,
+so that a caller pays only for the modules that it uses.
+"""

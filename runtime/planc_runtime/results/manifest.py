@@ -1,25 +1,40 @@
-"""What a run was meant to run: which plans, and which of their scenarios it left out.
+"""The run manifest, `run.json`: the plans of the last run and the scenarios that it omitted.
 
-What stands below a reports' folder may be of several runs. Only this file knows which plans the
-last one ran, that a scenario did not run at all, or that none did. Without it all of it is one run.
+A report directory may hold the results of several runs. Only the manifest records which plans
+belong to the last run, which scenarios did not run, and why nothing ran. Without a manifest, all
+results count as one run. The functions that write raise CannotRun if the directory is not writable.
 """
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from pathlib import Path
 
-from pydantic import Field, ValidationError
+from pydantic import Field
 
-from planc_runtime.files import write_whole
-from planc_runtime.results.summary import Record
+from planc_runtime.files import remove_tree
+from planc_runtime.results import gates
+from planc_runtime.results.record import Record, find_record, write_record
+from planc_runtime.results.write_errors import check_writable, explain_write_errors
 from planc_vocabulary.format_versions import RUN
 
 FILE_NAME = "run.json"
 DID_NOT_RUN = "did not run"
+PLAN_OUTPUTS = (
+    "scenarios",
+    "coverage",
+    "coverage.xml",
+    "events.jsonl",
+    "history.jsonl",
+    "index.html",
+    "junit.xml",
+    "summary.json",
+)
+"""The files and folders that a run writes into the folder of a plan."""
 
 
 class OmittedScenario(Record):
-    """A scenario that was there and did not run."""
+    """A scenario that was collected but did not run."""
 
     plan: str
     title: str
@@ -28,17 +43,17 @@ class OmittedScenario(Record):
     source: str = ""
     severity: str = ""
     because: str = ""
-    """Why it was not reached although it was chosen; empty where nobody asked for it."""
+    """The reason why a selected scenario was not reached. It is empty if it was not selected."""
     spared: str = ""
-    """Why no change can affect it, where that is what left it out."""
+    """The reason why no change can affect the scenario, if `--changed-since` omitted it."""
 
 
 class PhaseSummary(Record):
-    """One group of a run in phases."""
+    """The result of one phase of `--phases`."""
 
     name: str
     verdict: str
-    """That of a scenario, "did not run", or "empty" where it selected nothing."""
+    """A scenario verdict, "did not run", or "empty" if the phase selected nothing."""
     counts: dict[str, int] = Field(default_factory=dict)
 
     @property
@@ -49,26 +64,112 @@ class PhaseSummary(Record):
 class RunManifest(Record):
     version: int = RUN
     plans: list[str] = Field(default_factory=list)
-    """The keys of the plans that it ran."""
+    """The keys of the plans of the run."""
     did_not_run: list[OmittedScenario] = Field(default_factory=list)
     because: str = ""
-    """Why nothing ran at all."""
+    """The reason why nothing ran, if nothing did."""
     phases: list[PhaseSummary] = Field(default_factory=list)
-    anew: bool = False
-    """Whether what it measures is the measure from now on, whatever earlier runs did."""
+    new_baseline: bool = Field(default=False, validation_alias="anew", serialization_alias="anew")
+    """True if later runs are compared with this run and no longer with earlier ones."""
 
-    def not_reached(self, plan: str) -> tuple[OmittedScenario, ...]:
-        """Return the scenarios of a plan that were chosen and did not run."""
-        return tuple(row for row in self.did_not_run if row.plan == plan and row.because)
+    def not_reached(self, plan: str | None = None) -> tuple[OmittedScenario, ...]:
+        """Return the scenarios that were selected but did not run, of one plan or of all."""
+        return tuple(row for row in self.did_not_run if row.because and plan in (None, row.plan))
 
 
 def read_manifest(reports: Path) -> RunManifest | None:
-    """Return what the last run was; None where nobody wrote it down."""
-    try:
-        return RunManifest.model_validate_json((reports / FILE_NAME).read_text(encoding="utf-8"))
-    except (OSError, ValueError, ValidationError):
-        return None
+    """Return the manifest of the last run, or None if there is no readable one."""
+    return find_record(reports / FILE_NAME, RunManifest, RUN)
 
 
-def write_manifest(reports: Path, extent: RunManifest) -> None:
-    write_whole(reports / FILE_NAME, extent.model_dump_json(indent=2) + "\n")
+def write_manifest(reports: Path, manifest: RunManifest) -> None:
+    with explain_write_errors(reports):
+        write_record(reports / FILE_NAME, manifest)
+
+
+def begin_run(reports: Path, plans: Iterable[str], *, new_baseline: bool = False) -> None:
+    """Prepare the directory for a run of the plans with these keys.
+
+    Earlier results of these plans and the gates of the previous run are removed, so that they
+    cannot be mistaken for this run's. The results of other plans stay.
+    """
+    keys = sorted(plans)
+    with explain_write_errors(reports):
+        check_writable(reports)
+        remove_tree(reports / gates.FILE_NAME)
+        write_manifest(reports, RunManifest(plans=keys, new_baseline=new_baseline))
+        for key in keys:
+            clear_plan(reports, key)
+
+
+def continue_run(reports: Path, plans: Iterable[str], *, new_baseline: bool = False) -> None:
+    """Prepare the directory for the next phase. The results of earlier phases stay."""
+    manifest = read_manifest(reports) or RunManifest(new_baseline=new_baseline)
+    added = set(plans) - set(manifest.plans)
+    with explain_write_errors(reports):
+        for key in added:
+            clear_plan(reports, key)
+    manifest.plans = sorted({*manifest.plans, *added})
+    write_manifest(reports, manifest)
+
+
+def record_omitted(
+    reports: Path, scenarios: Iterable[OmittedScenario], *, later_phase: bool = False
+) -> None:
+    """Record the scenarios that a session did not run.
+
+    After a later phase, a scenario counts as omitted only if no phase ran it. A plan that was
+    selected but not reached becomes part of the run.
+    """
+    manifest = read_manifest(reports)
+    if manifest is None:
+        return
+    rows = sorted(scenarios, key=lambda row: (row.plan, line_number(row.line)))
+    if later_phase:
+        before = {(row.plan, row.line, row.title) for row in manifest.did_not_run}
+        rows = [row for row in rows if (row.plan, row.line, row.title) in before]
+    if rows != manifest.did_not_run:
+        manifest.did_not_run = rows
+        write_manifest(reports, manifest)
+        continue_run(reports, {row.plan for row in rows if row.because})
+
+
+def record_unaffected(reports: Path, scenarios: Iterable[OmittedScenario]) -> None:
+    """Record the scenarios that `--changed-since` omitted."""
+    manifest = read_manifest(reports) or RunManifest()
+    rows = {(row.plan, row.line): row for row in scenarios}
+    others = [row for row in manifest.did_not_run if (row.plan, row.line) not in rows]
+    manifest.did_not_run = [*others, *rows.values()]
+    write_manifest(reports, manifest)
+
+
+def record_phases(reports: Path, phases: Iterable[PhaseSummary], stop_reason: str) -> None:
+    """Record the result of each phase, and the reason why the run stopped early if it did."""
+    manifest = read_manifest(reports)
+    if manifest is None:
+        return
+    manifest.phases = list(phases)
+    for row in manifest.not_reached():
+        row.because = stop_reason or row.because
+    write_manifest(reports, manifest)
+
+
+def record_not_started(reports: Path, plans: Iterable[str], reason: str) -> None:
+    """Record that a run of these plans did not start, and remove their earlier results."""
+    begin_run(reports, plans)
+    write_manifest(reports, RunManifest(because=reason))
+
+
+def clear_plan(reports: Path, key: str) -> None:
+    """Remove the results of a plan. Raises OSError."""
+    folder = reports / key
+    if not folder.resolve().is_relative_to(reports.resolve()) or folder == reports:
+        return
+    for name in PLAN_OUTPUTS:
+        remove_tree(folder / name)
+
+
+def line_number(location: str) -> int:
+    """Return the number in a location such as "first.plan:22", or 0."""
+    _, _, line = location.rpartition(":")
+    return int(line) if line.isdecimal() else 0

@@ -1,99 +1,99 @@
-"""Two runs at once: how the reports of the one that was aside join those of the other."""
+"""Merging of report directories, for concurrent runs and for runs on several hosts.
+
+A run that finds the report directory locked writes to a side directory. These functions copy such
+results into the main directory. They do not render reports, and they raise CannotRun.
+"""
 
 from __future__ import annotations
 
 import os
 import shutil
-from collections.abc import Iterator
+from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
 from planc_runtime.files import write_whole
-from planc_runtime.report.assemble import OF_A_PLAN, Assembled, assemble, begin_run, clear
-from planc_runtime.results import manifest
+from planc_runtime.results.manifest import (
+    PLAN_OUTPUTS,
+    RunManifest,
+    begin_run,
+    clear_plan,
+    read_manifest,
+    write_manifest,
+)
 from planc_runtime.results.write_errors import explain_write_errors
 from planc_vocabulary.report_dir import ReportDir, finished_private_dirs
 
-_TELLING = ("summary.json", "events.jsonl")
-"""Files of a scenario that name its others by their paths."""
+_FILES_WITH_PATHS = ("summary.json", "events.jsonl")
+"""The files of a scenario that refer to its other files by path."""
+_LOG = "pytest.log"
 
 
-def settle(place: ReportDir) -> Assembled | None:
-    """Bring reports together at the end of a run; returns what was assembled anew, if anything.
+def merge_concurrent_runs(directory: ReportDir) -> None:
+    """Merge results at the end of a run. Afterwards they are in `directory.folder`.
 
-    Those of a run that was aside stay there as long as the other one goes on.
+    The results in a side directory stay there while the other run still holds the main one.
     """
-    if not place.aside:
-        return add_others(place.reports)
-    folder = place.folder
-    return replace(place.reports, folder) if place.switch_to_shared() else None
+    side = directory.folder
+    if not directory.aside:
+        add_finished_runs(directory.reports)
+    elif directory.switch_to_shared():
+        with suppress(FileNotFoundError):
+            os.replace(side / _LOG, directory.reports / _LOG)
+        replace_run(directory.reports, [side])
 
 
-def replace(reports: Path, folder: Path, *more: Path) -> Assembled:
-    """Let the reports of the run that ended last take the place of earlier ones.
-
-    Where its plans ran on several machines, it has `more` folders.
-    """
-    parts = {
-        each: told for each in (folder, *more) if (told := manifest.read_manifest(each)) is not None
-    }
-    if parts:
-        whole = manifest.RunManifest(
-            plans=sorted(plan for told in parts.values() for plan in told.plans),
-            did_not_run=[each for told in parts.values() for each in told.did_not_run],
-            because=max(told.because for told in parts.values()),
-            phases=[each for told in parts.values() for each in told.phases],
-            anew=any(told.anew for told in parts.values()),
+def replace_run(reports: Path, parts: Sequence[Path]) -> None:
+    """Make the results in `parts` the last run of `reports`, and remove those directories."""
+    manifests = {part: found for part in parts if (found := read_manifest(part)) is not None}
+    if manifests:
+        merged = RunManifest(
+            plans=sorted(plan for each in manifests.values() for plan in each.plans),
+            did_not_run=[row for each in manifests.values() for row in each.did_not_run],
+            because=max(each.because for each in manifests.values()),
+            phases=[phase for each in manifests.values() for phase in each.phases],
+            new_baseline=any(each.new_baseline for each in manifests.values()),
         )
-        begin_run(reports, whole.plans)
+        begin_run(reports, merged.plans)
         with explain_write_errors(reports):
-            for each, told in parts.items():
-                for plan in told.plans:
-                    _copy(each, reports, plan)
-            manifest.write_manifest(reports, whole)
-    for each in (folder, *more):
-        shutil.rmtree(each, ignore_errors=True)
-    return assemble(reports)
+            for part, manifest in manifests.items():
+                for plan in manifest.plans:
+                    _copy_plan(part, reports, plan)
+        write_manifest(reports, merged)
+    for part in parts:
+        shutil.rmtree(part, ignore_errors=True)
 
 
-def add_others(reports: Path) -> Assembled | None:
-    """Add what runs that have ended aside know of plans that the last run did not run."""
-    last = manifest.read_manifest(reports)
-    known = set(last.plans if last else ())
-    added = False
+def add_finished_runs(reports: Path) -> None:
+    """Copy the plans that the last run did not run from the side directories of finished runs."""
+    last = read_manifest(reports) or RunManifest()
     with explain_write_errors(reports):
-        for folder in finished_private_dirs(reports):
-            told = manifest.read_manifest(folder)
-            for plan in sorted(set(told.plans if told else ()) - known):
-                clear(reports, plan)
-                _copy(folder, reports, plan)
-                added = True
-    return assemble(reports) if added else None
+        for side in finished_private_dirs(reports):
+            manifest = read_manifest(side) or RunManifest()
+            for plan in sorted(set(manifest.plans) - set(last.plans)):
+                clear_plan(reports, plan)
+                _copy_plan(side, reports, plan)
 
 
-def _copy(source: Path, target: Path, plan: str) -> None:
-    """Copy what a run has left of a plan; nothing of it is there twice on the disk."""
+def _copy_plan(source: Path, target: Path, plan: str) -> None:
+    """Copy the results of a plan, with hard links where possible."""
     (target / plan).mkdir(parents=True, exist_ok=True)
-    for name in OF_A_PLAN:
+    for name in PLAN_OUTPUTS:
         old, new = source / plan / name, target / plan / name
-        # What a node has made that we may not read is left out.
+        # A node may have created files that this process cannot read. They are skipped.
         with suppress(shutil.Error, FileNotFoundError):
             if old.is_dir():
-                shutil.copytree(old, new, symlinks=True, copy_function=_linked)
+                shutil.copytree(old, new, symlinks=True, copy_function=_link_or_copy)
             else:
-                _linked(old, new)
-    for path in _telling(target / plan):
-        text = path.read_text(encoding="utf-8", errors="surrogateescape")
-        if (renamed := text.replace(f"/{source.name}/", "/")) != text:
-            write_whole(path, renamed)
+                _link_or_copy(old, new)
+    for name in _FILES_WITH_PATHS:
+        for path in (target / plan).glob(f"scenarios/*/{name}"):
+            text = path.read_text(encoding="utf-8", errors="surrogateescape")
+            if (relocated := text.replace(f"/{source.name}/", "/")) != text:
+                write_whole(path, relocated)
 
 
-def _telling(plan: Path) -> Iterator[Path]:
-    for name in _TELLING:
-        yield from plan.glob(f"scenarios/*/{name}")
-
-
-def _linked(old: str | Path, new: str | Path) -> None:
+def _link_or_copy(old: str | Path, new: str | Path) -> None:
     try:
         os.link(old, new, follow_symlinks=False)
     except OSError:

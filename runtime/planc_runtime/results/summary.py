@@ -14,10 +14,10 @@ from typing import Any, Literal
 
 from pydantic import BaseModel, ConfigDict, Field, field_validator
 
-from planc_runtime.files import write_whole
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.text_conversion import printable
+from planc_runtime.results.record import Record, find_record, read_record, write_record
 from planc_vocabulary.format_versions import SUMMARY, require_known
 
 FILE_NAME = "summary.json"
@@ -34,32 +34,6 @@ class ScenarioVerdict(StrEnum):
     """It could not be run: a missing binary, a node that dies at start, a defect of planc."""
     INTERRUPTED = "interrupted"
     """The run ended before the scenario did."""
-
-
-class Record(BaseModel):
-    """Base of all records: unknown keys of a newer writer are dropped, never an error."""
-
-    model_config = ConfigDict(extra="ignore", ser_json_inf_nan="strings", allow_inf_nan=True)
-
-    @field_validator("*", mode="before")
-    @classmethod
-    def _printable(cls, value: Any) -> Any:
-        return _printable(value)
-
-
-def _printable(value: Any) -> Any:
-    """Return a value whose texts can be printed: what a system answered may be in any of them."""
-    match value:
-        case str() if not isinstance(value, StrEnum):
-            return printable(value)
-        case dict():
-            return {_printable(key): _printable(each) for key, each in value.items()}
-        case list():
-            return [_printable(each) for each in value]
-        case tuple():
-            return tuple(map(_printable, value))
-        case _:
-            return value
 
 
 class ExpectationSummary(Record):
@@ -190,14 +164,16 @@ class ScenarioSummary(Record):
     def write(self, folder: Path) -> Path:
         """Write `summary.json` into a folder, all of it or nothing; return its path."""
         path = folder / FILE_NAME
-        # Once more through the doors: fields that were set later came by none.
-        whole = type(self).model_validate(self.model_dump() | {"version": SUMMARY})
-        write_whole(path, whole.model_dump_json(indent=2) + "\n")
+        # Fields that were assigned after construction have not been validated yet.
+        write_record(path, type(self).model_validate(self.model_dump() | {"version": SUMMARY}))
         return path
 
     @classmethod
     def read(cls, folder: Path) -> ScenarioSummary:
-        """Read what `write` wrote; raises OSError, or ValueError where it can't be understood."""
-        summary = cls.model_validate_json((folder / FILE_NAME).read_text(encoding="utf-8"))
-        require_known(FILE_NAME, {"version": summary.version}, SUMMARY)
-        return summary
+        """Read the summary in a folder. Raises OSError, or ValueError if it is malformed."""
+        return read_record(folder / FILE_NAME, cls, SUMMARY)
+
+    @classmethod
+    def find(cls, folder: Path) -> ScenarioSummary | None:
+        """Read the summary in a folder, or return None if there is no readable one."""
+        return find_record(folder / FILE_NAME, cls, SUMMARY)

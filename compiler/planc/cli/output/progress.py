@@ -119,7 +119,7 @@ class LiveDisplay:
         done = len(progress.outcomes)
         if progress.expected is None:
             return Text(f"collecting scenarios  {now - self.began:.0f} s", "bright_black")
-        bad = sum(not each.green for each in progress.outcomes)
+        bad = sum(not each.ok for each in progress.outcomes)
         line = Text(f"{done} of {progress.expected} scenarios", "bold")
         if bad:
             line.append(f", {bad} not green", "bold red")

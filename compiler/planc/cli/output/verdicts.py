@@ -11,8 +11,10 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from planc.cli.output.progress import STYLE
+from planc.runner.determinism import Difference
 from planc.runner.flake_rates import flake_rates
 from planc.runner.result import ScenarioResult
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, StatementSummary
 from planc_vocabulary.text_sanitizer import sanitize
 
 if TYPE_CHECKING:
@@ -22,6 +24,7 @@ EVIDENCE_LINES = 12
 """More than this stands in the report."""
 REMARKS = 3
 """More of one scenario stand in its summary.json."""
+Failure = ExpectationSummary | StatementSummary
 _WITH_UNIT = re.compile(r"(\d) (?=(?:s|ms|µs|min)\b)")
 
 
@@ -83,10 +86,10 @@ def show_failures(console: Console, outcomes: Sequence[ScenarioResult], reports:
     Lines are broken where the console ends; a command never is, so that it can be copied.
     """
     for outcome in outcomes:
-        if outcome.green:
+        if outcome.ok:
             continue
         style = STYLE.get(outcome.verdict)
-        failures = broken(reports / outcome.folder)
+        failures = _failures(reports / outcome.folder)
         console.print()
         _print(console, f"{outcome.line}  {outcome.title}", 2, "bold")
         said = _beyond(outcome.because, failures).replace("\n", "\n    ")
@@ -103,34 +106,35 @@ def show_failures(console: Console, outcomes: Sequence[ScenarioResult], reports:
             console.print(f"  replay: {outcome.replay}", style="cyan", soft_wrap=True)
 
 
-def broken(folder: Path) -> list[dict[str, Any]]:
-    """Return what did not hold, and what was not reached, from the scenario's own summary."""
-    try:
-        summary = json.loads((folder / "summary.json").read_text(encoding="utf-8"))
-    except (OSError, ValueError):
+def _failures(folder: Path) -> list[Failure]:
+    """Return the expectations of a scenario that did not pass, and the statements not reached."""
+    summary = ScenarioSummary.find(folder)
+    if summary is None:
         return []
-    found = [each for each in summary.get("expectations", []) if each.get("result") != "passed"]
-    return [*found, *summary.get("not_reached", [])]
+    return [
+        *(each for each in summary.expectations if each.result != "passed"),
+        *summary.not_reached,
+    ]
 
 
-def _beyond(because: str, failures: Sequence[dict[str, Any]]) -> str:
-    """Return what a reason says beyond the failures that stand below it."""
+def _beyond(because: str, failures: Sequence[Failure]) -> str:
+    """Remove the first line of a reason if it only repeats one of the failures."""
     first, _, rest = because.partition("\n")
-    told = any(first.startswith(f"{f.get('line')}: {f.get('text')}: ") for f in failures)
-    return rest if told else because
+    repeated = any(first.startswith(f"{each.line}: {each.text}: ") for each in failures)
+    return rest if repeated else because
 
 
-def _lines(failure: dict[str, Any]) -> Iterator[tuple[str, int]]:
-    """Yield lines, each with the indent of what goes on below it."""
-    head = f"  {failure.get('line')}  {failure.get('text')}"
-    if "result" not in failure:
+def _lines(failure: Failure) -> Iterator[tuple[str, int]]:
+    """Yield the lines for a failure, each with the indentation of its continuation lines."""
+    head = f"  {failure.line}  {failure.text}"
+    if not isinstance(failure, ExpectationSummary):
         yield f"{head}  (not reached)", 6
         return
     yield head, 6
-    yield f"      measured: {failure.get('measured')}", 16
-    if failure.get("wanted"):
-        yield f"      wanted:   {failure.get('wanted')}", 16
-    evidence = failure.get("evidence", [])
+    yield f"      measured: {failure.measured}", 16
+    if failure.wanted:
+        yield f"      wanted:   {failure.wanted}", 16
+    evidence = failure.evidence
     shown = EVIDENCE_LINES if len(evidence) > EVIDENCE_LINES + 1 else len(evidence)
     for line in evidence[:shown]:
         yield f"      {line}", 10
@@ -154,19 +158,12 @@ def _print(console: Console, text: str, indent: int, style: str | None = None) -
 def crowding(outcomes: Sequence[ScenarioResult], at_once: int, cores: int) -> str:
     """Return what to know of real processes that failed among more scenarios than cores."""
     at_once = min(at_once, len(outcomes))
-    if at_once <= cores or all(each.green for each in outcomes):
+    if at_once <= cores or all(each.ok for each in outcomes):
         return ""
     return (
         f"note: {at_once} scenarios at a time shared {cores} core{'s' * (cores > 1)}. What was late"
         " or timed out may be their doing: replay it alone, lower `-n`, or give it `tags exclusive`"
     )
-
-
-def totals(outcomes: Sequence[ScenarioResult]) -> str:
-    counts = Counter(outcome.verdict for outcome in outcomes)
-    text = ", ".join(f"{number} {verdict}" for verdict, number in sorted(counts.items()))
-    unavailable = sum(outcome.unavailable for outcome in outcomes)
-    return f"{text} ({unavailable} unavailable)" if unavailable else text
 
 
 def seeds(outcomes: Sequence[ScenarioResult]) -> str:
@@ -175,19 +172,6 @@ def seeds(outcomes: Sequence[ScenarioResult]) -> str:
     if not known:
         return "no seed"
     return f"seed {known[0]}" if len(known) == 1 else f"seeds {known[0]} to {known[-1]}"
-
-
-def did_not_run(reports: Path) -> list[dict[str, str]]:
-    """Return the scenarios that the run left out, or did not reach."""
-    try:
-        return list(json.loads((reports / "run.json").read_text(encoding="utf-8"))["did_not_run"])
-    except (OSError, ValueError, KeyError, TypeError):
-        return []
-
-
-def not_reached(reports: Path) -> list[dict[str, str]]:
-    """Return those that were chosen, each with its `line`, `title`, `severity` and `because`."""
-    return [row for row in did_not_run(reports) if row.get("because")]
 
 
 def show_missed(bug: str, outcomes: Sequence[ScenarioResult]) -> None:
@@ -204,27 +188,12 @@ def show_missed(bug: str, outcomes: Sequence[ScenarioResult]) -> None:
             print("  and passes although it is planted: nothing shows that it would notice")
 
 
-def left_behind(reports: Path, plans: Sequence[str]) -> list[ScenarioResult]:
-    """Read the outcomes of a run that was killed from the reports that were made of it since."""
-    try:
-        run = json.loads((reports / "summary.json").read_text(encoding="utf-8"))
-    except (OSError, ValueError):
-        return []
-    return [
-        ScenarioResult(
-            id=row["test"],
-            plan=plan["plan"],
-            title=row["title"],
-            line=row["line"],
-            verdict=row["verdict"],
-            because=row["because"],
-            wall=row["wall"],
-            folder=row["folder"],
-            replay=row["replay"],
-            seed=row["seed"],
-            skip=row.get("skip") or "",
-        )
-        for plan in run.get("plans", [])
-        if plan["plan"] in plans
-        for row in plan["scenarios"]
-    ]
+def show_differences(differences: Sequence[Difference], count: int) -> None:
+    """Print the result of `--check-determinism` for `count` scenarios."""
+    print()
+    if not differences:
+        scenarios = "1 scenario" if count == 1 else f"{count} scenarios"
+        print(f"deterministic: {scenarios} ran identically with two hash seeds")
+    for difference in differences:
+        print(f"{difference.outcome.line}  {difference.outcome.title}")
+        print("  not deterministic: " + "\n    ".join(difference.lines))

@@ -1,28 +1,30 @@
-"""`planc mutate`: do the scenarios catch the bugs they say they catch?
+"""The command `planc mutate`: checks that scenarios fail when the system under test is broken.
 
-One healthy run, then one per planted bug. Each run has reports of its own below reports/mutate/.
-With `--controls`, the defects are planc's own and are applied from outside.
+Each run writes its own reports below reports/mutate/.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import argparse
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 
-from planc.cli import CLEAN, FINDINGS
 from planc.cli.arguments import Parser, backend_name, expression, whole_number
-from planc.cli.console import rich_console
-from planc.cli.output.bug_matrix import show
+from planc.cli.console import print_line, rich_console, text_width
+from planc.cli.output import bug_matrix, control_matrix
+from planc.cli.output.diagnostics import compile_plans
 from planc.errors import UsageError
-from planc.mutation.controls.batch_runner import FOLDER as CONTROLS
-from planc.mutation.controls.batch_runner import try_controls
-from planc.mutation.planted import report
+from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE, SKIPPED
+from planc.mutation.controls import batch_runner
+from planc.mutation.controls import report as control_report
+from planc.mutation.matrix_files import remove_run_junit
+from planc.mutation.planted import report as bug_report
 from planc.mutation.planted.campaign import PlantedBugCampaign
 from planc.mutation.planted.matrix import build
 from planc.project.host_capabilities import require_backend
 from planc.project.project import Compiled, Project
 from planc.runner.report_dir import display_path, lock_exclusively
-from planc.runner.stale_results import JUNIT
+from planc.runner.request import RunRequest
 from planc.runner.violations import read_violations
 from planc_vocabulary import limits
 
@@ -41,84 +43,123 @@ def main(arguments: Sequence[str]) -> int:
         raise UsageError("`-k` needs `--controls`", "name the plans to run instead")
     for backend in backends:
         require_backend(backend)
-    compiled = project.compile(options.paths, options.output_format)
+    compiled = compile_plans(project, options.paths, options.output_format)
     if compiled is None:
         return FINDINGS
     compiled.require_modules()
     folder = project.reports(options.reports) / "mutate"
     with lock_exclusively(folder):
         if options.controls:
-            return try_controls(project, compiled, backends, options, folder / CONTROLS)
+            return _controls(project, compiled, backends, options, folder / batch_runner.FOLDER)
         if options.source:
             from planc.mutation.source.mutant_runner import try_changes
 
             options.on = backends[0]
             return try_changes(project, compiled, options, folder)
-        planting = PlantedBugCampaign(project.root, folder, options.seed, options.n)
-        return _find_bugs(compiled, planting, backends)
+        return _planted_bugs(project, compiled, backends, options, folder)
 
 
-def _find_bugs(compiled: Compiled, planting: PlantedBugCampaign, backends: Sequence[str]) -> int:
-    folder = planting.folder
-    runs = planting.run(compiled, backends)
+def _planted_bugs(
+    project: Project,
+    compiled: Compiled,
+    backends: Sequence[str],
+    options: argparse.Namespace,
+    folder: Path,
+) -> int:
+    campaign = PlantedBugCampaign(project.root, folder, print_line, options.seed, options.n)
+    runs = campaign.run(compiled, backends)
     matrix = build(compiled, runs, lambda bug, outcome: read_violations(folder / outcome.folder))
-    _keep_from_collectors(folder)
-    show(rich_console(), matrix)
+    remove_run_junit(folder, keep=folder / batch_runner.FOLDER)
+    bug_matrix.show(rich_console(), matrix)
     if list(backends) == ["sim"] and any(row.skipped for row in matrix.rows):
-        print("`--on sim,local` tries on real processes what the simulator skips")
-    for path in report.write(matrix, folder):
-        print(f"report: {display_path(path)}")
+        print("`--on sim,local` runs the scenarios that the simulator skips on real processes")
+    _show_paths(bug_report.write(matrix, folder))
     return FINDINGS if matrix.findings else CLEAN
 
 
-def _backends(words: str) -> list[str]:
-    return list(dict.fromkeys(backend_name(word.strip()) for word in words.split(",")))
+def _controls(
+    project: Project,
+    compiled: Compiled,
+    backends: Sequence[str],
+    options: argparse.Namespace,
+    folder: Path,
+) -> int:
+    pytest_args = ("-k", options.k) if options.k else ()
+    base = RunRequest(root=project.root, reports=folder, seed=options.seed, pytest_args=pytest_args)
+    results = batch_runner.run_controls(project, compiled, backends, base, options.n, print_line)
+    if not results.scenarios:
+        raise UsageError(f"no scenario matches `-k {options.k}`", "`planc list` shows the titles")
+    control_matrix.show(rich_console(width=text_width()), results)
+    _show_paths(control_report.write(results, folder))
+    if results.findings:
+        return FINDINGS
+    if all(each.skipped for each in results.scenarios):
+        return SKIPPED
+    return INCONCLUSIVE if results.nothing_applied else CLEAN
+
+
+def _show_paths(paths: Iterable[Path]) -> None:
+    for path in paths:
+        print(f"report: {display_path(path)}")
+
+
+def _backends(names: str) -> list[str]:
+    return list(dict.fromkeys(backend_name(name.strip()) for name in names.split(",")))
 
 
 def _parser() -> Parser:
-    parser = Parser("mutate", "Run scenarios against the bugs they claim to catch.")
+    parser = Parser(
+        "mutate",
+        "Check that scenarios fail when the system is broken. By default, each scenario runs\n"
+        "against the planted bugs that it claims to catch.",
+        examples=[
+            "planc mutate plans/store.plan",
+            "planc mutate --controls -k failover",
+            "planc mutate --source --most 100",
+        ],
+        statuses={
+            CLEAN: "every planted bug or control was detected",
+            FINDINGS: "one was missed, or a scenario does not pass on the healthy system",
+            INCONCLUSIVE: "with --controls, no control could be applied",
+            SKIPPED: "with --controls, every scenario was skipped",
+        },
+    )
     parser.paths()
-    parser.add_argument(
-        "--on",
-        type=_backends,
-        metavar="BACKEND,...",
-        help="each scenario on the first that does not skip it (default: planc.yaml's, else sim)",
-    )
-    parser.add_argument("--seed", type=whole_number(0), help="of every run")
-    parser.add_argument(
-        "-n",
-        type=whole_number(1, limits.PROCESSES),
-        default=None,
-        metavar="N",
-        help="runs at the same time",
-    )
-    parser.add_argument(
+    parser.section("kind of defect")
+    parser.option(
         "--controls",
         action="store_true",
         help="apply built-in defects from outside, and check that each expectation fails",
     )
-    parser.add_argument(
-        "-k", type=expression, metavar="EXPR", help="with --controls, only scenarios that match"
+    parser.option(
+        "-k", type=expression, metavar="EXPR", help="with --controls, run only matching scenarios"
     )
-    parser.add_argument(
-        "--source",
-        action="store_true",
-        help="change the nodes' own code, a little each time",
-    )
-    parser.add_argument(
+    parser.option("--source", action="store_true", help="run mutants of the nodes' Python code")
+    parser.option(
         "--most",
         type=whole_number(1, limits.CAP),
         default=40,
         metavar="N",
-        help="changes of --source",
+        help="with --source, the maximum number of mutants (default: 40)",
     )
-    parser.add_argument("--reports", type=Path, metavar="DIR")
+    parser.section("execution")
+    parser.option(
+        "--on",
+        type=_backends,
+        metavar="BACKEND,...",
+        help="run each scenario on the first backend that does not skip it "
+        "(default: from planc.yaml, else sim)",
+    )
+    parser.option(
+        "--seed", type=whole_number(0), help="the seed for every run (default: the plan's, else 0)"
+    )
+    parser.option(
+        "-n",
+        type=whole_number(1, limits.PROCESSES),
+        metavar="N",
+        help="the number of parallel runs (default: one per core on sim, else 1)",
+    )
+    parser.section("output")
+    parser.reports()
     parser.output_format()
     return parser
-
-
-def _keep_from_collectors(folder: Path) -> None:
-    """Leave one junit.xml, the matrix's: the others are full of failures that are wanted."""
-    for path in folder.glob(f"*/**/{JUNIT}"):
-        if path.parent != folder / CONTROLS:
-            path.unlink(missing_ok=True)

@@ -1,4 +1,4 @@
-"""`planc run`: compile the plans, run the tests, show the verdicts."""
+"""The command `planc run`: compiles the plans, runs their scenarios and reports the verdicts."""
 
 from __future__ import annotations
 
@@ -7,16 +7,17 @@ import os
 import shlex
 import sys
 import tempfile
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from planc.cli import CLEAN, FINDINGS
-from planc.cli.console import rich_console, text_width
+from planc.cli.console import print_line, rich_console, text_width
 from planc.cli.output import verdicts
-from planc.cli.output.gates import pass_gates
+from planc.cli.output.diagnostics import compile_plans
+from planc.cli.output.gates import show_gates
 from planc.cli.output.progress import progress_display
-from planc.cli.output.run_summary import NO_TESTS, broken, conclude
+from planc.cli.output.run_summary import show_run, status_of
 from planc.cli.run_options import (
     ignored_options,
     pytest_options,
@@ -26,19 +27,28 @@ from planc.cli.run_options import (
     split,
 )
 from planc.cli.run_profiles import choose, complete, gates_of
+from planc.diagnostics import Severity
 from planc.errors import UsageError
+from planc.exit_status import CLEAN, FINDINGS
+from planc.gates.evaluation import evaluate, exit_status
+from planc.gates.inputs import GateInputs, collect_inputs
 from planc.project.catalogue import read_catalogue
 from planc.project.host_capabilities import require_backend
-from planc.project.project import Compiled, Project
-from planc.runner import determinism, filter_expressions
-from planc.runner.forkserver import ForkServer
-from planc.runner.phases import check_phases, in_phases
-from planc.runner.report_dir import lock_or_side_dir, open_log, settle
-from planc.runner.selection import ScenarioFilter, Selection, at_least, since
-from planc.runner.session import PytestSession, RunRequest, RunResult, on_stop_signal
+from planc.project.project import Compiled, Project, key_of
+from planc.runner import determinism
+from planc.runner.executors import Executor, ForkServerExecutor, SubprocessExecutor
+from planc.runner.filter_expressions import matches_any
+from planc.runner.phases import check_phases, run_phases
+from planc.runner.report_dir import lock_or_side_dir
+from planc.runner.reporting import RunReports, report_compile_errors
+from planc.runner.request import RunRequest
+from planc.runner.result import NO_TESTS, RunResult, record_errors
+from planc.runner.selection import ScenarioFilter, Selection, at_least
+from planc.runner.session import on_stop_signal
 from planc.runner.stale_results import remove_stale_junit
 from planc.runner.terminal_control import Terminal
 from planc.runner.test_ids import chosen_tests, without_tests
+from planc_runtime.results.gates import GateResults
 from planc_vocabulary.report_dir import ReportDir
 
 if TYPE_CHECKING:
@@ -46,7 +56,8 @@ if TYPE_CHECKING:
 
     from planc.config.schema import Gates
     from planc.impact.line_coverage_store import RunConditions
-    from planc.runner.result import ScenarioResult
+    from planc.pipeline import Result
+    from planc_runtime.results.progress import ScenarioResult
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -67,103 +78,256 @@ def main(arguments: Sequence[str]) -> int:
         _watch(options, extra, project, paths)
         return CLEAN
     reports = project.reports(options.reports)
-    compiled = project.compile(paths, options.output_format, lambda result: broken(result, reports))
+    compiled = compile_plans(
+        project, paths, options.output_format, lambda each: _report_errors(each, project, reports)
+    )
     if compiled is None:
         return FINDINGS
     compiled.require_modules()
     check_phases(options.phases or (), compiled, project)
-    selection = _selected(options, project, compiled)
-    wanted, rows = gates_of(project.config, profile), read_catalogue(project)
+    selection = _select(options, project, compiled)
+    gates, catalogue = gates_of(project.config, profile), read_catalogue(project)
     if options.fail_on_unavailable:
-        wanted = wanted.model_copy(update={"unavailable_rate": 0.0})
-    if not selection.compiled.plans:
-        with lock_or_side_dir(reports) as place:
-            return _run_nothing(options, project, selection, wanted, place.folder)
-    settings = _settings(options, project, selection, extra)
-    if options.pdb and settings.terminal is None:
+        gates = gates.model_copy(update={"unavailable_rate": 0.0})
+    if options.pdb and selection.compiled.plans and _terminal(options) is None:
         raise UsageError("there is no terminal for a debugger", "leave out `--pdb`")
-    with lock_or_side_dir(reports) as place:
-        settings.reports, settings.held = place.folder, place.lock
+    with lock_or_side_dir(reports) as directory:
+        run = _Run(options, extra, project, compiled, selection, directory)
+        if not selection.compiled.plans:
+            return run.report_unaffected(gates)
         if options.check_determinism:
-            status, last = _run_twice(settings, project, place, selection.compiled, options.phases)
-            # A scenario that was skipped twice says nothing about determinism.
-            gates = type(wanted)().model_copy(update={"unavailable_rate": wanted.unavailable_rate})
-            console = rich_console(width=text_width())
-            gated = pass_gates(
-                project,
-                gates,
-                None,
-                options.profile,
-                compiled,
-                last,
-                settings.reports,
-                console,
-                CLEAN,
+            return run.check_determinism(gates)
+        return run.once(gates, catalogue, f"planc run {shlex.join(own)}")
+
+
+@dataclass
+class _Run:
+    """One invocation, from the locked report directory to the exit status."""
+
+    options: argparse.Namespace
+    extra: Sequence[str]
+    """The arguments that followed `--`."""
+    project: Project
+    compiled: Compiled
+    selection: Selection
+    directory: ReportDir
+
+    def __post_init__(self) -> None:
+        self.reports = RunReports(self.directory, self.project.root)
+        remove_stale_junit(self.directory.folder, self.project.root)
+
+    def request(self) -> RunRequest:
+        options = self.options
+        return RunRequest(
+            root=self.project.root,
+            modules=self.selection.compiled.modules,
+            only=self.selection.only,
+            reports=self.directory.folder,
+            lock_fd=self.directory.lock,
+            # The reports are rendered here, after the gates have been evaluated.
+            render_reports=False,
+            backend=options.on,
+            seed=options.seed,
+            simulator=options.simulator,
+            plant=options.plant,
+            control=options.control,
+            repeat=options.repeat,
+            stretch=options.stretch,
+            new_baseline=options.new_baseline,
+            coverage=options.coverage,
+            pytest_args=[*pytest_options(options), *self.extra],
+        )
+
+    def once(self, config: Gates, catalogue: Collection[str] | None, command: str) -> int:
+        options = self.options
+        with self._record_coverage() as measured:
+            result = self._execute(self.request())
+            measured += result.outcomes
+            only_unaffected = result.status == NO_TESTS and matches_any(
+                self.selection.unaffected, options.k, options.m
             )
-            return FINDINGS if gated == FINDINGS else status
-        with _remembering(options, project, place, compiled) as outcomes:
-            ended = _run(settings, project, place, options.phases, options.dask)
-            outcomes += ended.outcomes
-        if ended.status == NO_TESTS and filter_expressions.matches_any(
-            selection.left_out, options.k, options.m
-        ):
-            print("none of those that can be affected is among the chosen ones")
-            return _run_nothing(options, project, selection, wanted, settings.reports)
-        if selection.left_out and ended.outcomes:
-            filter_expressions.report(settings.reports, selection.left_out)
-        status = conclude(ended, settings, selection.compiled, repeat=options.repeat)
-        if note := verdicts.crowding(
-            ended.outcomes, real_time_concurrency(options), os.cpu_count() or 1
-        ):
+            if not only_unaffected:
+                self.analyze(result)
+        if only_unaffected:
+            print("none of the affected scenarios is selected")
+            return self.report_unaffected(config)
+        gates, inputs = self._check_gates_and_render(result, config, catalogue)
+        status = self.show(result)
+        cores = os.cpu_count() or 1
+        if note := verdicts.crowding(result.outcomes, real_time_concurrency(options), cores):
             print(note)
         if options.plant:
-            verdicts.show_missed(options.plant.replace(",", "` or `"), ended.outcomes)
-        if options.shrink and not ended.interrupted:
+            verdicts.show_missed(options.plant.replace(",", "` or `"), result.outcomes)
+        if options.shrink:
             from planc.hunt.shrink_run import make_smaller
 
-            make_smaller(project, ended.outcomes, settings, f"planc run {shlex.join(own)}")
-        return pass_gates(
-            project,
-            wanted,
-            rows,
-            options.profile,
-            compiled,
-            ended.outcomes,
-            settings.reports,
-            rich_console(width=text_width()),
-            status,
+            make_smaller(self.project, result.outcomes, self.request(), command)
+        show_gates(rich_console(width=text_width()), gates)
+        return exit_status(config, gates.gates, inputs, status)
+
+    def check_determinism(self, config: Gates) -> int:
+        """Run everything twice with different hash seeds, and report the first differences."""
+        # Only one gate applies: a scenario that was skipped twice proves nothing about determinism.
+        config = type(config)().model_copy(update={"unavailable_rate": config.unavailable_rate})
+        request = replace(self.request(), trace=True)
+        differences = None
+        with tempfile.TemporaryDirectory(prefix="planc-") as folder:
+            result = self._execute(request)
+            if result.outcomes and not result.interrupted:
+                determinism.save_first_run(result.outcomes, request.reports, Path(folder))
+                print_line("second run, with another hash seed:")
+                result = self._execute(replace(request, hash_seed=1))
+                differences = list(
+                    determinism.differences(result.outcomes, request.reports, Path(folder))
+                )
+        self.analyze(result)
+        gates, inputs = self._check_gates_and_render(result, config)
+        status = self.show(result)
+        if differences is not None:
+            verdicts.show_differences(differences, len(result.outcomes))
+        show_gates(rich_console(width=text_width()), gates)
+        gated = exit_status(config, gates.gates, inputs, CLEAN)
+        return FINDINGS if differences or gated == FINDINGS else status
+
+    def report_unaffected(self, config: Gates) -> int:
+        """Report that no selected scenario can be affected by the change."""
+        reason = (
+            f"no selected scenario can be affected by what changed since "
+            f"{self.options.changed_since}"
+        )
+        self.reports.analyze_unaffected(self.selection.unaffected, reason)
+        # Deleting a plan affects no scenario, but it weakens the suite.
+        config = type(config)(weakening=config.weakening)
+        gates, inputs = self._check_gates((), config)
+        self.reports.render(gates)
+        show_gates(rich_console(width=text_width()), gates)
+        return exit_status(config, gates.gates, inputs, CLEAN)
+
+    def analyze(self, result: RunResult) -> None:
+        plans = [plan.key for plan in self.selection.compiled.plans]
+        self.reports.analyze(result, plans, self.selection.unaffected)
+
+    def show(self, result: RunResult) -> int:
+        """Print the result and return its status without gates. Raises UsageError."""
+        summary = self.reports.summary
+        omitted = len(summary.did_not_run) if summary else 0
+        show_run(result, self.request(), self.selection.compiled, omitted)
+        return status_of(result, self.reports.folder)
+
+    def _execute(self, request: RunRequest) -> RunResult:
+        if self.options.dask:
+            from planc.runner.dask_executor import DaskExecutor
+
+            return _run_with_display(DaskExecutor(self.project, self.options.dask), request)
+        executor = SubprocessExecutor(_terminal(self.options))
+        if phases := self.options.phases:
+            return run_phases(request, phases, lambda r: _run_with_display(executor, r), print_line)
+        return _run_with_display(executor, request)
+
+    def _check_gates(
+        self,
+        outcomes: Sequence[ScenarioResult],
+        config: Gates,
+        catalogue: Collection[str] | None = None,
+    ) -> tuple[GateResults, GateInputs]:
+        inputs = collect_inputs(
+            config,
+            outcomes,
+            self.compiled,
+            self.reports.summary,
+            reports=self.reports.folder,
+            root=self.project.root,
+            catalogue=catalogue,
+        )
+        return GateResults(profile=self.options.profile, gates=evaluate(config, inputs)), inputs
+
+    def _check_gates_and_render(
+        self, result: RunResult, config: Gates, catalogue: Collection[str] | None = None
+    ) -> tuple[GateResults, GateInputs]:
+        """Evaluate the gates if the run completed, and render the reports in any case."""
+        gates, inputs = GateResults(), GateInputs(result.outcomes, self.compiled)
+        try:
+            if result.completed:
+                gates, inputs = self._check_gates(result.outcomes, config, catalogue)
+        finally:
+            with record_errors(result):
+                self.reports.render(gates)
+        return gates, inputs
+
+    def _record_coverage(self) -> contextlib.AbstractContextManager[list[ScenarioResult]]:
+        if not self.options.coverage or self.directory.aside:
+            return contextlib.nullcontext([])
+        from planc.impact.line_coverage_store import record_measurements
+
+        conditions = _conditions(self.options)
+        return record_measurements(
+            self.project, self.directory.folder, conditions, self.compiled.plans
         )
 
 
-def _run_nothing(
-    options: argparse.Namespace,
-    project: Project,
-    selection: Selection,
-    wanted: Gates,
-    reports: Path,
-) -> int:
-    """Say that no scenario can be affected. Who deletes a plan affects none, and weakens them."""
-    remove_stale_junit(reports, project.root)
-    because = f"no chosen scenario can be affected by what changed since {options.changed_since}"
-    filter_expressions.report(reports, selection.left_out, because)
-    gates = type(wanted)(weakening=wanted.weakening)
-    console = rich_console(width=text_width())
-    return pass_gates(
-        project, gates, None, options.profile, selection.compiled, (), reports, console, CLEAN
+def _run_with_display(executor: Executor, request: RunRequest) -> RunResult:
+    with progress_display() as observer, on_stop_signal(executor.stop):
+        return executor.run(request, observer)
+
+
+def _watch(
+    options: argparse.Namespace, extra: Sequence[str], project: Project, paths: Sequence[str]
+) -> None:
+    """Run the scenarios that each edit affects. Gates apply only to whole runs, so none is used."""
+    from planc.cli.running.watch import Watch
+
+    def run_edited(compiled: Compiled, edited: ScenarioFilter, watch: Watch) -> bool:
+        selection = _select(options, project, compiled).narrowed(edited)
+        if not selection.compiled.plans:
+            print("the edit changes none of the selected scenarios")
+            return True
+        with lock_or_side_dir(project.reports(options.reports)) as directory:
+            run = _Run(
+                options, extra, project, compiled, replace(selection, unaffected=()), directory
+            )
+            with progress_display() as observer:
+                result = watch.carry_out(executor.session(run.request(), observer))
+            if result.started or not result.interrupted:
+                run.analyze(result)
+                with record_errors(result):
+                    run.reports.render()
+        if not result.interrupted:
+            run.show(result)
+        return not result.interrupted
+
+    # The workers of pytest-xdist are new processes, so a fork server would not speed them up.
+    executor = (
+        SubprocessExecutor() if options.n else ForkServerExecutor(project.root, _terminal(options))
     )
+    with executor:
+        Watch(project, paths, options.output_format).go_on(run_edited)
 
 
-def _remembering(
-    options: argparse.Namespace, project: Project, place: ReportDir, compiled: Compiled
-) -> contextlib.AbstractContextManager[list[ScenarioResult]]:
-    if not options.coverage or place.aside:
-        return contextlib.nullcontext([])
-    from planc.impact.line_coverage_store import record_measurements
+def _select(options: argparse.Namespace, project: Project, compiled: Compiled) -> Selection:
+    """Apply the options that select scenarios before pytest starts."""
+    named = chosen_tests(options.paths, compiled, project.root)
+    for bug in options.plant.split(",") if options.plant else ():
+        compiled.require_plant(bug)
+    selection = Selection(compiled, tuple(named))
+    if options.severity:
+        selection = selection.narrowed(at_least(options.severity))
+        if not selection.compiled.plans:
+            raise UsageError(
+                f"no scenario of these plans is of severity {options.severity} or worse",
+                "set `severity` in the header of a plan or in a scenario",
+            )
+    if ref := options.changed_since:
+        from planc.cli.output.selection import show_impact
+        from planc.impact.affected_scenarios import PlannedRun, analyze_impact
 
-    return record_measurements(project, place.folder, _manner(options), compiled.plans)
+        run = PlannedRun(project.reports(options.reports), _conditions(options), options.profile)
+        impact = analyze_impact(project, ref, selection.compiled.plans, run)
+        selection = selection.affected_by(impact)
+        show_impact(ref, impact, selection)
+    return selection
 
 
-def _manner(options: argparse.Namespace) -> RunConditions:
+def _conditions(options: argparse.Namespace) -> RunConditions:
     from planc.impact.line_coverage_store import RunConditions
 
     return RunConditions(
@@ -171,124 +335,12 @@ def _manner(options: argparse.Namespace) -> RunConditions:
     )
 
 
-def _watch(
-    options: argparse.Namespace, extra: Sequence[str], project: Project, paths: Sequence[str]
-) -> None:
-    """Run what edits touch until somebody ends it. Gates are for whole runs: none is judged."""
-    from planc.cli.running.watch import Watch
-
-    def run(compiled: Compiled, touched: ScenarioFilter, watch: Watch) -> bool:
-        selection = _selected(options, project, compiled).narrowed(touched)
-        if not selection.compiled.plans:
-            print("what was edited changes none of the scenarios that were chosen")
-            return True
-        settings = _settings(options, project, selection, extra)
-        settings.warm = warm
-        with lock_or_side_dir(settings.reports) as place:
-            settings.reports, settings.held = place.folder, place.lock
-            remove_stale_junit(settings.reports, project.root)
-            with open_log(settings.reports) as log, progress_display() as watcher:
-                ended = watch.carry_out(PytestSession(settings, watcher, log))
-            settle(place, settings, ended)
-        if not ended.interrupted:
-            conclude(ended, settings, selection.compiled, repeat=options.repeat)
-        return not ended.interrupted
-
-    with contextlib.ExitStack() as stack:
-        # Workers of pytest-xdist start afresh in any case.
-        environment = RunRequest((), project.root, options.on, project.root).environment()
-        warm = None if options.n else stack.enter_context(ForkServer(project.root, environment))
-        Watch(project, paths, options.output_format).go_on(run)
+def _terminal(options: argparse.Namespace) -> Terminal | None:
+    return None if options.n else Terminal.find()
 
 
-def _run(
-    settings: RunRequest,
-    project: Project,
-    place: ReportDir,
-    phases: Sequence[str] | None = None,
-    dask: str | None = None,
-) -> RunResult:
-    remove_stale_junit(settings.reports, project.root)
-    if dask:
-        from planc.runner.dask_executor import spread
-
-        ended = spread(project, settings, dask)
-    elif phases:
-        ended = in_phases(settings, phases, _run_once)
-    else:
-        ended = _run_once(settings)
-    settle(place, settings, ended)
-    return ended
-
-
-def _run_once(settings: RunRequest) -> RunResult:
-    with open_log(settings.reports) as log, progress_display() as watcher:
-        session = PytestSession(settings, watcher, log)
-        with on_stop_signal(session.stop):
-            return session.run()
-
-
-def _run_twice(
-    settings: RunRequest,
-    project: Project,
-    place: ReportDir,
-    compiled: Compiled,
-    phases: Sequence[str] | None,
-) -> tuple[int, Sequence[ScenarioResult]]:
-    """Run everything a second time, with other hashes, and say where that was not the same."""
-    settings.traced = True
-    with tempfile.TemporaryDirectory(prefix="planc-") as folder:
-        first = in_phases(settings, phases, _run_once) if phases else _run_once(settings)
-        if first.interrupted or not first.outcomes:
-            return conclude(first, settings, compiled, repeat=settings.repeat), first.outcomes
-        determinism.keep(first.outcomes, settings.reports, Path(folder))
-        settings.hash_seed = 1
-        print("once more, with another order of hashes:", flush=True)
-        ended = _run(settings, project, place, phases)
-        status = conclude(ended, settings, compiled, repeat=settings.repeat)
-        found = list(determinism.differences(ended.outcomes, settings.reports, Path(folder)))
-    determinism.show(found, len(ended.outcomes))
-    return FINDINGS if found else status, ended.outcomes
-
-
-def _selected(options: argparse.Namespace, project: Project, compiled: Compiled) -> Selection:
-    """Return what is to be run; where that is nothing, say so."""
-    named = chosen_tests(options.paths, compiled, project.root)
-    for bug in options.plant.split(",") if options.plant else ():
-        compiled.require_plant(bug)
-    found = Selection(compiled, tuple(named))
-    if options.severity:
-        found = found.narrowed(at_least(options.severity))
-        if not found.compiled.plans:
-            raise UsageError(
-                f"no scenario of these plans is of severity {options.severity} or worse",
-                "`severity` stands in a plan's head or in a scenario",
-            )
-    if options.changed_since:
-        from planc.impact.affected_scenarios import PlannedRun
-
-        run = PlannedRun(project.reports(options.reports), _manner(options), options.profile)
-        found = since(project, options.changed_since, found, run)
-    return found
-
-
-def _settings(
-    options: argparse.Namespace, project: Project, selection: Selection, extra: Sequence[str]
-) -> RunRequest:
-    return RunRequest(
-        modules=selection.compiled.modules,
-        reports=project.reports(options.reports),
-        backend=options.on,
-        root=project.root,
-        only=selection.only,
-        seed=options.seed,
-        simulator=options.simulator,
-        plant=options.plant,
-        control=options.control,
-        repeat=options.repeat,
-        stretch=options.stretch,
-        new_baseline=options.new_baseline,
-        coverage=options.coverage,
-        terminal=None if options.n else Terminal.found(),
-        extra=[*pytest_options(options), *extra],
-    )
+def _report_errors(result: Result, project: Project, reports: Path) -> None:
+    errors = (each for each in result.diagnostics if each.severity is Severity.ERROR)
+    paths = dict.fromkeys(each.span.path for each in errors)
+    plans = [key_of(plan.path) for plan in result.plans]
+    report_compile_errors(reports, project.root, plans, f"{' and '.join(paths)} cannot be compiled")

@@ -50,4 +50,4 @@ def run_campaign(run: Runner, backends: Sequence[str], root: Path) -> Results:
 
 
 def _plan_order(run: ScenarioRun) -> tuple[str, int]:
-    return run.field("plan"), int(run.field("line").rpartition(":")[2] or 0)
+    return run.summary.plan, int(run.summary.line.rpartition(":")[2] or 0)

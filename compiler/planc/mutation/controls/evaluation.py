@@ -8,13 +8,14 @@ from urllib.parse import quote
 
 from planc.mutation.controls.results import Pair, Result, ScenarioControls
 from planc.mutation.controls.scenario_run import CheckResult, ScenarioRun
+from planc_runtime.results.controls import ExpectationControls
 
 _JUDGED = ("passed", "failed", "inconclusive")
 
 
 def wanted_runs(healthy: ScenarioRun) -> dict[str, str]:
     """Return the argument of `--control` for each control that is worth a run."""
-    return {} if _unproven(healthy) else dict(healthy.record.get("runs", {}))
+    return {} if healthy.record is None or _unproven(healthy) else healthy.record.runs
 
 
 def _unproven(healthy: ScenarioRun) -> bool:
@@ -29,20 +30,20 @@ def evaluate(
     """`controlled` holds the runs by control, and `root` is the folder of the results."""
     pairs = () if healthy.verdict == "skipped" else tuple(_pairs(healthy, controlled, root))
     return ScenarioControls(
-        plan=healthy.field("plan"),
-        line=healthy.field("line"),
-        title=healthy.field("title") + _case(healthy),
-        backend=healthy.field("backend"),
+        plan=healthy.summary.plan,
+        line=healthy.summary.line,
+        title=healthy.summary.title + _case(healthy),
+        backend=healthy.summary.backend,
         healthy=healthy.verdict,
         because=healthy.because,
-        replay=healthy.field("replay"),
+        replay=healthy.summary.replay,
         report=_page(healthy, root),
         pairs=pairs,
     )
 
 
 def _case(run: ScenarioRun) -> str:
-    _, bracket, case = run.field("test").partition("[")
+    _, bracket, case = run.summary.test.partition("[")
     return f" [{case}" if bracket else ""
 
 
@@ -54,21 +55,21 @@ def _page(run: ScenarioRun, root: Path) -> str:
 def _pairs(
     healthy: ScenarioRun, controlled: Mapping[str, ScenarioRun], root: Path
 ) -> Iterator[Pair]:
-    entries = healthy.record.get("expectations", {})
+    entries = healthy.record.expectations if healthy.record else {}
     for line, check in healthy.checks.items():
-        entry = entries.get(line, {})
-        if not entry.get("controls"):
-            yield Pair(line, check.text, "", Result.NO_CONTROL, entry.get("exempt", ""))
-        for control, terms in entry.get("controls", {}).items():
+        entry = entries.get(line, ExpectationControls())
+        if not entry.controls:
+            yield Pair(line, check.text, "", Result.NO_CONTROL, entry.exempt)
+        for control, terms in entry.controls.items():
             run = controlled.get(control)
-            obstacle = _health_problem(check, healthy) or terms["obstacle"]
+            obstacle = _health_problem(check, healthy) or terms.obstacle
             if obstacle or run is None:
                 reason = obstacle or "the run under the control did not take place"
                 result = Result.NOT_APPLIED if obstacle else Result.INCONCLUSIVE
                 yield Pair(line, check.text, control, result, reason)
             else:
-                result, detail = _outcome(line, healthy, run, shared=terms["shared"])
-                replay, page = run.field("replay"), _page(run, root)
+                result, detail = _outcome(line, healthy, run, shared=terms.shared)
+                replay, page = run.summary.replay, _page(run, root)
                 yield Pair(line, check.text, control, result, detail, replay, page)
 
 
@@ -83,11 +84,11 @@ def _outcome(
 ) -> tuple[Result, str]:
     if run.verdict == "skipped":
         return Result.NOT_APPLIED, f"the run was skipped: {run.because}"
-    if not run.record:
+    if run.record is None:
         return Result.INCONCLUSIVE, f"the run ended with `{run.verdict}`: {run.because}"
-    if idle := run.record["idle"]:
+    if idle := run.record.idle:
         return Result.NOT_APPLIED, idle
-    check, reached = run.checks.get(line), line in run.record["reached"]
+    check, reached = run.checks.get(line), line in run.record.reached
     if check is not None and reached and check.result == "failed":
         return Result.DETECTED, check.measured
     if shared and (other := _new_failure(healthy, run)) is not None:
@@ -96,7 +97,7 @@ def _outcome(
         return Result.NOT_APPLIED, f"the scenario ended before this line: {run.because}"
     if not reached:
         return Result.NOT_APPLIED, "the control did not affect the requests that this line checks"
-    if neutralized := run.record["neutralized"]:
+    if neutralized := run.record.neutralized:
         return Result.NOT_APPLIED, neutralized
     return Result.SURVIVED if check.result == "passed" else Result.INCONCLUSIVE, check.measured
 

@@ -9,23 +9,24 @@ from itertools import groupby
 from pathlib import Path
 from typing import Any
 
+from junit_xml import TestCase, TestSuite
+
 from planc.atomic_write import write_atomically
 from planc.escaping import markdown_text, xml_text
 from planc.mutation.controls.results import Pair, Result, Results, ScenarioControls
+from planc.mutation.matrix_files import findings_and_notes, write_matrix
 from planc_vocabulary.controls.catalog import CONTROLS
 from planc_vocabulary.format_versions import CONTROL_MATRIX
 
 
 def write(results: Results, folder: Path) -> list[Path]:
-    """Write matrix.json, matrix.md and junit.xml, and return their paths."""
-    texts = {
-        folder / "matrix.json": json.dumps(as_json(results), indent=2) + "\n",
-        folder / "matrix.md": as_markdown(results),
-        folder / "junit.xml": as_junit(results),
-    }
-    for path, text in texts.items():
-        write_atomically(path, text, errors="replace")
-    return list(texts)
+    """Write the page and the three matrix files, and return their paths."""
+    from planc_runtime.report.html import render_controls
+
+    document = as_json(results)
+    paths = write_matrix(folder, document, as_markdown(results), junit_suites(results))
+    write_atomically(folder / "index.html", render_controls(document), errors="replace")
+    return [folder / "index.html", *paths]
 
 
 def as_json(results: Results) -> dict[str, Any]:
@@ -67,9 +68,7 @@ def as_markdown(results: Results) -> str:
             lines.append(f"| {name} | {expectation} | {control} | {result} | {detail} |")
             if pair.is_finding:
                 findings.append("<br>".join(map(markdown_text, _explanation(pair))))
-    for title, items in (("Findings", findings), ("Notes", map(markdown_text, results.notes))):
-        if bullets := [f"- {item}" for item in items]:
-            lines += ["", f"## {title}", *bullets]
+    lines += findings_and_notes(findings, map(markdown_text, results.notes))
     return "\n".join([*lines, ""])
 
 
@@ -78,50 +77,40 @@ def _explanation(pair: Pair) -> list[str]:
     return [*lines, f"replay: {pair.replay}"] if pair.replay else lines
 
 
-def as_junit(results: Results) -> str:
+def junit_suites(results: Results) -> list[TestSuite]:
     """Return one suite per plan, with a case for each healthy run and each pair."""
-    root = ET.Element("testsuites")
-    for plan, scenarios in groupby(results.scenarios, lambda each: each.plan):
-        suite = ET.SubElement(root, "testsuite", name=xml_text(f"controls {plan}"))
-        for scenario in scenarios:
-            _add_cases(suite, scenario)
+    suites = [
+        TestSuite(f"controls {plan}", [case for each in scenarios for case in _cases(each)])
+        for plan, scenarios in groupby(results.scenarios, lambda each: each.plan)
+    ]
     if results.missed_gate:
-        suite = ET.SubElement(root, "testsuite", name="controls gates")
-        case = ET.SubElement(suite, "testcase", name="unavailable-rate", classname="gates")
-        ET.SubElement(case, "failure", type="gate", message=xml_text(results.missed_gate))
-    for suite in root:
-        suite.attrib |= {
-            "tests": str(len(suite)),
-            "failures": str(len(suite.findall("*/failure"))),
-            "errors": "0",
-            "skipped": str(len(suite.findall("*/skipped"))),
-        }
-    ET.indent(root)
-    return '<?xml version="1.0" encoding="UTF-8"?>\n' + ET.tostring(root, encoding="unicode") + "\n"
+        case = TestCase("unavailable-rate", classname="gates")
+        case.add_failure_info(results.missed_gate, failure_type="gate")
+        suites.append(TestSuite("controls gates", [case]))
+    return suites
 
 
-def _add_cases(suite: ET.Element, scenario: ScenarioControls) -> None:
-    def add_case(name: str) -> ET.Element:
-        title = xml_text(f"{scenario.title}: {name}")
-        return ET.SubElement(suite, "testcase", name=title, classname=xml_text(scenario.plan))
+def _cases(scenario: ScenarioControls) -> list[TestCase]:
+    cases: list[TestCase] = []
+
+    def add_case(name: str) -> TestCase:
+        cases.append(TestCase(f"{scenario.title}: {name}", classname=scenario.plan))
+        return cases[-1]
 
     case = add_case("healthy")
     if scenario.finding:
-        ET.SubElement(case, "failure", type=scenario.healthy, message=xml_text(scenario.finding))
+        case.add_failure_info(scenario.finding, failure_type=scenario.healthy)
     elif scenario.skipped:
-        ET.SubElement(case, "skipped", message=xml_text(scenario.because))
+        case.add_skipped_info(scenario.because)
     elif not scenario.pairs:
-        ET.SubElement(add_case("controls"), "skipped", message=xml_text(scenario.note))
+        add_case("controls").add_skipped_info(scenario.note)
     for pair in scenario.pairs:
         under = f"detects {pair.control}" if pair.control else "has no control"
         case = add_case(f"{pair.line} {pair.expectation} {under}")
         if pair.is_finding:
-            failure = ET.SubElement(
-                case, "failure", type=pair.result.value, message=xml_text(pair.finding)
-            )
-            failure.text = xml_text("\n".join(_explanation(pair)))
+            case.add_failure_info(pair.finding, "\n".join(_explanation(pair)), pair.result.value)
         elif pair.result in (Result.NOT_APPLIED, Result.NO_CONTROL):
-            ET.SubElement(case, "skipped", message=xml_text(f"{pair.result}: {pair.detail}"))
+            case.add_skipped_info(f"{pair.result}: {pair.detail}")
         else:
-            text = f"{pair.result}: {pair.detail}\nreplay: {pair.replay}"
-            ET.SubElement(case, "system-out").text = xml_text(text)
+            case.stdout = f"{pair.result}: {pair.detail}\nreplay: {pair.replay}"
+    return cases

@@ -1,20 +1,20 @@
-"""Reads what one run of a scenario has left in its folder."""
+"""The stored results of one run of a scenario, as the evaluation of controls needs them."""
 
 from __future__ import annotations
 
-import json
 from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
-from typing import Any
 
-from planc_vocabulary.controls.settings import RECORD
+from planc_runtime.results.controls import ControlRecord, read_control_record
+from planc_runtime.results.summary import ScenarioSummary
 
 _WORST_FIRST = ("failed", "inconclusive", "passed")
 
 
 @dataclass(frozen=True, slots=True)
 class CheckResult:
-    """The result of one line of a plan. Of a line in a loop it is the worst."""
+    """The result of one line of a plan. For a line in a loop, it is the worst result."""
 
     line: str
     text: str
@@ -25,44 +25,36 @@ class CheckResult:
 @dataclass(frozen=True)
 class ScenarioRun:
     folder: Path
-    summary: dict[str, Any]
-    record: dict[str, Any]
-    """See `planc_runtime.controls.result_records`. It is empty if the run ended early."""
+    summary: ScenarioSummary
+    record: ControlRecord | None
+    """None if the run ended early."""
 
     @classmethod
     def read(cls, folder: Path) -> ScenarioRun:
-        return cls(folder, _read(folder / "summary.json"), _read(folder / RECORD))
+        """Read a scenario's folder. Without a summary, the run counts as interrupted."""
+        summary = ScenarioSummary.find(folder)
+        summary = summary or ScenarioSummary(plan="", source="", title="", test="")
+        return cls(folder, summary, read_control_record(folder))
 
     @property
     def test(self) -> str:
         """The name that selects this scenario, or this case of it: `PLAN::TEST[CASE]`."""
-        return f"{self.field('source')}::{self.field('test')}"
+        return f"{self.summary.source}::{self.summary.test}"
 
     @property
     def verdict(self) -> str:
-        return self.field("verdict") or "interrupted"
+        return self.summary.verdict.value
 
     @property
     def because(self) -> str:
-        return self.field("because").partition("\n")[0]
+        return self.summary.because.partition("\n")[0]
 
-    def field(self, name: str) -> str:
-        return str(self.summary.get(name, ""))
-
-    @property
+    @cached_property
     def checks(self) -> dict[str, CheckResult]:
-        found: dict[str, CheckResult] = {}
-        for each in self.summary.get("expectations", ()):
-            text, measured = " ".join(each["text"].split()), each["measured"].partition("\n")[0]
-            new = CheckResult(each["line"], text, each["result"], measured)
-            both = (found.get(new.line, new), new)
-            found[new.line] = min(both, key=lambda check: _WORST_FIRST.index(check.result))
-        return found
-
-
-def _read(path: Path) -> dict[str, Any]:
-    try:
-        found = json.loads(path.read_text(encoding="utf-8"))
-    except (OSError, ValueError):
-        return {}
-    return found if isinstance(found, dict) else {}
+        checks: dict[str, CheckResult] = {}
+        for each in self.summary.expectations:
+            text, measured = " ".join(each.text.split()), each.measured.partition("\n")[0]
+            new = CheckResult(each.line, text, each.result.value, measured)
+            both = (checks.get(new.line, new), new)
+            checks[new.line] = min(both, key=lambda check: _WORST_FIRST.index(check.result))
+        return checks

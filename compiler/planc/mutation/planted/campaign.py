@@ -1,111 +1,103 @@
-"""The runs of `planc mutate`: healthy, and once for each planted bug.
+"""The runs of `planc mutate`: one healthy run, and one run for each planted bug.
 
-Of several backends a scenario takes the first that does not skip it, so that one matrix has both
-what can be simulated and what needs real servers.
+With several backends, each scenario runs on the first one that does not skip it. One matrix can
+therefore cover both simulated scenarios and scenarios that need real servers.
 """
 
 from __future__ import annotations
 
-import contextlib
-import os
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from planc.cli.output.run_summary import NO_TESTS
-from planc.cli.output.verdicts import totals
 from planc.mutation.planted.matrix import HEALTHY
 from planc.project.project import Compiled
-from planc.runner.executors import SubprocessExecutor
-from planc.runner.forkserver import ForkServer
+from planc.runner.executors import default_parallelism, executor_for
 from planc.runner.report_dir import LOG, display_path
-from planc.runner.result import ScenarioResult
-from planc.runner.session import RunRequest, RunResult, on_stop_signal
+from planc.runner.request import RunRequest
+from planc.runner.result import NO_TESTS, RunResult, totals
+from planc.runner.session import on_stop_signal
+from planc_runtime.results.progress import ScenarioResult
 
 Runs = dict[str, list[ScenarioResult]]
-"""By bug, HEALTHY for none."""
+"""Results by planted bug, with the key HEALTHY for the run without one."""
 
 
 @dataclass(frozen=True)
 class PlantedBugCampaign:
     root: Path
     folder: Path
-    """Of the reports; the folders of outcomes are relative to it."""
+    """The report directory. The folders of all results are relative to it."""
+    log: Callable[[str], None]
+    """Receives a progress message after each run, from any thread."""
     seed: int | None = None
-    at_once: int | None = None
+    parallelism: int | None = None
 
     def run(self, compiled: Compiled, backends: Sequence[str]) -> Runs:
         runs: Runs = {bug: [] for bug in (HEALTHY, *compiled.bugs)}
-        left = compiled
-        base = RunRequest((), self.folder, backends[0], self.root, seed=self.seed)
+        remaining = compiled
+        base = RunRequest(root=self.root, reports=self.folder, backend=backends[0], seed=self.seed)
         for backend in backends:
             if backend != base.backend:
-                print(f"on {backend}, what was skipped so far:", flush=True)
-                only = [f"{p.source}::{each.test}" for p in left.plans for each in p.scenarios]
-                # No bug's name has a dash.
+                self.log(f"running the skipped scenarios on {backend}:")
+                only = [f"{p.source}::{each.test}" for p in remaining.plans for each in p.scenarios]
+                # The name of a bug contains no dash, so this folder cannot collide with one.
                 reports = self.folder / f"on-{backend}"
                 base = replace(base, backend=backend, reports=reports, only=only)
-            ran = self._each_bug(left, base)
+            ran = self._run_on_backend(remaining, base)
             for bug, outcomes in ran.items():
                 runs[bug] += outcomes
-            if not (left := _skipped(left, ran[HEALTHY])).plans:
+            if not (remaining := _skipped(remaining, ran[HEALTHY])).plans:
                 break
         return runs
 
-    def _each_bug(self, compiled: Compiled, base: RunRequest) -> Runs:
-        """Run everything once healthy, and once per bug the plans that claim to catch it."""
-        simulated = base.backend == "sim"
-        # Real processes share the machine's time: side by side they would disturb each other.
-        workers = self.at_once or ((os.cpu_count() or 1) if simulated else 1)
-        together = SubprocessExecutor()
+    def _run_on_backend(self, compiled: Compiled, base: RunRequest) -> Runs:
+        """Run all plans once without a bug, and for each bug the plans that claim to catch it."""
+        workers = self.parallelism or default_parallelism(base.backend)
 
-        def run(bug: str, extra: Sequence[str] = ()) -> list[ScenarioResult]:
-            settings = replace(
+        def run(bug: str, pytest_args: Sequence[str] = ()) -> list[ScenarioResult]:
+            request = replace(
                 base,
                 modules=[p.module for p in compiled.plans if bug == HEALTHY or bug in p.bugs],
                 reports=base.reports / (bug or "healthy"),
                 plant=bug or None,
-                extra=extra,
+                pytest_args=pytest_args,
             )
-            ended = together.run(settings)
-            _tell(settings, ended)
-            place = settings.reports.relative_to(self.folder)
-            return [replace(each, folder=str(place / each.folder)) for each in ended.outcomes]
+            result = executor.run(request)
+            self.log(_describe(request, result))
+            prefix = request.reports.relative_to(self.folder)
+            return [replace(each, folder=str(prefix / each.folder)) for each in result.outcomes]
 
         runs: Runs = {}
-        with contextlib.ExitStack() as stack:
-            if simulated:
-                base = replace(
-                    base, warm=stack.enter_context(ForkServer(self.root, base.environment()))
-                )
-            pool = stack.enter_context(ThreadPoolExecutor(workers))
-            stack.enter_context(on_stop_signal(together.stop))
-            if workers > 1 and not simulated:
-                # Scenario after scenario, the healthy run would outlast all others together.
+        with (
+            executor_for(base.backend, self.root) as executor,
+            ThreadPoolExecutor(workers) as pool,
+            on_stop_signal(executor.stop),
+        ):
+            if workers > 1 and base.backend != "sim":
+                # In a single process, the healthy run would take longer than all others together.
                 runs[HEALTHY] = pool.submit(run, HEALTHY, ("-n", str(workers))).result()
             bugs = [bug for bug in (HEALTHY, *compiled.bugs) if bug not in runs]
             runs |= zip(bugs, pool.map(run, bugs), strict=True)
-        together.check()
+        executor.check()
         return runs
 
 
 def _skipped(compiled: Compiled, outcomes: Iterable[ScenarioResult]) -> Compiled:
-    """Return the scenarios of which a case was skipped."""
-    left = {(each.plan, each.function) for each in outcomes if each.verdict == "skipped"}
+    """Return the scenarios that have a skipped case."""
+    skipped = {(each.plan, each.function) for each in outcomes if each.verdict == "skipped"}
     plans = (
-        replace(plan, scenarios=tuple(s for s in plan.scenarios if (plan.key, s.test) in left))
+        replace(plan, scenarios=tuple(s for s in plan.scenarios if (plan.key, s.test) in skipped))
         for plan in compiled.plans
     )
     return Compiled(tuple(plan for plan in plans if plan.scenarios))
 
 
-def _tell(settings: RunRequest, ended: RunResult) -> None:
-    name = f"with {settings.plant} planted" if settings.plant else "healthy"
-    result = totals(ended.outcomes) or "no scenario ran"
-    lines = [f"ran {name}: {result} ({ended.wall:.1f} s)"]
-    if ended.status not in (0, 1, NO_TESTS) and not ended.outcomes:
-        reason = ended.progress.trouble or "pytest could not run"
-        lines.append(f"  {reason}; its output is in {display_path(settings.reports / LOG)}")
-    # At once: others tell of theirs at the same time.
-    print("\n".join(lines), flush=True)
+def _describe(request: RunRequest, result: RunResult) -> str:
+    name = f"with {request.plant} planted" if request.plant else "healthy"
+    text = f"ran {name}: {totals(result.outcomes) or 'no scenario ran'} ({result.wall:.1f} s)"
+    if result.status not in (0, 1, NO_TESTS) and not result.outcomes:
+        reason = result.progress.error or "pytest could not run"
+        text += f"\n  {reason}; its output is in {display_path(request.reports / LOG)}"
+    return text

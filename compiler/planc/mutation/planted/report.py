@@ -8,23 +8,17 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
-from planc.atomic_write import write_atomically
+from junit_xml import TestCase, TestSuite
+
 from planc.escaping import markdown_text, xml_text
+from planc.mutation.matrix_files import findings_and_notes, write_matrix
 from planc.mutation.planted.matrix import HEALTHY, Cell, Matrix, Row, proven_by
 from planc_vocabulary.format_versions import MATRIX
 
 
 def write(matrix: Matrix, folder: Path) -> list[Path]:
     """Write matrix.json, matrix.md and junit.xml; return their paths."""
-    folder.mkdir(parents=True, exist_ok=True)
-    texts = {
-        folder / "matrix.json": json.dumps(as_json(matrix), indent=2) + "\n",
-        folder / "matrix.md": as_markdown(matrix),
-        folder / "junit.xml": as_junit(matrix),
-    }
-    for path, text in texts.items():
-        write_atomically(path, text, errors="replace")
-    return list(texts)
+    return write_matrix(folder, as_json(matrix), as_markdown(matrix), junit_suites(matrix))
 
 
 def as_json(matrix: Matrix) -> dict[str, Any]:
@@ -53,39 +47,26 @@ def as_json(matrix: Matrix) -> dict[str, Any]:
     }
 
 
-def as_junit(matrix: Matrix) -> str:
-    """Return one suite per plan, one case per scenario and bug, one for the healthy run."""
-    root = ET.Element("testsuites")
-    for plan in dict.fromkeys(row.plan for row in matrix.rows):
-        cases = [
-            (row, bug) for row in matrix.rows if row.plan == plan for bug in (HEALTHY, *row.claims)
-        ]
-        _suite(root, plan, cases)
-    ET.indent(root)
-    return '<?xml version="1.0" encoding="UTF-8"?>\n' + ET.tostring(root, encoding="unicode") + "\n"
+def junit_suites(matrix: Matrix) -> list[TestSuite]:
+    """Return one suite per plan, with a case for each scenario's healthy run and each bug."""
+    cases: dict[str, list[TestCase]] = {}
+    for row in matrix.rows:
+        cases.setdefault(row.plan, []).extend(_case(row, bug) for bug in (HEALTHY, *row.claims))
+    return [TestSuite(f"mutate {plan}", of_plan) for plan, of_plan in cases.items()]
 
 
-def _suite(root: ET.Element, plan: str, cases: list[tuple[Row, str]]) -> None:
-    suite = ET.SubElement(root, "testsuite", name=xml_text(f"mutate {plan}"))
-    failures = skipped = 0
-    for row, bug in cases:
-        name = f"{row.title}: catches {bug}" if bug else f"{row.title}: healthy"
-        case = ET.SubElement(suite, "testcase", name=xml_text(name), classname=xml_text(plan))
-        result = row.cell(bug).value if bug else row.healthy_verdict
-        if result == Cell.SKIPPED or row.skipped:
-            skipped += 1
-            ET.SubElement(case, "skipped", message="the backend can't run this scenario")
-        elif result not in (Cell.CAUGHT, "passed"):
-            failures += 1
-            message = xml_text(f"{row.line}: {result}")
-            ET.SubElement(case, "failure", type=xml_text(result), message=message)
-        if catches := row.caught_by(bug):
-            said = [
-                f"{each.concern}: {each.line}: {each.text}: {each.measured}" for each in catches
-            ]
-            ET.SubElement(case, "system-out").text = xml_text("\n".join(said))
-    counts = {"tests": len(cases), "failures": failures, "errors": 0, "skipped": skipped}
-    suite.attrib.update({name: str(number) for name, number in counts.items()})
+def _case(row: Row, bug: str) -> TestCase:
+    name = f"{row.title}: catches {bug}" if bug else f"{row.title}: healthy"
+    violations = "\n".join(
+        f"{each.concern}: {each.line}: {each.text}: {each.measured}" for each in row.caught_by(bug)
+    )
+    case = TestCase(name, classname=row.plan, stdout=violations)
+    result = row.cell(bug).value if bug else row.healthy_verdict
+    if result == Cell.SKIPPED or row.skipped:
+        case.add_skipped_info("the backend cannot run this scenario")
+    elif result not in (Cell.CAUGHT, "passed"):
+        case.add_failure_info(f"{row.line}: {result}", failure_type=result)
+    return case
 
 
 def as_markdown(matrix: Matrix) -> str:
@@ -100,13 +81,9 @@ def as_markdown(matrix: Matrix) -> str:
     if covered := matrix.covered:
         lines += ["", "## Rows", "| row | bugs that its scenarios caught |", "| --- | --- |"]
         lines += [f"| {markdown_text(name)} | {_proof(rows)} |" for name, rows in covered.items()]
-    for title, sentences in (("Findings", matrix.findings), ("Notes", matrix.remarks)):
-        if sentences:
-            lines += [
-                "",
-                f"## {title}",
-                *(f"- {markdown_text(sentence)}" for sentence in sentences),
-            ]
+    lines += findings_and_notes(
+        map(markdown_text, matrix.findings), map(markdown_text, matrix.remarks)
+    )
     return "\n".join([*lines, ""])
 
 

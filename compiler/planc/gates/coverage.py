@@ -1,0 +1,66 @@
+"""The gates `code-coverage` and `plan-coverage`."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Iterable
+
+from planc.config.catalogue import coverable
+from planc.gates.inputs import GateInputs
+from planc.gates.thresholds import at_least, gate, percent
+from planc_runtime.results.gates import Gate, GateVerdict
+from planc_runtime.results.line_coverage import LineCoverage
+from planc_runtime.results.progress import OK_VERDICTS
+
+
+def code_coverage(coverage: LineCoverage, share: float) -> Gate:
+    wanted = f"at least {percent(share)} of lines"
+    if not coverage.lines:
+        return gate("code coverage", GateVerdict.INCONCLUSIVE, "no line was measured", wanted)
+    measured = f"{percent(coverage.hit / coverage.lines)} of {coverage.lines:,} lines"
+    verdict = at_least(coverage.hit, coverage.lines, share)
+    worst = [
+        f"{os.path.relpath(name)}: {hit} of {lines} lines" for name, hit, lines in coverage.worst
+    ]
+    return gate("code coverage", verdict, measured, wanted, _if_failed(verdict, worst))
+
+
+def plan_coverage(inputs: GateInputs, share: float) -> Gate:
+    """Evaluate the share of catalogue rows that a scenario passed and no scenario failed."""
+    wanted = f"at least {percent(share)} of rows"
+    named = {row for plan in inputs.compiled.plans for each in plan.scenarios
+             for row in each.covers}  # fmt: skip
+    removed = inputs.removed_rows
+    rows = named if inputs.catalogue is None else {*inputs.catalogue, *removed}
+    if not rows:
+        return gate("plan coverage", GateVerdict.INCONCLUSIVE, "no plan has `covers`", wanted)
+    ran = _rows_with(inputs, lambda verdict: verdict != "skipped")
+    passed = _rows_with(inputs, lambda verdict: verdict == "passed")
+    failed = _rows_with(inputs, lambda verdict: verdict not in OK_VERDICTS)
+    covered = (passed - failed) & (rows - set(removed))
+    verdict = at_least(len(covered), len(rows), share)
+    measured = f"{percent(len(covered) / len(rows))}, {len(covered)} of {len(rows)} rows"
+
+    def reason(row: str) -> str:
+        if row in removed:
+            return f"it was removed from {removed[row]}"
+        if row in named:
+            return "not passed" if row in ran else "did not run"
+        if coverable(row):
+            return "no scenario covers it"
+        return "`covers` cannot name it: use only letters, digits, `_` and single `-`"
+
+    details = [f"{row}: {reason(row)}" for row in sorted(rows - covered)]
+    return gate("plan coverage", verdict, measured, wanted, _if_failed(verdict, details))
+
+
+def _rows_with(inputs: GateInputs, matches: Callable[[str], bool]) -> set[str]:
+    """Return the rows of the scenarios whose verdict matches."""
+    covers = {(plan.key, each.test): each.covers
+              for plan in inputs.compiled.plans for each in plan.scenarios}  # fmt: skip
+    return {row for each in inputs.outcomes if matches(each.verdict)
+            for row in covers.get((each.plan, each.function), ())}  # fmt: skip
+
+
+def _if_failed(verdict: GateVerdict, details: Iterable[str]) -> Iterable[str]:
+    return details if verdict is GateVerdict.FAILED else ()

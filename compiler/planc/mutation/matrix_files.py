@@ -1,0 +1,45 @@
+"""The three files that both `planc mutate` and `planc mutate --controls` write."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Iterator, Mapping
+from pathlib import Path
+from typing import Any
+
+from junit_xml import TestSuite
+
+from planc.atomic_write import write_atomically
+from planc_runtime.results import junit
+
+
+def write_matrix(
+    folder: Path, document: Mapping[str, Any], markdown: str, suites: Iterable[TestSuite]
+) -> list[Path]:
+    """Write matrix.json, matrix.md and junit.xml, and return their paths."""
+    folder.mkdir(parents=True, exist_ok=True)
+    texts = {
+        folder / "matrix.json": json.dumps(document, indent=2) + "\n",
+        folder / "matrix.md": markdown,
+        folder / junit.FILE_NAME: junit.junit_document(map(junit.suite_element, suites)),
+    }
+    for path, text in texts.items():
+        write_atomically(path, text, errors="replace")
+    return list(texts)
+
+
+def findings_and_notes(findings: Iterable[str], notes: Iterable[str]) -> Iterator[str]:
+    """Yield the closing sections of matrix.md. The items must already be escaped."""
+    for title, items in (("Findings", findings), ("Notes", notes)):
+        if bullets := [f"- {item}" for item in items]:
+            yield from ("", f"## {title}", *bullets)
+
+
+def remove_run_junit(folder: Path, keep: Path | None = None) -> None:
+    """Remove the JUnit files of the single runs below a folder, except the one in `keep`.
+
+    CI servers collect every JUnit file, and these are full of intended failures.
+    """
+    for path in folder.glob(f"*/**/{junit.FILE_NAME}"):
+        if path.parent != keep:
+            path.unlink(missing_ok=True)

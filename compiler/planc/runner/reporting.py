@@ -1,0 +1,152 @@
+"""The steps after the scenarios have run: merge the results, analyze them, render the reports."""
+
+from __future__ import annotations
+
+import posixpath
+from collections.abc import Iterator, Sequence
+from contextlib import chdir, contextmanager, suppress
+from dataclasses import replace
+from pathlib import Path
+
+from planc.errors import UsageError
+from planc.runner.report_dir import as_usage_error
+from planc.runner.result import NO_TESTS, RunResult, record_errors
+from planc.runner.selection import UnaffectedScenario
+from planc_runtime.report import Analysis, analyze, render
+from planc_runtime.results import manifest
+from planc_runtime.results.gates import GateResults, write_gates
+from planc_runtime.results.merge import merge_concurrent_runs
+from planc_runtime.results.progress import ScenarioResult
+from planc_runtime.results.run_summary import RunSummary
+from planc_runtime.results.write_errors import explain_write_errors
+from planc_vocabulary.report_dir import ReportDir
+
+
+class RunReports:
+    """The reports of one run. Call one of the `analyze` methods, evaluate gates, then `render`."""
+
+    def __init__(self, directory: ReportDir, root: Path) -> None:
+        self._directory = directory
+        self._root = root
+        self._analysis: Analysis | None = None
+
+    @property
+    def folder(self) -> Path:
+        return self._directory.folder
+
+    @property
+    def summary(self) -> RunSummary | None:
+        """The summary of the run. It is None if there is nothing to report."""
+        return None if self._analysis is None else self._analysis.summary
+
+    def analyze(
+        self, result: RunResult, plans: Sequence[str], unaffected: Sequence[UnaffectedScenario] = ()
+    ) -> None:
+        """Analyze a run of the plans with these keys.
+
+        Scenarios that were still running when the run ended are added to `result`, and so is any
+        error in writing the reports.
+        """
+        with record_errors(result), self._in_project():
+            self._merge(result)
+            if not result.started:
+                self._analyze_not_started(plans, _reason_for_no_start(result))
+                return
+            if unaffected and result.outcomes:
+                manifest.record_unaffected(self.folder, map(_omitted, unaffected))
+            self._analysis = analyze(self.folder)
+            if result.progress.running or not result.progress.finished:
+                known = {outcome.folder for outcome in result.outcomes}
+                stored = _stored_results(self._analysis.summary, plans)
+                result.outcomes.extend(each for each in stored if each.folder not in known)
+
+    def analyze_unaffected(self, unaffected: Sequence[UnaffectedScenario], reason: str) -> None:
+        """Analyze a run in which no change affects any scenario. Raises UsageError."""
+        with self._in_project():
+            manifest.record_not_started(self.folder, (), reason)
+            manifest.record_unaffected(self.folder, map(_omitted, unaffected))
+            self._analysis = analyze(self.folder)
+
+    def render(self, gates: GateResults | None = None) -> None:
+        """Store the gates, if there are any, and write the reports. Raises UsageError."""
+        gates = gates if gates is not None and gates.gates else None
+        with self._in_project(), explain_write_errors(self.folder):
+            if gates is not None:
+                write_gates(self.folder, gates)
+            if self._analysis is not None:
+                render(self._analysis, gates)
+
+    def render_not_started(self, plans: Sequence[str], reason: str) -> None:
+        """Replace earlier reports of these plans with the reason. Raises UsageError."""
+        with self._in_project():
+            self._analyze_not_started(plans, reason)
+        self.render()
+
+    def _analyze_not_started(self, plans: Sequence[str], reason: str) -> None:
+        # Earlier reports would be mistaken for this run's. Without any, there is nothing to fix.
+        if (self.folder / "index.html").is_file():
+            manifest.record_not_started(self.folder, plans, reason)
+            self._analysis = analyze(self.folder)
+
+    def _merge(self, result: RunResult) -> None:
+        before = self.folder
+        merge_concurrent_runs(self._directory)
+        if self.folder != before:
+            result.progress.outcomes = [
+                replace(outcome, because=outcome.because.replace(f"/{before.name}/", "/"))
+                for outcome in result.outcomes
+            ]
+
+    @contextmanager
+    def _in_project(self) -> Iterator[None]:
+        # Coverage reports name files relative to the working directory, as the session does.
+        with as_usage_error(), chdir(self._root):
+            yield
+
+
+def report_compile_errors(reports: Path, root: Path, plans: Sequence[str], reason: str) -> None:
+    """Mark existing reports as outdated, unless another run is writing them."""
+    with suppress(OSError, UsageError):
+        if reports.is_dir() and (directory := ReportDir.alone(reports)) is not None:
+            with directory:
+                RunReports(directory, root).render_not_started(plans, reason)
+
+
+def _reason_for_no_start(result: RunResult) -> str:
+    if result.progress.error:
+        return result.progress.error
+    if result.interrupted:
+        return "it was interrupted before the first scenario"
+    return "no scenario was selected" if result.status == NO_TESTS else "pytest could not run"
+
+
+def _omitted(each: UnaffectedScenario) -> manifest.OmittedScenario:
+    return manifest.OmittedScenario(
+        plan=each.plan.key,
+        title=each.scenario.title,
+        line=f"{posixpath.basename(each.plan.source)}:{each.scenario.line}",
+        source=each.plan.source,
+        severity=each.scenario.severity,
+        spared=each.because,
+    )
+
+
+def _stored_results(summary: RunSummary, plans: Sequence[str]) -> list[ScenarioResult]:
+    return [
+        ScenarioResult(
+            id=row.test,
+            plan=plan.plan,
+            title=row.title,
+            line=row.line,
+            verdict=row.verdict.value,
+            because=row.because,
+            wall=row.wall,
+            folder=row.folder,
+            replay=row.replay,
+            seed=row.seed,
+            skip=row.skip,
+        )
+        for plan in summary.plans
+        if plan.plan in plans
+        for row in plan.scenarios
+    ]

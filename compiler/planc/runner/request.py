@@ -1,0 +1,52 @@
+"""The request for one run: the session's settings, plus those of the process that runs it."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from planc_runtime.request import REQUEST_OPTION, SessionRequest
+
+
+@dataclass(frozen=True, kw_only=True)
+class RunRequest(SessionRequest):
+    root: Path
+    """The root of the project, which is the working directory of the run."""
+    modules: Sequence[Path] = ()
+    """The generated modules to run."""
+    pytest_args: Sequence[str] = ()
+    """Further arguments for pytest: -k, -m, -x, -n and everything that followed `--`."""
+    hash_seed: int = 0
+    """The value of PYTHONHASHSEED."""
+    trace: bool = False
+    """Makes the simulator record every callback, so that two runs can be compared."""
+    python_path: Sequence[str] = ()
+    """Folders that nodes search first for their modules."""
+    isolated: bool = False
+    """Disables other pytest plug-ins, which take longer to load than a short scenario runs."""
+
+    def environment(self) -> dict[str, str]:
+        own = {"PYTHONHASHSEED": str(self.hash_seed), "PYTHONUNBUFFERED": "1"}
+        own |= {"PLANC_TRACE": "1"} if self.trace else {}
+        own |= {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"} if self.isolated else {}
+        if self.python_path:
+            inherited = os.environ.get("PYTHONPATH", "")
+            own["PYTHONPATH"] = os.pathsep.join(filter(None, (*self.python_path, inherited)))
+        return {**os.environ, **own}
+
+    def arguments(self, request_file: Path) -> list[str]:
+        """Return the command line of pytest, given the file that this request was written to."""
+        options = [
+            *("-p", "planc_runtime.parent_watchdog"),
+            f"{REQUEST_OPTION}={request_file}",
+            # Scenarios contain no assert statements that pytest needs to rewrite.
+            "--assert=plain",
+        ]
+        if self.isolated:
+            # The project's `addopts` may name options of the disabled plug-ins.
+            options += ["-p", "planc_runtime.pytest_plugin", "-o", "addopts="]
+        # The paths are relative, because pytest may read a part of the root's path as a test name.
+        modules = [os.path.relpath(module, self.root) for module in self.modules]
+        return [*options, *modules, *self.pytest_args]

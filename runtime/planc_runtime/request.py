@@ -1,0 +1,108 @@
+"""The typed request for one pytest session, shared by `planc.runner` and the pytest plug-in.
+
+The runner writes a `SessionRequest` to a file and passes it as `--planc-request`. People who run
+pytest directly set the same fields with the other `--planc-*` options. Every pytest session in an
+environment with planc imports this module, so it uses only the standard library.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping, Sequence
+from dataclasses import asdict, dataclass, fields
+from pathlib import Path
+from typing import Any
+
+REQUEST_OPTION = "--planc-request"
+TERMINAL_VARIABLE = "PLANC_TERMINAL"
+"""Set in the environment of a session if the runner can hand its terminal to a debugger."""
+_PREFIX = "planc_"
+"""The prefix of the attributes of `config.option` that hold the fields."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class SessionRequest:
+    """The scenarios that a pytest session runs, and the settings that it runs them with."""
+
+    backend: str = "sim"
+    reports: Path = Path("reports")
+    only: Sequence[str] = ()
+    """Single tests, as `PLAN::TEST[CASE]`. A plan that is not named here runs all of its tests."""
+    seed: int | None = None
+    simulator: int | None = None
+    plant: str | None = None
+    """The planted bugs to enable, separated by commas."""
+    control: str | None = None
+    """The built-in defect to apply, with its settings."""
+    control_of: Sequence[str] = ()
+    """Controls for single tests, as `PLAN::TEST=CONTROL`."""
+    repeat: int = 1
+    stretch: float = 1.0
+    coverage: bool = False
+    new_baseline: bool = False
+    phase: int = 0
+    """The number of this phase, from 1, or 0 if the run has no phases."""
+    phase_tags: str | None = None
+    """An expression over tags that selects this phase's share of the selected scenarios."""
+    render_reports: bool = True
+    """False if the caller renders the reports itself, or does not need them."""
+    direct: bool = False
+    """Allows a fork server to run the only scenario without pytest, for its verdict alone."""
+    progress: str | None = None
+    """The file that receives progress lines, or `-` for pytest's own output."""
+    watchdog_fd: int | None = None
+    """The reading end of a pipe. The session stops when the other end closes."""
+    lock_fd: int | None = None
+    """A descriptor that holds the lock on the report directory, if the caller has taken it."""
+
+    def control_for(self, test: str) -> str | None:
+        """Return the control of the test `PLAN::TEST`, or else the control of the session."""
+        prefix = f"{test}="
+        own = (each.removeprefix(prefix) for each in self.control_of if each.startswith(prefix))
+        return next(own, self.control)
+
+    def write(self, path: Path) -> None:
+        """Write the fields that differ from their defaults, and always the backend and directory.
+
+        Omitted fields leave the project's own `addopts` in effect.
+        """
+        values: dict[str, Any] = {"backend": self.backend, "reports": str(self.reports)}
+        for field in fields(SessionRequest):
+            if (value := getattr(self, field.name)) != field.default:
+                values.setdefault(field.name, value)
+        path.write_text(json.dumps(values), encoding="utf-8")
+
+    @staticmethod
+    def load_into(options: object, path: Path) -> None:
+        """Set pytest's options from a request file, as if each field had been typed."""
+        for name, value in json.loads(path.read_text(encoding="utf-8")).items():
+            setattr(options, _PREFIX + name, value)
+
+    @staticmethod
+    def from_options(options: object) -> SessionRequest:
+        """Build the request from `config.option`."""
+        values: dict[str, Any] = {
+            field.name: value
+            for field in fields(SessionRequest)
+            if (value := getattr(options, _PREFIX + field.name, None)) is not None
+        }
+        values["reports"] = Path(values.get("reports", SessionRequest.reports))
+        return SessionRequest(**values)
+
+
+@dataclass(frozen=True)
+class ForkRequest:
+    """The message that asks a fork server to start one session."""
+
+    arguments: Sequence[str]
+    """The command line of pytest."""
+    environment: Mapping[str, str]
+    descriptors: Sequence[int]
+    """The numbers that the descriptors sent with the message must have in the new process."""
+
+    def encode(self) -> bytes:
+        return json.dumps(asdict(self)).encode()
+
+    @classmethod
+    def decode(cls, message: bytes) -> ForkRequest:
+        return cls(**json.loads(message))

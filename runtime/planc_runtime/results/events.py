@@ -1,0 +1,105 @@
+"""Typed reader for `events.jsonl`, the event log of a scenario."""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from planc_vocabulary.format_versions import EVENTS, require_known
+
+FILE_NAME = "events.jsonl"
+_TAIL = 64 * 1024
+"""The number of bytes at the end of a log that are searched for its last complete line."""
+
+
+@dataclass(frozen=True, slots=True)
+class Event:
+    """An event of a kind that has no class of its own."""
+
+    kind: str
+    t: float
+    """Seconds on the controller's clock."""
+
+
+@dataclass(frozen=True, slots=True)
+class StatusEvent(Event):
+    """A change of the status that a node reports."""
+
+    node: str
+    role: str | None
+    fields: Any
+    """The status response, usually a dict. It is None if the node stopped responding."""
+
+
+@dataclass(frozen=True, slots=True)
+class FaultEvent(Event):
+    id: str
+    phase: str
+    """"start" or "end"."""
+    fault_kind: str | None
+    """For example "crash" or "slow_disk". The first release did not record it."""
+    name: str
+    targets: Sequence[str]
+
+
+@dataclass(frozen=True, slots=True)
+class WorkloadEvent(Event):
+    name: str
+    phase: str
+    """"start" or "end"."""
+
+
+def read_events(folder: Path) -> Iterator[Event]:
+    """Yield a scenario's events in order, and nothing if its log is missing or of a later version.
+
+    Reading stops at the first malformed line, because a killed run may leave a partial one.
+    """
+    try:
+        with (folder / FILE_NAME).open(encoding="utf-8") as lines:
+            yield from map(_parse, lines)
+    except (OSError, ValueError, KeyError, TypeError):
+        return
+
+
+def last_event(folder: Path) -> Event | None:
+    """Return the last complete event of a scenario without reading its whole log."""
+    try:
+        with (folder / FILE_NAME).open("rb") as file:
+            file.seek(max(0, file.seek(0, os.SEEK_END) - _TAIL))
+            lines = file.read().decode("utf-8", "replace").splitlines()
+    except OSError:
+        return None
+    for line in reversed(lines):
+        try:
+            return _parse(line)
+        except (ValueError, KeyError, TypeError):
+            continue
+    return None
+
+
+def _parse(line: str) -> Event:
+    values = json.loads(line)
+    kind, t, get = values["kind"], float(values["t"]), values.get
+    if "version" in values:
+        require_known(FILE_NAME, values, EVENTS)
+    match kind:
+        case "status":
+            return StatusEvent(kind, t, get("node", ""), get("role"), get("fields"))
+        case "fault":
+            return FaultEvent(
+                kind,
+                t,
+                id=get("id", ""),
+                phase=get("phase", ""),
+                fault_kind=get("trouble"),
+                name=get("name", ""),
+                targets=tuple(get("targets") or ()),
+            )
+        case "workload":
+            return WorkloadEvent(kind, t, get("name", ""), get("phase", ""))
+        case _:
+            return Event(kind, t)

@@ -1,0 +1,165 @@
+"""Progress lines: the JSON messages that a pytest session writes while it runs.
+
+Each line is one object with a `kind` and the fields of one class below. Every pytest session in an
+environment with planc imports this module, so it uses only the standard library.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Sequence
+from dataclasses import asdict, dataclass, fields
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from planc_runtime.results.summary import ScenarioSummary
+
+OK_VERDICTS = frozenset({"passed", "skipped"})
+"""The verdicts that do not fail a build."""
+_REPETITION = re.compile(r"[-\[]planc_repeat\d+\]?$")
+"""The suffix that numbers a repetition in a pytest node id."""
+
+
+@dataclass(frozen=True, slots=True)
+class SessionStarted:
+    scenarios: int | None = None
+    backend: str = ""
+    seed: int | None = None
+    reports: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class ScenarioStarted:
+    id: str
+    plan: str = ""
+    title: str = ""
+    line: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class ScenarioAdvanced:
+    """A running scenario has entered a phase or started a step."""
+
+    id: str
+    phase: str = ""
+    text: str = ""
+    t: float = 0.0
+
+
+@dataclass(frozen=True, slots=True)
+class ScenarioResult:
+    """The verdict of one scenario. The details are in the `summary.json` of its folder."""
+
+    id: str
+    plan: str = ""
+    title: str = ""
+    line: str = ""
+    verdict: str = "error"
+    because: str = ""
+    wall: float = 0.0
+    folder: str = ""
+    """The scenario's folder, relative to the report directory."""
+    replay: str = ""
+    seed: int = 0
+    remarks: Sequence[str] = ()
+    """Observations that no expectation of the plan checks."""
+    skip: str | None = None
+    """"declared" if the plan skips it, or "unavailable" if a program or capability is missing."""
+    duration: float = 0.0
+
+    @classmethod
+    def of(cls, node_id: str, summary: ScenarioSummary, folder: str) -> ScenarioResult:
+        return cls(
+            id=node_id,
+            plan=summary.plan,
+            title=summary.title,
+            line=summary.line,
+            verdict=summary.verdict.value,
+            because=summary.because,
+            wall=summary.wall,
+            folder=folder,
+            replay=summary.replay,
+            seed=summary.seed,
+            remarks=tuple(summary.remarks),
+            skip=summary.skip,
+            duration=summary.duration,
+        )
+
+    @property
+    def unavailable(self) -> bool:
+        return self.verdict == "skipped" and self.skip == "unavailable"
+
+    @property
+    def ok(self) -> bool:
+        return self.verdict in OK_VERDICTS
+
+    @property
+    def case(self) -> str:
+        """The node id without the repetition number, which all runs of one table row share."""
+        return _REPETITION.sub("", self.id)
+
+    @property
+    def function(self) -> str:
+        """The name of the test function, which all cases of a scenario share."""
+        return self.id.rpartition("::")[2].partition("[")[0]
+
+
+@dataclass(frozen=True, slots=True)
+class SessionError:
+    """The session cannot continue, for example because it cannot write its reports."""
+
+    text: str = ""
+    help: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class TerminalRequested:
+    """A debugger in the session needs the terminal."""
+
+
+@dataclass(frozen=True, slots=True)
+class SessionFinished:
+    exit: int = 0
+
+
+ProgressLine = (
+    SessionStarted
+    | ScenarioStarted
+    | ScenarioAdvanced
+    | ScenarioResult
+    | SessionError
+    | TerminalRequested
+    | SessionFinished
+)
+_TYPES: dict[str, type[ProgressLine]] = {
+    "session": SessionStarted,
+    "begin": ScenarioStarted,
+    "phase": ScenarioAdvanced,
+    "end": ScenarioResult,
+    "trouble": SessionError,
+    "terminal": TerminalRequested,
+    "finished": SessionFinished,
+}
+_KINDS = {message_type: kind for kind, message_type in _TYPES.items()}
+
+
+def encode(message: ProgressLine) -> str:
+    """Return the line for a message, without a line break."""
+    line = {"kind": _KINDS[type(message)], **asdict(message)}
+    return json.dumps(line, ensure_ascii=False, default=str)
+
+
+def decode(line: str) -> ProgressLine | None:
+    """Parse a line. Return None if it is malformed or of an unknown kind."""
+    try:
+        values = json.loads(line)
+        message_type = _TYPES[values["kind"]]
+        known = {
+            field.name: tuple(value) if isinstance(value, list) else value
+            for field in fields(message_type)
+            if (value := values.get(field.name)) is not None
+        }
+        return message_type(**known)
+    except (ValueError, KeyError, TypeError):
+        return None
