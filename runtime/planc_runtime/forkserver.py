@@ -17,7 +17,6 @@ import contextlib
 import fcntl
 import gc
 import importlib
-import json
 import os
 import selectors
 import signal
@@ -25,7 +24,6 @@ import socket
 import sys
 from pathlib import Path
 from types import SimpleNamespace
-from typing import Any
 
 from planc_runtime.backends.sim.code_cache import CODE_CACHE
 from planc_runtime.backends.sim.stdlib_patching import install

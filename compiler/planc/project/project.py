@@ -7,21 +7,17 @@ diagnostics are shown or how a path that does not exist is explained.
 from __future__ import annotations
 
 import os
-import sys
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from planc.cli.console import colored
 from planc.errors import UsageError, suggestion
 
 if TYPE_CHECKING:
     from planc.config import Config
-    from planc.diagnostics import Diagnostic
     from planc.diff import Snapshot
     from planc.pipeline import Drift, PlanResult, Result
-    from planc.source import Span
 
 
 @dataclass(frozen=True)

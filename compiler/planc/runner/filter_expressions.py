@@ -2,13 +2,8 @@
 
 from __future__ import annotations
 
-import json
-import posixpath
 import re
-import subprocess
-import sys
 from collections.abc import Callable, Sequence
-from pathlib import Path
 
 from planc.runner.selection import UnaffectedScenario
 

@@ -6,7 +6,6 @@ that none selects come last. After a phase with a failure nothing else is begun.
 
 from __future__ import annotations
 
-import json
 import re
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence

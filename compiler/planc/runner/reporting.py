@@ -39,6 +39,12 @@ class RunReports:
         """The summary of the run. It is None if there is nothing to report."""
         return None if self._analysis is None else self._analysis.summary
 
+    @property
+    def coverage(self) -> dict[Path, float]:
+        """The percentage of covered code for each plan that measured it, by its coverage.xml."""
+        measured = self._analysis.coverage.values() if self._analysis else ()
+        return {each.xml: each.percent for each in measured if each is not None}
+
     def analyze(
         self, result: RunResult, plans: Sequence[str], unaffected: Sequence[UnaffectedScenario] = ()
     ) -> None:

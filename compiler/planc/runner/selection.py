@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
-from planc.project.project import Compiled, CompiledPlan, CompiledScenario, Project
+from planc.project.project import Compiled, CompiledPlan, CompiledScenario
 from planc_vocabulary.severities import SEVERITIES
 
 if TYPE_CHECKING:

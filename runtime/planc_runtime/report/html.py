@@ -19,7 +19,6 @@ from markupsafe import Markup, escape
 from planc_runtime.report import inline_assets
 from planc_runtime.report.failure_groups import FailureGroup, group_failures
 from planc_runtime.report.fault_coverage import fault_coverage
-from planc_runtime.report.gates import BEGIN, END, GateResults
 from planc_runtime.report.model import WORST_FIRST, RunReport
 from planc_runtime.report.plain_text import in_short, more_details, seconds, totals
 from planc_runtime.report.severities import USUAL, by_severity
@@ -29,12 +28,13 @@ from planc_runtime.report.timeline_data import DRAWN
 from planc_runtime.report.trend_charts import curves
 from planc_runtime.report.trend_store import Trend, store_error
 from planc_runtime.report.views import Link, PlanView, view
+from planc_runtime.results.gates import GateResults
 
 __all__ = ["PlanView", "render_index", "render_plan", "view"]
 
 
 def render_plan(view: PlanView, gates: GateResults | None = None) -> str:
-    line = _placed(gates_line(gates, view.root) if gates else "")
+    line = _gates_line(gates, view.root)
     return _environment().get_template("plan.html.j2").render(view=view, gates=line)
 
 
@@ -69,7 +69,7 @@ def render_index(
             sparks=sparks,
             exposure=over_all,
             totals=totals(run),
-            gates=_placed(gates_card(gates) if gates else ""),
+            gates=_gates_module().card(gates) if gates else "",
         )
     )
 
@@ -91,7 +91,7 @@ def render_trends(
             run=run,
             plans=drawn,
             trouble=store_error(trends),
-            gates=_placed(gates_line(gates, "") if gates else ""),
+            gates=_gates_line(gates, ""),
         )
     )
 
@@ -116,22 +116,13 @@ def _causes(run: RunReport, views: Sequence[PlanView]) -> list[tuple[FailureGrou
     return [(each, [places[one.folder] for one in each.scenarios]) for each in found]
 
 
-def gates_card(gates: GateResults) -> str:
-    """Return what the index says of gates."""
-    return str(_gates_module().card(gates))
-
-
-def gates_line(gates: GateResults, root: str) -> str:
-    """Return what a plan's page says of gates; `root` leads from there to the index."""
-    return str(_gates_module().line(gates, root))
+def _gates_line(gates: GateResults | None, root: str) -> Markup:
+    """Render the one-line summary of the gates. `root` is the relative path to the index."""
+    return Markup(_gates_module().line(gates, root) if gates else "")
 
 
 def _gates_module() -> Any:
     return _environment().get_template("gates.html.j2").module
-
-
-def _placed(markup: str) -> Markup:
-    return Markup(f"{BEGIN}{markup}{END}")
 
 
 def ticked(text: str) -> Markup:

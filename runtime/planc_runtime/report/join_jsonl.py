@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import shutil
 from pathlib import Path
 
 from planc_runtime.files import replacing
@@ -32,11 +31,3 @@ def _join(plan: PlanReport, name: str) -> Path | None:
                     head + line[1:] for line in lines if line.startswith("{") and line[-1] == "\n"
                 )
     return target
-
-
-def remove_tree(path: Path) -> None:
-    """Remove a folder or a file if it exists. Raises OSError if it cannot be removed."""
-    if path.is_symlink() or path.is_file():
-        path.unlink()
-    elif path.exists():
-        shutil.rmtree(path)

@@ -8,8 +8,6 @@ A skip for a missing program or capability has the type `unavailable`.
 
 from __future__ import annotations
 
-import re
-import xml.etree.ElementTree as ET
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
@@ -20,16 +18,9 @@ from junit_xml import TestCase, TestSuite
 from planc_runtime.power import power_of
 from planc_runtime.report.model import PlanReport, ScenarioReport
 from planc_runtime.report.plain_text import describe, in_short
+from planc_runtime.results.junit import junit_document, suite_element
 from planc_runtime.results.manifest import DID_NOT_RUN
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
-
-NOT_XML = re.compile(
-    "[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufdcf\ufdf0-\ufffd\U00010000-\U0010fffd]"
-)
-"""Everything that XML 1.0 forbids or discourages."""
-
-UNKNOWN_TO_SCHEMA = "disabled"
-"""An attribute that the library writes and Jenkins' schema does not have."""
 
 
 def render(plan: PlanReport) -> str:
@@ -37,20 +28,11 @@ def render(plan: PlanReport) -> str:
     cases = list(map(partial(_case, plan), plan.scenarios, _names(plan.scenarios)))
     cases += _not_reached(plan, {case.name for case in cases})
     suite = TestSuite(plan.title, cases, package=plan.key, properties=_properties(plan))
-    element = suite.build_xml_doc()
-    element.attrib.pop(UNKNOWN_TO_SCHEMA, None)
+    element = suite_element(suite)
     for case, scenario in zip(element.iter("testcase"), plan.scenarios, strict=False):
         if scenario.summary.skip == "unavailable" and (skipped := case.find("skipped")) is not None:
             skipped.set("type", "unavailable")
-    element.set("time", f"{sum(each.summary.wall for each in plan.scenarios):.3f}")
-    root = ET.Element("testsuites", {name: element.get(name, "0") for name in _TOTALS})
-    root.append(element)
-    _clean(root)
-    ET.indent(root)
-    return '<?xml version="1.0" encoding="UTF-8"?>\n' + ET.tostring(root, encoding="unicode") + "\n"
-
-
-_TOTALS = ("tests", "failures", "errors", "time")
+    return junit_document([element])
 
 
 def _names(scenarios: Sequence[ScenarioReport]) -> list[str]:
@@ -147,12 +129,3 @@ def _system_out(summary: ScenarioSummary) -> str:
 
 def _joined(values: Iterable[str]) -> str:
     return ", ".join(dict.fromkeys(value for value in values if value))
-
-
-def _clean(root: ET.Element) -> None:
-    """Replace what XML can't hold, before the text is made: afterwards it could not be parsed."""
-    for element in root.iter():
-        if element.text:
-            element.text = NOT_XML.sub("\N{REPLACEMENT CHARACTER}", element.text)
-        for name, value in element.attrib.items():
-            element.set(name, NOT_XML.sub("\N{REPLACEMENT CHARACTER}", value))

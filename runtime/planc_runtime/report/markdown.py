@@ -17,12 +17,15 @@ from planc_runtime.report.failure_groups import FailureGroup, group_failures
 from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
 from planc_runtime.report.plain_text import describe, in_short, seconds, totals
 from planc_runtime.report.severities import USUAL, by_severity
+from planc_runtime.results.gates import GateResults
 from planc_runtime.results.manifest import DID_NOT_RUN
 from planc_runtime.results.summary import ScenarioVerdict
 from planc_vocabulary.text_sanitizer import sanitize
 
 LONGEST = 56_000
 """The maximum number of characters, which leaves room for the gates above."""
+GATE_DETAILS = 20
+"""The maximum number of detail lines per gate. The index page has all of them."""
 SIGN = {
     ScenarioVerdict.PASSED: "✅",
     ScenarioVerdict.FAILED: "❌",
@@ -65,7 +68,28 @@ DETAIL_LEVELS = (
 )
 
 
-def render(run: RunReport) -> str:
+def render(run: RunReport, gates: GateResults | None = None) -> str:
+    """Render summary.md: the totals, the gates if there are any, and the verdicts."""
+    parts = [f"## planc: {totals(run)}", _gates(gates) if gates else "", _body(run)]
+    return "\n\n".join(filter(None, (part.rstrip() for part in parts))) + "\n"
+
+
+def _gates(results: GateResults) -> str:
+    of = f" of profile {escape(results.profile)}" if results.profile else ""
+    lines = [f"### Gates{of}", "", "| | gate | measured | wanted |", "| --- | --- | --- | --- |"]
+    for gate in results.gates:
+        cells = (gate.verdict.label, gate.name, gate.measured, gate.wanted)
+        lines.append(f"| {SIGN[ScenarioVerdict(cells[0])]} {' | '.join(map(escape, cells))} |")
+    for gate in results.gates:
+        if gate.details:
+            lines += ["", f"{escape(gate.name)}:", ""]
+            lines += [f"- {escape(line)}" for line in gate.details[:GATE_DETAILS]]
+        if (more := len(gate.details) - GATE_DETAILS) > 0:
+            lines.append(f"- and {more} more")
+    return "\n".join(lines)
+
+
+def _body(run: RunReport) -> str:
     """Render all verdicts and the details of scenarios that did not pass, as far as they fit."""
     for level in DETAIL_LEVELS:
         text = _render(run, level)
@@ -76,7 +100,7 @@ def render(run: RunReport) -> str:
 
 
 def _render(run: RunReport, level: DetailLevel) -> str:
-    lines = [f"## planc: {totals(run)}", ""]
+    lines: list[str] = []
     if run.never_began:
         lines += [escape(run.never_began), ""]
     found = group_failures(run.scenarios)

@@ -16,51 +16,14 @@ from planc_runtime.checkers.measures.baseline_comparison import LEAST_BLOCKS, co
 from planc_runtime.report.model import RunReport
 from planc_runtime.report.plain_text import format_value
 from planc_runtime.report.trend_store import RECENT, Point, Series, Trend
-from planc_runtime.results.summary import Record
+from planc_runtime.results.trends import Comparison, MeasureTrend
 
 NEEDED = RECENT + LEAST_BLOCKS
 """The minimum number of runs for a comparison."""
 _IN_A_ROW = 3
 
 
-class Comparison(Record):
-    """The last runs beside some others; nothing while there are too few."""
-
-    before: float | None = None
-    """The median of the others."""
-    ratio: float | None = None
-    interval: tuple[float, float | None] | None = None
-    """How many times as large it is, with 95 % confidence; an end that is open is null."""
-    change: str = ""
-    """Both medians with their unit: "from 12 ms to 31 ms"."""
-    by_seed: bool = False
-    """Whether the seed alone may make the difference: a replay on sim is no second opinion."""
-
-
-class Course(Comparison):
-    """What one expectation measured in the last runs, beside those before them."""
-
-    plan: str
-    scenario: str
-    title: str = ""
-    text: str
-    unit: str
-    better: str
-    """"lower" or "higher"."""
-    runs: int
-    now: float
-    """The median of the last runs."""
-    last: float
-    """What this run measured."""
-    lately: float | None = None
-    """The best of the last three runs, in times the worst of those before the last five."""
-    jump: float | None = None
-    """How far the newest runs lie beyond the spread of all earlier ones, as a ratio."""
-    since_first: Comparison | None = None
-    """Beside the first runs, once those are not all that came before."""
-
-
-def measure_trends(run: RunReport, trends: Mapping[str, Trend]) -> Iterator[Course]:
+def measure_trends(run: RunReport, trends: Mapping[str, Trend]) -> Iterator[MeasureTrend]:
     """Yield the trend of each measure in this run that has a known better direction."""
     for plan in run.current:
         for series in trends.get(plan.key, Trend()).series:
@@ -68,10 +31,10 @@ def measure_trends(run: RunReport, trends: Mapping[str, Trend]) -> Iterator[Cour
                 yield measure_trend(plan.key, series)
 
 
-def measure_trend(plan: str, series: Series) -> Course:
+def measure_trend(plan: str, series: Series) -> MeasureTrend:
     of, points = series.figure, _comparable(series.points)
     before, now = points[:-RECENT], points[-RECENT:]
-    return Course(
+    return MeasureTrend(
         plan=plan,
         scenario=of.scenario,
         title=of.title,

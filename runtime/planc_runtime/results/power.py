@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from math import sqrt
 from typing import Any
+
+from planc_runtime.results.statistics import wilson
 
 KEY = "power"
 """The key in a verdict's data, and therefore in each expectation in `summary.json`."""
-_Z_95 = 1.959963984540054
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,14 +39,7 @@ class Power:
     @property
     def interval(self) -> tuple[float, float]:
         """The 95 % Wilson score interval (1927), which is informative even for 50 of 50."""
-        if not self.invented:
-            return 0.0, 1.0
-        count, square = self.invented, _Z_95 * _Z_95
-        weight = 1 + square / count
-        centre = (self.share + square / (2 * count)) / weight
-        spread = self.share * (1 - self.share) / count + square / (4 * count * count)
-        reach = _Z_95 / weight * sqrt(spread)
-        return max(0.0, centre - reach), min(1.0, centre + reach)
+        return wilson(self.noticed, self.invented)
 
     def __str__(self) -> str:
         """Return a sentence such as "47 of 50 stale reads would have been detected (...)"."""

@@ -12,13 +12,12 @@ from enum import StrEnum
 from pathlib import Path
 from typing import Any, Literal
 
-from pydantic import BaseModel, ConfigDict, Field, field_validator
+from pydantic import Field
 
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.interfaces.text_conversion import printable
 from planc_runtime.results.record import Record, find_record, read_record, write_record
-from planc_vocabulary.format_versions import SUMMARY, require_known
+from planc_vocabulary.format_versions import SUMMARY
 
 FILE_NAME = "summary.json"
 

@@ -12,6 +12,7 @@ from planc.errors import UsageError
 from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE
 from planc.project.project import Compiled
 from planc.runner.report_dir import LOG, display_path
+from planc.runner.reporting import RunReports
 from planc.runner.request import RunRequest
 from planc.runner.result import INTERRUPTED, NO_TESTS, RunResult, totals
 from planc_runtime.results.manifest import line_number
@@ -21,13 +22,13 @@ LOG_TAIL_LINES = 40
 """The number of lines of pytest's output that are shown if it could not run."""
 
 
-def show_run(result: RunResult, request: RunRequest, compiled: Compiled, omitted: int) -> None:
+def show_run(result: RunResult, request: RunRequest, compiled: Compiled, run: RunReports) -> None:
     """Print the failures, the verdicts, the totals and the paths of the reports."""
     # Parallel workers finish scenarios in any order.
     outcomes = sorted(result.outcomes, key=lambda each: (each.plan, line_number(each.line)))
     if not outcomes:
         return
-    reports = request.reports
+    reports, omitted = run.folder, len(run.summary.did_not_run) if run.summary else 0
     console = rich_console(width=text_width())
     verdicts.show_failures(console, outcomes, reports)
     console.print()
@@ -39,9 +40,11 @@ def show_run(result: RunResult, request: RunRequest, compiled: Compiled, omitted
     files = [path for plan in compiled.plans if (path := reports / plan.key / "junit.xml").exists()]
     if len(files) > MAX_LISTED_FILES:
         print(f"junit:  {display_path(reports)}/*/**/junit.xml ({len(files)} files)")
-        return
-    for path in files:
-        print(f"junit:  {display_path(path)}")
+    else:
+        for path in files:
+            print(f"junit:  {display_path(path)}")
+    for path, percent in run.coverage.items():
+        print(f"coverage: {percent:.0f} %  {display_path(path)}")
 
 
 def status_of(result: RunResult, reports: Path) -> int:

@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import json
 import re
 import textwrap
-from collections import Counter
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from planc.cli.output.progress import STYLE
 from planc.runner.determinism import Difference

@@ -209,9 +209,7 @@ class _Run:
 
     def show(self, result: RunResult) -> int:
         """Print the result and return its status without gates. Raises UsageError."""
-        summary = self.reports.summary
-        omitted = len(summary.did_not_run) if summary else 0
-        show_run(result, self.request(), self.selection.compiled, omitted)
+        show_run(result, self.request(), self.selection.compiled, self.reports)
         return status_of(result, self.reports.folder)
 
     def _execute(self, request: RunRequest) -> RunResult:

@@ -116,7 +116,7 @@ class _BatchRunner:
 
 
 def _require_complete(result: RunResult, name: str, request: RunRequest) -> None:
-    """Raise UsageError if a session ended early, because its scenarios would be missing silently."""
+    """Raise UsageError if a session ended early, since nothing else would show the gap."""
     missing = len(result.outcomes) < (result.progress.expected or 0)
     if missing or result.status not in (0, 1, NO_TESTS):
         run = "the healthy run" if request.control == SURVEY else f"the run {name}"

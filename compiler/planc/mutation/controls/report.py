@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import json
-import xml.etree.ElementTree as ET
 from dataclasses import asdict
 from itertools import groupby
 from pathlib import Path
@@ -12,7 +10,7 @@ from typing import Any
 from junit_xml import TestCase, TestSuite
 
 from planc.atomic_write import write_atomically
-from planc.escaping import markdown_text, xml_text
+from planc.escaping import markdown_text
 from planc.mutation.controls.results import Pair, Result, Results, ScenarioControls
 from planc.mutation.matrix_files import findings_and_notes, write_matrix
 from planc_vocabulary.controls.catalog import CONTROLS

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-import json
-import xml.etree.ElementTree as ET
 from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
 from junit_xml import TestCase, TestSuite
 
-from planc.escaping import markdown_text, xml_text
+from planc.escaping import markdown_text
 from planc.mutation.matrix_files import findings_and_notes, write_matrix
 from planc.mutation.planted.matrix import HEALTHY, Cell, Matrix, Row, proven_by
 from planc_vocabulary.format_versions import MATRIX
