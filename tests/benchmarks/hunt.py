@@ -23,6 +23,7 @@ from typing import Any
 from guiding import Guide
 from tables import put
 
+from planc.cli.output.diagnostics import compile_plans
 from planc.hunt.base_scenario import Start
 from planc.hunt.executor import Trying, trying_here
 from planc.hunt.findings import Finds
@@ -69,7 +70,7 @@ def generic(root: Path) -> Project:
     shutil.copy(HERE / "hunted/raft.plan", root / "plans")
     shutil.copy(HERE / "hunted/planc.yaml", root)
     project = Project.find(root)
-    if project.compile([], "full") is None:
+    if compile_plans(project, [], "full") is None:
         raise SystemExit(1)
     return project
 

@@ -6,8 +6,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc.runner.flake_rates import flake_rates, wilson
-from planc.runner.result import ScenarioResult
+from planc.runner.flake_rates import flake_rates
+from planc_runtime.results.progress import ScenarioResult
+from planc_runtime.results.statistics import wilson
 
 
 @pytest.mark.parametrize(

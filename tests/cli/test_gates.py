@@ -12,14 +12,17 @@ import pytest
 from tests.cli.conftest import PLAN, Planc
 
 from planc.config.schema import Gates
-from planc.gates.evaluation import GateInputs, evaluate, exit_status
-from planc.gates.thresholds import Gate, GateVerdict, percent
+from planc.gates.evaluation import evaluate, exit_status
+from planc.gates.inputs import GateInputs
+from planc.gates.thresholds import percent
 from planc.project.catalogue import parse_catalogue
 from planc.project.project import Compiled, CompiledPlan, CompiledScenario
-from planc.runner.result import ScenarioResult
-from planc.runner.session import PytestSession, RunResult
+from planc.runner.result import RunResult
+from planc.runner.session import PytestSession
 from planc_runtime.checkers.measures.baseline_comparison import compare
+from planc_runtime.results.gates import Gate, GateVerdict
 from planc_runtime.results.line_coverage import read_line_coverage
+from planc_runtime.results.progress import ScenarioResult
 
 FAILING = """
 scenario "this is not so" {

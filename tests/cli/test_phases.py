@@ -12,8 +12,9 @@ import pytest
 from planc.project.project import Compiled, Project
 from planc.runner import phases as phased
 from planc.runner.phases import check_phases, expressions
-from planc.runner.result import RunProgress, ScenarioResult
-from planc.runner.session import RunRequest, RunResult
+from planc.runner.request import RunRequest
+from planc.runner.result import RunProgress, RunResult
+from planc_runtime.results.progress import ScenarioResult
 
 Planc = Callable[..., Any]
 

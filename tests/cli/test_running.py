@@ -19,8 +19,8 @@ import pytest
 
 from planc.cli.output.run_summary import status_of
 from planc.errors import UsageError
-from planc.runner.result import RunningScenario, RunProgress
-from planc.runner.session import RunRequest, RunResult
+from planc.runner.request import RunRequest
+from planc.runner.result import RunningScenario, RunProgress, RunResult
 
 Planc = Callable[..., Any]
 

@@ -11,14 +11,10 @@ from pathlib import Path
 
 import pytest
 
-from planc.runner.result import RunProgress, ScenarioResult
-from planc.runner.session import (
-    PytestSession,
-    RunRequest,
-    RunResult,
-    SilentObserver,
-    on_stop_signal,
-)
+from planc.runner.request import RunRequest
+from planc.runner.result import RunProgress, RunResult
+from planc.runner.session import PytestSession, SilentObserver, on_stop_signal
+from planc_runtime.results.progress import ScenarioResult
 
 
 @dataclass

@@ -12,11 +12,11 @@ from typing import Any
 import pytest
 from tests.runtime.report.conftest import summary
 
-from planc.gates.thresholds import Gate, GateVerdict
 from planc.gates.trend import trend
 from planc_runtime.report import summary_json, trend_store
 from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
 from planc_runtime.report.regressions import measure_trends
+from planc_runtime.results.gates import Gate, GateVerdict
 
 P99 = "expect p99 latency < 1s"
 

@@ -14,7 +14,8 @@ from rich.live import Live
 from planc.cli.console import rich_console, text_width
 from planc.cli.output import verdicts
 from planc.cli.output.progress import LineDisplay, LiveDisplay
-from planc.runner.result import RunProgress, ScenarioResult
+from planc.runner.result import RunProgress
+from planc_runtime.results.progress import ScenarioResult
 
 
 def outcome(verdict: str = "passed", seed: int = 0, **fields: str) -> ScenarioResult:

@@ -13,7 +13,6 @@ import os
 import runpy
 import shutil
 from collections.abc import Sequence
-from dataclasses import replace
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -24,8 +23,7 @@ from tests.support.docker import require_engine
 from planc.cli.main import main
 from planc.cli.run_options import run_parser
 from planc.cli.verbs import run as verb
-from planc.runner.forkserver import ForkServer
-from planc.runner.session import RunRequest
+from planc.runner.executors import ForkServerExecutor
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.run import run_scenario
 from planc_runtime.results.summary import ScenarioSummary
@@ -165,12 +163,9 @@ def test_every_option_matters(
     (tmp_path / "plans/options.plan").write_text(PLAN)
     (tmp_path / "planc.yaml").write_text(f"backend: {backend}\n{SETTINGS}")
     monkeypatch.chdir(tmp_path)
-    settings_of = verb._settings
-    with ForkServer(tmp_path, RunRequest((), tmp_path, backend, tmp_path).environment()) as warm:
+    with ForkServerExecutor(tmp_path) as executor:
         # Runs are forked from one process, as under `--watch`, because starting pytest is slow.
-        monkeypatch.setattr(
-            verb, "_settings", lambda *given: replace(settings_of(*given), warm=warm)
-        )
+        monkeypatch.setattr(verb, "SubprocessExecutor", lambda terminal: executor)
 
         @cache
         def observed(arguments: str) -> Observed:

@@ -16,8 +16,8 @@ from planc.mutation.source.mutant_result import classify_run
 from planc.mutation.source.operators import generate_mutants, sample_mutants
 from planc.mutation.source.project_copies import ProjectCopies, is_inside_copy
 from planc.project.project import Compiled, CompiledPlan
-from planc.runner.result import RunProgress, ScenarioResult
-from planc.runner.session import RunResult
+from planc.runner.result import RunProgress, RunResult
+from planc_runtime.results.progress import ScenarioResult
 
 Planc = Callable[..., Any]
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import sys
 
-from planc.cli import CANNOT_RUN, CLEAN
+from planc.exit_status import CANNOT_RUN, CLEAN
 
 VERBS = {
     "init": "write a small working project to start from",

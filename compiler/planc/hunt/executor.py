@@ -19,9 +19,10 @@ from planc.hunt.trial_result import Tried, tried
 from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
 from planc.project.project import Project
-from planc.runner.forkserver import ForkServer
-from planc.runner.report_dir import open_log, scratch_dir
-from planc.runner.session import PytestSession, RunRequest, SilentObserver
+from planc.runner.executors import ForkServerExecutor
+from planc.runner.report_dir import scratch_dir
+from planc.runner.request import RunRequest
+from planc.runner.session import PytestSession
 
 PLAN = "hunt.plan"
 """What a plan is called that nobody may see."""
@@ -41,7 +42,7 @@ class Trying:
     """
 
     def __init__(
-        self, project: Project, warm: ForkServer, folder: Path, backend: str = "sim"
+        self, project: Project, warm: ForkServerExecutor, folder: Path, backend: str = "sim"
     ) -> None:
         self.backend = backend
         self._bare = backend == "sim" and not (project.root / "conftest.py").exists()
@@ -67,7 +68,7 @@ class Trying:
         place = self._folder / f"run-{threading.get_native_id()}"
         shutil.rmtree(place, ignore_errors=True)
         settings = self._settings(path, text := text or write(case), place, case.bug)
-        found = self._run(case, text, replace(settings, bare=self._bare), again)
+        found = self._run(case, text, replace(settings, direct=self._bare), again)
         if self._bare and found.verdict == "error":
             # It may need what the project tells pytest: a `pythonpath`, a conftest.py.
             found = self._run(case, text, settings, again)
@@ -80,7 +81,7 @@ class Trying:
         settings = self._settings(
             found.path, found.text, self._folder / reports.name, found.case.bug
         )
-        settings = replace(settings, reports=reports, phase=0)
+        settings = replace(settings, reports=reports, render_reports=True)
         for _ in range(1 if self.backend == "sim" else _FOR_A_REPORT):
             if self._run(found.case, found.text, settings, True).broken:
                 return reports / "index.html"
@@ -97,26 +98,23 @@ class Trying:
             backend=self.backend,
             root=self._root,
             plant=bug,
-            # The first of several phases makes no report, which nobody would read.
-            phase=1,
-            alone=True,
-            warm=self._warm,
+            render_reports=False,
+            isolated=True,
         )
 
     def _run(self, case: Case, text: str, settings: RunRequest, again: bool) -> Tried:
-        with open_log(settings.reports) as log:
-            session = PytestSession(settings, SilentObserver(), log)
-            self._running[session] = again
-            try:
-                if self.stops > again:
-                    return Tried("interrupted")
-                ended = session.run()
-            finally:
-                del self._running[session]
+        session = self._warm.session(settings)
+        self._running[session] = again
+        try:
+            if self.stops > again:
+                return Tried("interrupted")
+            ended = session.run()
+        finally:
+            del self._running[session]
         if ended.interrupted:
             return Tried("interrupted")
         if not ended.outcomes:
-            return Tried("error", because=ended.progress.trouble or "pytest could not run")
+            return Tried("error", because=ended.progress.error or "pytest could not run")
         outcome = ended.outcomes[-1]
         return tried(case, text, outcome, settings.reports / outcome.folder)
 
@@ -136,7 +134,6 @@ class Trying:
 def trying_here(project: Project, backend: str = "sim") -> Iterator[Trying]:
     """Yield what runs plans on this machine; nothing is left of them afterwards."""
     reports = project.reports(None)
-    environment = RunRequest((), project.root, backend, project.root).environment()
     # Inside of the project, where pytest finds the project's settings.
-    with scratch_dir(reports, "hunt-") as folder, ForkServer(project.root, environment) as warm:
+    with scratch_dir(reports, "hunt-") as folder, ForkServerExecutor(project.root) as warm:
         yield Trying(project, warm, folder, backend)

@@ -12,9 +12,10 @@ from planc.hunt.findings import Finds
 from planc.hunt.recorded_trial import recorded
 from planc.hunt.scenario_loader import starts_of
 from planc.project.project import Project
-from planc.runner.result import ScenarioResult
-from planc.runner.session import RunRequest, on_stop_signal
+from planc.runner.request import RunRequest
+from planc.runner.session import on_stop_signal
 from planc.runner.violations import read_violations
+from planc_runtime.results.progress import ScenarioResult
 
 
 def make_smaller(

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from planc.cli import CANNOT_RUN, CLEAN, FINDINGS, INCONCLUSIVE
 from planc.cli.hunt_progress import line
+from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS, INCONCLUSIVE
 from planc.hunt.base_scenario import Start
 from planc.hunt.search import CONCLUSIVE, Score
 from planc.hunt.state_coverage import Visited

@@ -12,8 +12,8 @@ from planc.hunt.base_scenario import CHECKS, OVER_TIME, in_one_line
 from planc.hunt.fault_model import DOWN
 from planc.hunt.plan_printer import Case
 from planc.hunt.state_coverage import Failover, Visited, events_in, failover, story, visited
-from planc.runner.result import ScenarioResult
 from planc.runner.violations import Violation, read_violations
+from planc_runtime.results.progress import ScenarioResult
 
 
 @dataclass(frozen=True)

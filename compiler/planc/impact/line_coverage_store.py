@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from coverage import CoverageData
 
     from planc.project.project import CompiledPlan, Project
-    from planc.runner.result import ScenarioResult
+    from planc_runtime.results.progress import ScenarioResult
 
 FILE = "lines.json"
 _VERSION = 1

@@ -13,7 +13,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from planc.runner.result import ScenarioResult
+from planc_runtime.results.progress import ScenarioResult
 
 TRACE = "trace.txt"
 """Every callback of the simulation: second, process, what ran, the line that asked for it."""

@@ -10,7 +10,7 @@ import math
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from planc.runner.result import ScenarioResult
+from planc_runtime.results.progress import ScenarioResult
 from planc_runtime.results.statistics import wilson
 
 

@@ -21,12 +21,8 @@ from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.text_conversion import scalar_text
 from planc_runtime.interfaces.unit_formatting import show, show_literal
 from planc_runtime.report.model import WORST_FIRST, PlanReport, ScenarioReport
-from planc_runtime.results.summary import (
-    ExpectationSummary,
-    Record,
-    ScenarioSummary,
-    ScenarioVerdict,
-)
+from planc_runtime.results.record import Record
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 
 ROWS = 100
 """The maximum number of rows. The other cases appear in the scenarios' own summaries."""

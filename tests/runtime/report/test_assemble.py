@@ -14,8 +14,9 @@ from typing import Any
 import pytest
 
 from planc_runtime.errors import CannotRun
-from planc_runtime.report import assemble, begin_run
+from planc_runtime.report import assemble
 from planc_runtime.results import write_errors
+from planc_runtime.results.manifest import begin_run
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 Leave = Callable[..., Path]

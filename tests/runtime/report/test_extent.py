@@ -9,8 +9,9 @@ from typing import Any
 
 from lxml import etree, html
 
-from planc_runtime.report import OmittedScenario, assemble, begin_run, record_omitted
+from planc_runtime.report import assemble
 from planc_runtime.report.__main__ import main
+from planc_runtime.results.manifest import OmittedScenario, begin_run, record_omitted
 
 Leave = Callable[..., Path]
 

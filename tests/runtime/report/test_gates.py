@@ -11,7 +11,8 @@ from pathlib import Path
 import pytest
 from lxml import html
 
-from planc_runtime.report import assemble, begin_run, gates
+from planc_runtime.report import assemble, gates
+from planc_runtime.results.manifest import begin_run
 
 Leave = Callable[..., Path]
 EVIL = "<script>alert(1)</script> | <!-- end of gates -->"

@@ -10,9 +10,10 @@ from typing import Any
 import pytest
 from lxml import html
 
-from planc_runtime.report import assemble, begin_run
+from planc_runtime.report import assemble
 from planc_runtime.report.sparklines import spark
 from planc_runtime.report.trend_store import FILE, Run, Trend
+from planc_runtime.results.manifest import begin_run
 
 Leave = Callable[..., Path]
 

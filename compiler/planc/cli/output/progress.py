@@ -10,8 +10,9 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from planc.cli.console import colored, rich_console
-from planc.runner.result import RunProgress, ScenarioResult
+from planc.runner.result import RunProgress
 from planc.runner.session import RunObserver
+from planc_runtime.results.progress import ScenarioResult
 
 if TYPE_CHECKING:
     from rich.console import Console

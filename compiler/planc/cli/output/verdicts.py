@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from planc.cli.output.progress import STYLE
 from planc.runner.determinism import Difference
 from planc.runner.flake_rates import flake_rates
-from planc.runner.result import ScenarioResult
+from planc_runtime.results.progress import ScenarioResult
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, StatementSummary
 from planc_vocabulary.text_sanitizer import sanitize
 

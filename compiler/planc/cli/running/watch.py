@@ -7,6 +7,7 @@ import threading
 from collections.abc import Callable, Sequence
 
 from planc.cli.console import print_error
+from planc.cli.output.diagnostics import show_diagnostics
 from planc.errors import UsageError
 from planc.impact.plan_fingerprints import (
     PlanFingerprint,
@@ -16,10 +17,11 @@ from planc.impact.plan_fingerprints import (
     modified_files,
     read_stamps,
 )
-from planc.project.project import Compiled, Project, compiled_plans, show_diagnostics, write_modules
-from planc.runner.result import RunProgress, ScenarioResult
+from planc.project.project import Compiled, Project, compiled_plans, write_modules
+from planc.runner.result import RunProgress, RunResult
 from planc.runner.selection import ScenarioFilter
-from planc.runner.session import PytestSession, RunObserver, RunResult, on_stop_signal
+from planc.runner.session import PytestSession, RunObserver, on_stop_signal
+from planc_runtime.results.progress import ScenarioResult
 
 PAUSE = 0.1
 """Seconds between two looks at the files."""
@@ -71,7 +73,7 @@ class Watch:
     def carry_out(self, session: PytestSession) -> RunResult:
         """Run a session, and end it early when what it runs is no longer what is there."""
         self._session = session
-        session.watcher = _Looking(session.watcher, self)
+        session.observer = _Looking(session.observer, self)
         try:
             return session.run()
         finally:

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import os
 
-from planc.cli import CLEAN, FINDINGS
+from planc.exit_status import CLEAN, FINDINGS
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -57,7 +57,7 @@ def _conclude(result: Result, output_format: str) -> int:
             number = len(result.plans)
             print(f"{number} file{'' if number == 1 else 's'} checked: nothing to report")
         return CLEAN
-    from planc.project.project import show_diagnostics
+    from planc.cli.output.diagnostics import show_diagnostics
 
     show_diagnostics(result, output_format)
     return FINDINGS if result.has_errors else CLEAN

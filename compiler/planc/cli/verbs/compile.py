@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from planc.cli import CLEAN, FINDINGS
 from planc.cli.arguments import HUMAN_FORMATS, Parser
-from planc.project.project import Project, show_diagnostics, write_modules
+from planc.cli.output.diagnostics import show_diagnostics
+from planc.exit_status import CLEAN, FINDINGS
+from planc.project.project import Project, write_modules
 
 if TYPE_CHECKING:
     from planc.pipeline import Result

@@ -14,12 +14,12 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from planc.cli import CLEAN, FINDINGS
 from planc.cli.arguments import Parser, one_of
 from planc.cli.console import colored
 from planc.diff.change import Verdict
 from planc.diff.render import FORMATS, RenderContext, render
 from planc.errors import UsageError, suggestion
+from planc.exit_status import CLEAN, FINDINGS
 from planc.project.plan_paths import SUFFIX
 from planc.project.project import Project
 

@@ -7,10 +7,11 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from planc import model as m
-from planc.cli import CLEAN, FINDINGS
 from planc.cli.arguments import Parser
+from planc.cli.output.diagnostics import resolve_plans
 from planc.errors import UsageError, suggestion
-from planc.project.project import Project, resolve_plans
+from planc.exit_status import CLEAN, FINDINGS
+from planc.project.project import Project
 
 FOLDER = "ejected"
 

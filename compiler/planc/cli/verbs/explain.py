@@ -11,12 +11,13 @@ import os
 import sys
 from collections.abc import Sequence
 
-from planc.cli import CLEAN, FINDINGS
 from planc.cli.arguments import Parser
+from planc.cli.output.diagnostics import resolve_plans
 from planc.diagnostics.codes import Code, all_codes, find_code
 from planc.errors import UsageError, suggestion
+from planc.exit_status import CLEAN, FINDINGS
 from planc.project.plan_paths import SUFFIX
-from planc.project.project import Project, resolve_plans
+from planc.project.project import Project
 
 
 def main(arguments: Sequence[str]) -> int:

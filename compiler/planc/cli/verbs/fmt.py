@@ -7,12 +7,12 @@ from collections.abc import Iterator, Sequence
 from itertools import zip_longest
 from typing import TextIO
 
-from planc.cli import CLEAN, FINDINGS
 from planc.cli.arguments import HUMAN_FORMATS, Parser
 from planc.cli.console import colored
 from planc.diagnostics import Diagnostic, Diagnostics
 from planc.diagnostics.render import render
 from planc.errors import UsageError
+from planc.exit_status import CLEAN, FINDINGS
 from planc.format import NotFormatted, format_file
 from planc.project.plan_writer import rewrite
 from planc.project.project import Project

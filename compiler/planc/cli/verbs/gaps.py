@@ -8,10 +8,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict
 from pathlib import Path
 
-from planc.cli import CLEAN
 from planc.cli.arguments import Parser, one_of, whole_number
 from planc.cli.console import rich_console
 from planc.errors import UsageError
+from planc.exit_status import CLEAN
 from planc.gates.thresholds import percent
 from planc.impact.file_kinds import FileKind, is_in_test_folder, kind_of, top_folder
 from planc.impact.gaps.coverage_reader import ProjectCoverage, read_coverage, unmeasured_scenarios

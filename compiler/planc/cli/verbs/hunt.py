@@ -12,10 +12,11 @@ from random import SystemRandom
 from typing import TYPE_CHECKING
 
 from planc.atomic_write import write_atomically
-from planc.cli import CANNOT_RUN
 from planc.cli.arguments import Parser, require_within, whole_number
 from planc.cli.hunt_progress import Display
+from planc.cli.output.diagnostics import compile_plans
 from planc.errors import UsageError, suggestion
+from planc.exit_status import CANNOT_RUN
 from planc.hunt import summary
 from planc.hunt.base_scenario import Start
 from planc.hunt.corpus import Corpus
@@ -42,7 +43,7 @@ def main(arguments: Sequence[str]) -> int:
     options = _parser().read(arguments)
     require_backend(options.on)
     project = Project.of(options.paths)
-    compiled = project.compile(options.paths, "full")
+    compiled = compile_plans(project, options.paths, "full")
     if compiled is None:
         return CANNOT_RUN
     corpus = Corpus(options.corpus) if options.corpus else None

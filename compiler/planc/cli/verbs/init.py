@@ -7,9 +7,9 @@ from importlib import resources
 from importlib.resources.abc import Traversable
 from pathlib import Path
 
-from planc.cli import CLEAN
 from planc.cli.arguments import Parser
 from planc.errors import UsageError
+from planc.exit_status import CLEAN
 
 
 def main(arguments: Sequence[str]) -> int:

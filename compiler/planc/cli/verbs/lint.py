@@ -11,13 +11,13 @@ import sys
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
-from planc.cli import CLEAN, FINDINGS
 from planc.cli.arguments import DOCUMENT_FORMATS, Parser
 from planc.cli.console import colored
 from planc.diagnostics import Diagnostics, Severity
 from planc.diagnostics.codes import register_codes
 from planc.diagnostics.render import render
 from planc.errors import UsageError
+from planc.exit_status import CLEAN, FINDINGS
 from planc.lint import RuleFailed, Selection, UnknownRule
 from planc.pipeline.lint_driver import LintResult, apply_fixes, lint_files
 from planc.project.plan_writer import rewrite

@@ -7,12 +7,13 @@ from collections.abc import Sequence
 from dataclasses import asdict
 from typing import Any
 
-from planc.cli import CLEAN, FINDINGS
 from planc.cli.arguments import Parser, one_of
 from planc.cli.console import rich_console
+from planc.cli.output.diagnostics import show_diagnostics
 from planc.errors import UsageError
+from planc.exit_status import CLEAN, FINDINGS
 from planc.project.catalogue import CatalogueRow, markdown, read_catalogue, rows_with_scenarios
-from planc.project.project import Compiled, CompiledPlan, Project, compiled_plans, show_diagnostics
+from planc.project.project import Compiled, CompiledPlan, Project, compiled_plans
 
 FORMATS = ("text", "json", "markdown")
 

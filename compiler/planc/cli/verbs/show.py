@@ -6,10 +6,11 @@ import sys
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from planc.cli import CLEAN, FINDINGS
 from planc.cli.arguments import Parser, one_of
+from planc.cli.output.diagnostics import resolve_plans
 from planc.errors import UsageError, suggestion
-from planc.project.project import Project, resolve_plans
+from planc.exit_status import CLEAN, FINDINGS
+from planc.project.project import Project
 from planc.show import Diagrams, SourceText, build_diagrams
 
 if TYPE_CHECKING:

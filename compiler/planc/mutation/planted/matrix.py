@@ -12,8 +12,8 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 
 from planc.project.project import Compiled
-from planc.runner.result import ScenarioResult
 from planc.runner.violations import Violation, safety_first
+from planc_runtime.results.progress import ScenarioResult
 
 HEALTHY = ""
 """Stands for no bug at all."""

@@ -11,7 +11,7 @@ from planc.diff.code_references import SUFFIX, code_references, files_of
 from planc.pipeline.diff_snapshots import snapshot
 from planc.pipeline.generated_files import generated_from
 from planc.project.project import Compiled
-from planc.runner.session import RunRequest
+from planc.runner.request import RunRequest
 from planc_runtime.results.line_coverage import read_line_coverage
 
 CoveredLines = Mapping[str, Mapping[str, set[int]]]

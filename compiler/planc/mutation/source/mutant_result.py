@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from planc.mutation.source.operators import Mutant
-from planc.runner.session import RunResult
+from planc.runner.result import RunResult
 
 UNNOTICED, UNSURE = "not noticed", "can't tell"
 FAILED, BROKEN, ENDLESS = "failed", "error", "endless"
@@ -36,7 +36,7 @@ def classify_run(change: Mutant, ended: RunResult) -> MutantResult:
     for verdict in (FAILED, ENDLESS, BROKEN, "inconclusive"):
         if verdict == ENDLESS and ended.interrupted:
             names = [f"{it.line}  {it.title}" for it in ended.progress.running.values()]
-            names += [f"{it.line}  {it.title}" for it in ended.outcomes if not it.green]
+            names += [f"{it.line}  {it.title}" for it in ended.outcomes if not it.ok]
             return MutantResult(change, ENDLESS, next(iter(names), "the run"))
         for each in ended.outcomes:
             if each.verdict == verdict:
@@ -45,7 +45,7 @@ def classify_run(change: Mutant, ended: RunResult) -> MutantResult:
                 because = each.because.partition("\n")[0]
                 return MutantResult(change, told, f"{each.line}  {each.title}", because)
     if ended.status or not any(each.verdict == "passed" for each in ended.outcomes):
-        why = ended.progress.trouble or "the scenarios did not all run to a verdict"
+        why = ended.progress.error or "the scenarios did not all run to a verdict"
         return MutantResult(change, UNSURE, because=why)
     return MutantResult(change, UNNOTICED)
 

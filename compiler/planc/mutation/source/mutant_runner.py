@@ -12,9 +12,8 @@ from dataclasses import replace
 from pathlib import Path
 
 from planc.atomic_write import write_atomically
-from planc.cli import CLEAN, FINDINGS
-from planc.cli.output.verdicts import totals
 from planc.errors import UsageError
+from planc.exit_status import CLEAN, FINDINGS
 from planc.mutation.source import mutant_result
 from planc.mutation.source.covered_lines import (
     CoveredLines,
@@ -28,7 +27,9 @@ from planc.mutation.source.project_copies import ProjectCopies, is_inside_copy
 from planc.project.project import Compiled, CompiledPlan, Project
 from planc.runner.executors import SubprocessExecutor
 from planc.runner.report_dir import LOG, display_path
-from planc.runner.session import RunRequest, RunResult, on_stop_signal
+from planc.runner.request import RunRequest
+from planc.runner.result import RunResult, totals
+from planc.runner.session import on_stop_signal
 
 FILE = "source.json"
 LEAST_PATIENCE = 60.0
@@ -136,7 +137,7 @@ class _Runs:
                  if change.statement in self._ran[plan.key].get(change.path, ())]  # fmt: skip
         with self._copies.changed(change) as copy:
             whole = replace(self._in(copy, plans), coverage=False)
-            quick = replace(whole, extra=["-x"])
+            quick = replace(whole, pytest_args=["-x"])
             found = mutant_result.classify_run(change, self._run(quick))
             # Real processes may fail without a reason in the code.
             by_chance = whole.backend != "sim" and found.verdict in (
@@ -197,7 +198,7 @@ class _Runs:
 def _is_green(ended: RunResult, settings: RunRequest, name: str) -> bool:
     """Tell of a run without a change, and say whether all went well in it."""
     print(f"ran {name}: {totals(ended.outcomes) or 'no scenario ran'}", flush=True)
-    wrong = [each for each in ended.outcomes if not each.green]
+    wrong = [each for each in ended.outcomes if not each.ok]
     for each in wrong:
         print(f"  {each.verdict}  {each.line}  {each.title}: {each.because}")
     if wrong or not ended.outcomes:
