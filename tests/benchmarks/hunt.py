@@ -116,7 +116,8 @@ def hunted(project: Project, starts: list[Start], bug: str, options: Any) -> dic
 
 def spent(trying: Trying) -> float:
     """Return the processor time of this process, of the one that forks, and of its runs."""
-    ticks = Path(f"/proc/{trying._warm._process.pid}/stat").read_text().split()[13:17]
+    assert trying._warm._fork_server is not None
+    ticks = Path(f"/proc/{trying._warm._fork_server._process.pid}/stat").read_text().split()[13:17]
     return time.process_time() + sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK")
 
 

@@ -11,7 +11,7 @@ from planc_runtime.report.plain_text import format_value
 from planc_runtime.report.regressions import NEEDED, Comparison, measure_trend
 from planc_runtime.report.sparklines import when
 from planc_runtime.report.trend_store import RECENT, Series, Trend
-from planc_runtime.results.trends import Course
+from planc_runtime.results.trends import MeasureTrend
 
 LEFT, RIGHT, TOP, BOTTOM = 66.0, 354.0, 8.0, 88.0
 MIN_CHANGE = 0.05
@@ -88,7 +88,7 @@ def _ratio(found: Comparison | None) -> Ratio | None:
     return Ratio(value, low, high)
 
 
-def _direction(trend: Course) -> str:
+def _direction(trend: MeasureTrend) -> str:
     ratios = [ratio for each in (trend, trend.since_first)
               if each and not each.by_seed and (ratio := _ratio(each))]  # fmt: skip
     for word, turned in (("worse", False), ("better", True)):
@@ -98,7 +98,7 @@ def _direction(trend: Course) -> str:
     return ""
 
 
-def _sentences(trend: Course) -> Iterator[str]:
+def _sentences(trend: MeasureTrend) -> Iterator[str]:
     if trend.interval is None:
         yield f"a comparison needs {NEEDED} runs, and there are {trend.runs}"
     for found, others in ((trend, "the earlier ones"), (trend.since_first, "the first five")):
