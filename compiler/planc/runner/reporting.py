@@ -40,10 +40,10 @@ class RunReports:
         return None if self._analysis is None else self._analysis.summary
 
     @property
-    def coverage(self) -> dict[Path, float]:
-        """The percentage of covered code for each plan that measured it, by its coverage.xml."""
+    def coverage_files(self) -> list[Path]:
+        """The coverage.xml of each plan of this run that measured coverage."""
         measured = self._analysis.coverage.values() if self._analysis else ()
-        return {each.xml: each.percent for each in measured if each is not None}
+        return [each.xml for each in measured if each is not None]
 
     def analyze(
         self, result: RunResult, plans: Sequence[str], unaffected: Sequence[UnaffectedScenario] = ()

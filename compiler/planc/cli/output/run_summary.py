@@ -10,11 +10,13 @@ from planc.cli.console import rich_console, text_width
 from planc.cli.output import verdicts
 from planc.errors import UsageError
 from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE
+from planc.gates.thresholds import percent
 from planc.project.project import Compiled
 from planc.runner.report_dir import LOG, display_path
 from planc.runner.reporting import RunReports
 from planc.runner.request import RunRequest
 from planc.runner.result import INTERRUPTED, NO_TESTS, RunResult, totals
+from planc_runtime.results.line_coverage import read_line_coverage
 from planc_runtime.results.manifest import line_number
 
 MAX_LISTED_FILES = 5
@@ -43,8 +45,11 @@ def show_run(result: RunResult, request: RunRequest, compiled: Compiled, run: Ru
     else:
         for path in files:
             print(f"junit:  {display_path(path)}")
-    for path, percent in run.coverage.items():
-        print(f"coverage: {percent:.0f} %  {display_path(path)}")
+    for path in run.coverage_files:
+        # Lines only, as in the gate `code-coverage`. The HTML report also counts branches.
+        if (coverage := read_line_coverage([path])).lines:
+            share = percent(coverage.hit / coverage.lines)
+            print(f"coverage: {display_path(path)} ({share} of {coverage.lines:,} lines)")
 
 
 def status_of(result: RunResult, reports: Path) -> int:
