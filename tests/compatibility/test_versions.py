@@ -46,10 +46,10 @@ def test_a_baseline_of_a_later_release_is_not_written_over(tmp_path):
     path = tmp_path / "x.json"
     text = json.dumps({"version": format_versions.BASELINE + 1, "runs": "in another form"})
     path.write_text(text)
-    kept = BaselineStore(path, "here", renew=False, may_keep=True)
+    kept = BaselineStore(path, "here", renew=False, may_save=True)
 
     assert kept.read() == Runs()
-    assert "newer planc" in kept.keep(Runs(0.5, ((1.0,),)))
+    assert "newer planc" in kept.save(Runs(0.5, ((1.0,),)))
     assert path.read_text() == text
 
 

@@ -94,7 +94,7 @@ class Controller:
             return await exchange()
         nodes = {
             address: node.name
-            for node in self._run.patients()
+            for node in self._run.nodes()
             for address in (node.name, node.placement.address, node.placement.address6)
             if address
         }

@@ -100,7 +100,7 @@ class Derivation:
     def _obstacle(self, control: str, name: str, window: Window | None) -> str:
         kinds = {fault.kind for fault in injected_faults(self._run)}
         if control == "isolated-replicas":
-            sizes = Counter(node.cluster for node in self._run.patients())
+            sizes = Counter(node.cluster for node in self._run.nodes())
             return "" if max(sizes.values(), default=0) > 1 else "no cluster has several nodes"
         if control != "lost-data":
             return ""

@@ -95,41 +95,45 @@ class Conditions:
     async def _sample_call(self, condition: CallCondition, since: float) -> Sample:
         """Make a call on every node that it names. The condition has to hold on each of them."""
         try:
-            looks = await self.fanout.on_each_node(
+            samples = await self.fanout.on_each_node(
                 condition.step,
                 lambda step: sample_condition(
                     replace(condition, step=step), self.context, self.observations, since
                 ),
             )
-        except Inconclusive as nobody:
-            return Sample(None, doubts=[nobody.message])
-        except StepFailed as nobody:
+        except Inconclusive as no_target:
+            return Sample(None, unknowns=[no_target.message])
+        except StepFailed as no_target:
             if condition.wanted in ("fails", "late"):
-                return Sample(None, doubts=[f"the call was never sent: {nobody.message}"])
-            return Sample(False, [nobody.message])
+                return Sample(None, unknowns=[f"the call was never sent: {no_target.message}"])
+            return Sample(False, [no_target.message])
         except Missing as missing:
             return Sample(None, [missing.message])
-        if len(looks) == 1:
-            return next(iter(looks.values()))
-        refuted = {node: each for node, each in looks.items() if not each.holds and not each.unseen}
-        deciding = refuted or {node: each for node, each in looks.items() if each.unseen} or looks
+        if len(samples) == 1:
+            return next(iter(samples.values()))
+        refuted = {
+            node: each for node, each in samples.items() if not each.holds and not each.unseen
+        }
+        deciding = (
+            refuted or {node: each for node, each in samples.items() if each.unseen} or samples
+        )
         return replace(
             next(iter(deciding.values())),
             seen=[f"on {node}: {text}" for node, each in deciding.items() for text in each.seen],
-            doubts=[
-                f"on {node}: {text}" for node, each in deciding.items() for text in each.doubts
+            unknowns=[
+                f"on {node}: {text}" for node, each in deciding.items() for text in each.unknowns
             ],
         )
 
     async def sample_now(self, condition: Any) -> Sample:
         """Poll every node and evaluate a condition, waiting briefly for nodes that do not respond."""
-        await self.observer.look_at_all()
+        await self.observer.poll_all()
         clock = self.context.now
         began = clock()
         if isinstance(condition, CallCondition):
             return await self._sample_call(condition, began)
         found = await sample_condition(condition, self.context, self.observations, began)
-        while found.holds is None and found.doubts and clock() - began < _SILENCE_GRACE:
+        while found.holds is None and found.unknowns and clock() - began < _SILENCE_GRACE:
             await self.context.observed()
             found = await sample_condition(condition, self.context, self.observations, began)
         return found
@@ -140,18 +144,20 @@ class Conditions:
         after, last = await self.becomes_true(condition, within, began)
         wanted = f"true within {within:g} s: {describe(condition)}"
         if after is not None:
-            told = f"true after {after:.3f} s" if after >= _AT_ONCE else "true at once"
-            passed = Verdict(Result.PASSED, told, wanted, (), {"value": after, "unit": "s"})
+            measured = f"true after {after:.3f} s" if after >= _AT_ONCE else "true at once"
+            passed = Verdict(Result.PASSED, measured, wanted, (), {"value": after, "unit": "s"})
             return require_seen_roles(
                 passed, condition, last.roles, self.context, self.observations
             )
         if last.unseen:
             return unseen(last, wanted)
-        told = f"not true after {within:g} s" + (f": {last.mistake}" if last.mistake else "")
-        if excuse := self.overload.excuse(began):
-            told = f"inconclusive: {told}, {excuse}"
-            return Verdict(Result.INCONCLUSIVE, told, wanted, evidence(last))
-        return Verdict(Result.FAILED, told, wanted, evidence(last))
+        measured = f"not true after {within:g} s" + (
+            f": {last.condition_error}" if last.condition_error else ""
+        )
+        if delay := self.overload.explain_delay(began):
+            measured = f"inconclusive: {measured}, {delay}"
+            return Verdict(Result.INCONCLUSIVE, measured, wanted, evidence(last))
+        return Verdict(Result.FAILED, measured, wanted, evidence(last))
 
     async def stays(
         self, condition: Any, seconds: float, cut: Callable[[Verdict], object] | None = None
@@ -164,7 +170,7 @@ class Conditions:
         wanted = f"true for {seconds:g} s: {describe(condition)}"
         try:
             async with asyncio.timeout(seconds):
-                await monitor.watch(until_broken=True)
+                await monitor.watch(until_violated=True)
         except TimeoutError:
             pass
         except asyncio.CancelledError:
@@ -184,10 +190,10 @@ class Conditions:
             return Inconclusive(
                 f"the condition could not be evaluated within {seconds:g} s: {seen}"
             )
-        told = f"the condition did not become true within {seconds:g} s"
-        if excuse := self.overload.excuse(since):
-            return Inconclusive(f"inconclusive: {told}, {excuse}: {seen}")
-        return WaitTimedOut(f"{told}: {seen}")
+        measured = f"the condition did not become true within {seconds:g} s"
+        if delay := self.overload.explain_delay(since):
+            return Inconclusive(f"inconclusive: {measured}, {delay}: {seen}")
+        return WaitTimedOut(f"{measured}: {seen}")
 
     def monitor(
         self, condition: Any, wanted: bool, location: SourceLocation | None
@@ -206,7 +212,7 @@ class Conditions:
 
 def unseen(last: Sample, wanted: str) -> Verdict:
     """Return the verdict on a condition that depends on the state of unresponsive nodes."""
-    return Verdict(Result.INCONCLUSIVE, f"inconclusive: {last.doubts[0]}", wanted, evidence(last))
+    return Verdict(Result.INCONCLUSIVE, f"inconclusive: {last.unknowns[0]}", wanted, evidence(last))
 
 
 def require_seen_roles(
@@ -224,8 +230,8 @@ def require_seen_roles(
 
 def evidence(last: Sample) -> list[str]:
     """Return the observed values of a sample, and the reasons why others are unknown."""
-    mistake = [last.mistake] if last.mistake else []
-    return list(dict.fromkeys([*mistake, *last.seen, *last.doubts]))
+    condition_error = [last.condition_error] if last.condition_error else []
+    return list(dict.fromkeys([*condition_error, *last.seen, *last.unknowns]))
 
 
 @dataclass(slots=True)
@@ -241,11 +247,11 @@ class InvariantMonitor:
     observations: Observations
     location: SourceLocation | None
     since: float = field(init=False)
-    looks: int = 0
-    blind: int = 0
+    samples: int = 0
+    unobserved: int = 0
     """The number of observations that were undecided because nodes did not respond."""
-    broken: Sample | None = None
-    broken_at: float = 0.0
+    violation: Sample | None = None
+    violated_at: float = 0.0
     unknown: Sequence[str] = ()
     roles: dict[tuple[str, str], None] = field(default_factory=dict)
     quiet: bool | None = field(init=False)
@@ -254,11 +260,11 @@ class InvariantMonitor:
         self.since = self.context.now()
         self.quiet = self.wanted if is_plain(self.condition) else None
 
-    async def watch(self, *, until_broken: bool = False) -> None:
+    async def watch(self, *, until_violated: bool = False) -> None:
         """Evaluate the condition until cancelled. The first violation is kept as the evidence."""
         while True:
             await self.once()
-            if self.broken is not None and until_broken:
+            if self.violation is not None and until_violated:
                 return
             await self.context.observed()
 
@@ -269,19 +275,19 @@ class InvariantMonitor:
         self.roles.update(dict.fromkeys(found.roles))
         if found.holds is None:
             self.unknown = evidence(found)
-            self.blind += bool(found.doubts)
+            self.unobserved += bool(found.unknowns)
             return
-        self.looks += 1
-        if found.holds is not self.wanted and self.broken is None:
-            self.broken, self.broken_at = found, self.context.now()
+        self.samples += 1
+        if found.holds is not self.wanted and self.violation is None:
+            self.violation, self.violated_at = found, self.context.now()
 
     def verdict(self, wanted: str = "") -> Verdict:
         word = "always" if self.wanted else "never"
         wanted = wanted or f"{word} {describe(self.condition)}"
-        if self.broken is not None:
-            held = f"it {'did not hold' if self.wanted else 'held'} at {self.broken_at:.3f} s"
-            return Verdict(Result.FAILED, held, wanted, self.broken.seen)
-        if not self.looks:
+        if self.violation is not None:
+            violated = f"it {'did not hold' if self.wanted else 'held'} at {self.violated_at:.3f} s"
+            return Verdict(Result.FAILED, violated, wanted, self.violation.seen)
+        if not self.samples:
             return Verdict(
                 Result.INCONCLUSIVE, "the condition could never be evaluated", wanted, self.unknown
             )
@@ -289,20 +295,18 @@ class InvariantMonitor:
             self.condition, self.topology, self.context, self.observations, self.since
         )
         data = {"known": {name: round(share.of_time, 4) for name, share in found.items()}}
-        count = f"{self.looks:,} observation{'s' if self.looks > 1 else ''}"
-        if self.looks < self.blind:
-            told = (
-                f"the condition could be evaluated in only {count} of {self.looks + self.blind:,}"
-            )
-            return Verdict(Result.INCONCLUSIVE, told, wanted, self.unknown, data)
-        told = f"true in all of {count}" if self.wanted else f"true in none of {count}"
-        told = "; ".join(filter(None, (told, condition_nodes.describe_visibility(found))))
-        passed = Verdict(Result.PASSED, told, wanted, (), data if found else {})
+        count = f"{self.samples:,} observation{'s' if self.samples > 1 else ''}"
+        if self.samples < self.unobserved:
+            measured = f"the condition could be evaluated in only {count} of {self.samples + self.unobserved:,}"
+            return Verdict(Result.INCONCLUSIVE, measured, wanted, self.unknown, data)
+        measured = f"true in all of {count}" if self.wanted else f"true in none of {count}"
+        measured = "; ".join(filter(None, (measured, condition_nodes.describe_visibility(found))))
+        passed = Verdict(Result.PASSED, measured, wanted, (), data if found else {})
         return require_seen_roles(
             passed, self.condition, self.roles, self.context, self.observations
         )
 
-    def judge(self) -> None:
+    def record_verdict(self) -> None:
         """Record the verdict among the scenario's expectations."""
         word = "always" if self.wanted else "never"
         self.recorder.record_expectation(

@@ -26,10 +26,10 @@ class ControlledRun:
     world: World
     summary: ScenarioSummary
     history: History
-    ledger: ActiveFaults
+    faults: ActiveFaults
     marks: Mapping[str, float]
     workloads: Sequence[Workload]
-    patients: Callable[[], Sequence[ClusterNode]]
+    nodes: Callable[[], Sequence[ClusterNode]]
     timeline: Callable[[], Timeline]
     scope: Callable[[], Scope]
     rng: Callable[..., Random]

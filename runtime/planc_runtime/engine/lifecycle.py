@@ -108,11 +108,13 @@ class Lifecycle:
         except TimeoutError as late:
             if not time_limit.expired():
                 raise
-            told, excuse = (
+            message, delay = (
                 f"the scenario did not end within {seconds:g} s",
-                self.overload.excuse(began),
+                self.overload.explain_delay(began),
             )
-            over = Inconclusive(f"inconclusive: {told}, {excuse}") if excuse else OutOfTime(told)
+            over = (
+                Inconclusive(f"inconclusive: {message}, {delay}") if delay else OutOfTime(message)
+            )
             raise over.with_traceback(late.__traceback__) from late
         finally:
             self.time_limit.timeout = None
@@ -125,7 +127,7 @@ class Lifecycle:
     async def _check(self) -> None:
         """Check the remaining invariants and determine the verdict."""
         self.recorder.emit("scenario", phase="check")
-        await self.interpreter.judge_monitors()
+        await self.interpreter.check_invariants()
         self.outcome.conclude()
         with writing(self.config.folder):
             await self.controls.finish()

@@ -54,15 +54,15 @@ def run_scenario(
     try:
         check_backend_allowed(declaration, options.backend)
         backend = find_backend(options.backend)
-        spoken_of = frozenset(fault_kinds_in(declaration.body))
+        fault_kinds = frozenset(fault_kinds_in(declaration.body))
         simulator = summary.simulator or CURRENT
-        settings = Settings(summary.seed, folder, options.coverage, spoken_of, alias, simulator)
+        settings = Settings(summary.seed, folder, options.coverage, fault_kinds, alias, simulator)
         config = ScenarioConfig(declaration, options, summary.seed, folder)
         with measure_coverage(declaration, options, folder), exposing_files_folder(folder):
             backend.execute(settings, partial(_run_in_world, config, parameters, summary))
-    except BaseException as trouble:
-        outcome.record_error(summary, trouble, declaration)
-        if not outcome.is_scenario_error(trouble):
+    except BaseException as error:
+        outcome.record_error(summary, error, declaration)
+        if not outcome.is_scenario_error(error):
             raise
     finally:
         summary.wall = time.perf_counter() - began

@@ -46,9 +46,9 @@ def writing(path: Path) -> Iterator[None]:
     """Turn a write error, such as a full disk, into a message for the user."""
     try:
         yield
-    except OSError as trouble:
+    except OSError as error:
         raise CannotRun(
-            f"cannot write {path}: {trouble.strerror or trouble}",
+            f"cannot write {path}: {error.strerror or error}",
             help="write the reports elsewhere: --reports DIR",
         ) from None
 

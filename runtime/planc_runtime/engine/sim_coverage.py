@@ -59,14 +59,14 @@ def measure_coverage(
     finally:
         coverage.stop()
         coverage.save()
-        kept = coverage.get_data()
+        recorded = coverage.get_data()
         # Test modules and the Python files next to a plan are run by the scenario, not by its
         # nodes.
         tests = {module.parent, (root / declaration.plan.source).parent} - {root}
-        kept.purge_files([
-            name for name in kept.measured_files()
+        recorded.purge_files([
+            name for name in recorded.measured_files()
             if not _is_under(name, folders)
-            and (not kept.lines(name) or _is_under(name, tests) or _is_generated(name))
+            and (not recorded.lines(name) or _is_under(name, tests) or _is_generated(name))
         ])  # fmt: skip
 
 

@@ -153,7 +153,7 @@ class _Walk:
             return
         if state == transition.target:
             # The last observation predates the event, and would confirm any self-transition.
-            await self._observer.look(node)
+            await self._observer.poll(node)
         arrived = self._expression(node) == transition.target
         after, _ = await self._conditions.becomes_true(arrived, SETTLE, self._context.now())
         if after is None:
@@ -181,7 +181,7 @@ class _Walk:
         return reply.outcome, reply.error
 
     async def _state(self, node: ClusterNode) -> str | None:
-        await self._observer.look(node)
+        await self._observer.poll(node)
         try:
             return str(self._expression(node).value(self._context.scope()))
         except Missing:

@@ -12,14 +12,14 @@ async def run_concurrently(work: Any) -> None:
         async with asyncio.TaskGroup() as group:
             for part in work:
                 group.create_task(part)
-    except BaseExceptionGroup as troubles:
-        raise first_error(troubles) from None
+    except BaseExceptionGroup as errors:
+        raise first_error(errors) from None
 
 
-def first_error(troubles: BaseExceptionGroup[BaseException]) -> BaseException:
+def first_error(errors: BaseExceptionGroup[BaseException]) -> BaseException:
     """Return the first exception of a group that is not itself a group."""
-    for trouble in troubles.exceptions:
-        if isinstance(trouble, BaseExceptionGroup):
-            return first_error(trouble)
-        return trouble
-    return troubles
+    for error in errors.exceptions:
+        if isinstance(error, BaseExceptionGroup):
+            return first_error(error)
+        return error
+    return errors

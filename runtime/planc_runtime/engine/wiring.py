@@ -204,7 +204,11 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
 
     # Start-up.
     listener = NodeListener(
-        recorder.emit, exits.look, observer.watch, observations.doubt, certificates.of_observer
+        recorder.emit,
+        exits.check,
+        observer.watch,
+        observations.unknown_reason,
+        certificates.for_probes,
     )
     placer = NodePlacer(topology, context, listener, config.folder.absolute() / "logs")
     launch_builder = LaunchBuilder(config, world, context, certificates)

@@ -38,8 +38,8 @@ class ActiveFault:
     number: int
     kind: str
     record: FaultSummary
-    patients: Sequence[FaultTarget] = ()
-    leases: Sequence[FaultHandle] = ()
+    nodes: Sequence[FaultTarget] = ()
+    handles: Sequence[FaultHandle] = ()
     statement: object = None
     """The statement that injected it. One statement may inject several faults."""
     since: float = 0.0
@@ -57,31 +57,31 @@ class ActiveFaults:
     def enter(
         self,
         fault: Fault,
-        patients: Sequence[FaultTarget],
-        leases: Sequence[FaultHandle],
+        nodes: Sequence[FaultTarget],
+        handles: Sequence[FaultHandle],
         since: float,
     ) -> ActiveFault:
         """Record a fault that has been applied to some nodes, with its evidence.
 
         Its start is the earliest time that a handle reports, or else `since`, when injection began.
         """
-        held = [
-            self._moment(lease.since)
-            for lease in leases
-            if isinstance(lease, TimedFaultHandle) and lease.since is not None
+        starts = [
+            self._moment(handle.since)
+            for handle in handles
+            if isinstance(handle, TimedFaultHandle) and handle.since is not None
         ]
         record = FaultSummary(
             name=fault.describe(),
             kind=fault.kind,
             line=str(self._line(fault.location)),
-            targets=[patient.name for patient in patients],
-            start=min(held, default=since),
+            targets=[node.name for node in nodes],
+            start=min(starts, default=since),
             hold=InjectionStatus.SKIPPED,
         )
-        trouble = ActiveFault(self._next(), fault.kind, record, patients, leases, fault)
-        trouble.since = min(held, default=self._topology.world.now())
-        _update_evidence(trouble)
-        return self._entered(trouble)
+        injected = ActiveFault(self._next(), fault.kind, record, nodes, handles, fault)
+        injected.since = min(starts, default=self._topology.world.now())
+        _update_evidence(injected)
+        return self._register(injected)
 
     def miss(self, fault: Fault, why: str) -> ActiveFault:
         """Record a fault that found no target."""
@@ -95,115 +95,115 @@ class ActiveFaults:
             hold=InjectionStatus.SKIPPED,
             proof=why,
         )
-        return self._entered(ActiveFault(self._next(), fault.kind, record, statement=fault))
+        return self._register(ActiveFault(self._next(), fault.kind, record, statement=fault))
 
-    async def heal(self, trouble: ActiveFault) -> None:
+    async def heal(self, injected: ActiveFault) -> None:
         """Heal all handles of a fault, even if one fails. A second call does nothing.
 
         Healing completes even if the caller is cancelled.
         """
-        if trouble.record.end is None:
-            trouble.record.end = self._topology.world.now()
-            await uninterruptible(self._mend(trouble))
+        if injected.record.end is None:
+            injected.record.end = self._topology.world.now()
+            await uninterruptible(self._heal_handles(injected))
 
-    async def _mend(self, trouble: ActiveFault) -> None:
-        proofs, holds, effects, ends = [], [], [], []
+    async def _heal_handles(self, injected: ActiveFault) -> None:
+        proofs, statuses, effects, ends = [], [], [], []
         failure = None
-        for lease in trouble.leases:
+        for handle in injected.handles:
             try:
-                evidence = await lease.heal()
+                evidence = await handle.heal()
                 proofs.append(evidence.proof)
-                holds.append(evidence.hold)
-                effects.append(evidence.effect or lease.evidence.effect)
-            except PlancError as trouble_again:
-                failure = failure or trouble_again
-                proofs.append(trouble_again.message)
-            ends.append(self._end_of(lease))
-        for patient in trouble.patients:
-            patient.forget()
-        trouble.record.end = max(ends, default=self._topology.world.now())
-        trouble.record.healed = "; ".join(dict.fromkeys(proofs))
-        _update_evidence(trouble)
+                statuses.append(evidence.hold)
+                effects.append(evidence.effect or handle.evidence.effect)
+            except PlancError as error:
+                failure = failure or error
+                proofs.append(error.message)
+            ends.append(self._end_of(handle))
+        for node in injected.nodes:
+            node.forget()
+        injected.record.end = max(ends, default=self._topology.world.now())
+        injected.record.healed = "; ".join(dict.fromkeys(proofs))
+        _update_evidence(injected)
         if (effect := sum_effects(effects)) is not None:
-            trouble.record.met, trouble.record.effect = effect.count, effect.told
-        if trouble.record.hold is InjectionStatus.INSTALLED and set(holds) == {
+            injected.record.met, injected.record.effect = effect.count, effect.told
+        if injected.record.hold is InjectionStatus.INSTALLED and set(statuses) == {
             InjectionStatus.INDETERMINATE
         }:
             # Some faults can be verified only after they have ended.
-            trouble.record.hold = InjectionStatus.INDETERMINATE
-            trouble.record.proof = trouble.record.healed
-        self._tell(trouble, "end", trouble.record.healed)
+            injected.record.hold = InjectionStatus.INDETERMINATE
+            injected.record.proof = injected.record.healed
+        self._emit_phase(injected, "end", injected.record.healed)
         if failure is not None:
-            raise CannotRun(f"could not heal `{trouble.record.name}`: {failure.message}")
+            raise CannotRun(f"could not heal `{injected.record.name}`: {failure.message}")
 
     async def heal_where(self, wanted: Callable[[ActiveFault], bool]) -> None:
         """Heal the active faults that match a predicate, newest first."""
         failures = []
-        for trouble in reversed([t for t in self.all if t.record.end is None]):
-            if wanted(trouble):
+        for injected in reversed([t for t in self.all if t.record.end is None]):
+            if wanted(injected):
                 try:
-                    await self.heal(trouble)
+                    await self.heal(injected)
                 except PlancError as failure:
                     failures.append(failure)
         if failures:
             raise failures[0]
 
-    async def reach(self) -> None:
+    async def extend_to_new_hosts(self) -> None:
         """Extend the active link faults to client hosts that have appeared since their
         injection.
         """
         hosts = self._topology.client_hosts()
-        for trouble in [t for t in self.all if t.record.end is None]:
-            for lease in trouble.leases:
-                if isinstance(lease, ExtendableHandle) and lease.misses(hosts):
-                    await uninterruptible(self._reach(trouble, lease, hosts))
+        for injected in [t for t in self.all if t.record.end is None]:
+            for handle in injected.handles:
+                if isinstance(handle, ExtendableHandle) and handle.misses(hosts):
+                    await uninterruptible(self._extend(injected, handle, hosts))
 
-    async def _reach(
-        self, trouble: ActiveFault, lease: ExtendableHandle, hosts: Sequence[str]
+    async def _extend(
+        self, injected: ActiveFault, handle: ExtendableHandle, hosts: Sequence[str]
     ) -> None:
-        if (found := await lease.reach(hosts)) is not None:
-            _update_evidence(trouble)
-            self._tell(trouble, "reach", found.proof)
+        if (found := await handle.extend(hosts)) is not None:
+            _update_evidence(injected)
+            self._emit_phase(injected, "reach", found.proof)
 
     async def heal_all(self) -> None:
         await self.heal_where(lambda _: True)
 
-    async def heal_of(self, patients: Collection[FaultTarget], kinds: Collection[str] = ()) -> None:
+    async def heal_of(self, nodes: Collection[FaultTarget], kinds: Collection[str] = ()) -> None:
         """Heal the active faults of some nodes, optionally only those of some kinds."""
         await self.heal_where(
-            lambda trouble: (
-                (not kinds or trouble.kind in kinds)
-                and any(patient in patients for patient in trouble.patients)
+            lambda injected: (
+                (not kinds or injected.kind in kinds)
+                and any(node in nodes for node in injected.nodes)
             )
         )
 
-    def _entered(self, trouble: ActiveFault) -> ActiveFault:
-        self.all.append(trouble)
-        self._tell(trouble, "start", trouble.record.proof)
-        return trouble
+    def _register(self, injected: ActiveFault) -> ActiveFault:
+        self.all.append(injected)
+        self._emit_phase(injected, "start", injected.record.proof)
+        return injected
 
-    def _tell(self, trouble: ActiveFault, phase: str, proof: str) -> None:
+    def _emit_phase(self, injected: ActiveFault, phase: str, proof: str) -> None:
         self._emit(
             "fault",
-            id=f"f{trouble.number}",
-            name=trouble.record.name,
-            trouble=trouble.kind,
-            line=trouble.record.line,
+            id=f"f{injected.number}",
+            name=injected.record.name,
+            trouble=injected.kind,
+            line=injected.record.line,
             phase=phase,
-            targets=trouble.record.targets,
-            hold=trouble.record.hold.value,
+            targets=injected.record.targets,
+            hold=injected.record.hold.value,
             proof=proof,
         )
 
     def _next(self) -> int:
         return len(self.all) + 1
 
-    def _end_of(self, lease: FaultHandle) -> float:
+    def _end_of(self, handle: FaultHandle) -> float:
         """Return the time at which a handle was healed, preferring the time that it reports
         itself.
         """
-        if isinstance(lease, TimedFaultHandle) and lease.until is not None:
-            return self._moment(lease.until)
+        if isinstance(handle, TimedFaultHandle) and handle.until is not None:
+            return self._moment(handle.until)
         return self._topology.world.now()
 
     def _moment(self, at: float) -> float:
@@ -214,32 +214,32 @@ class ActiveFaults:
         """Return the troubles that took hold, as spans of time."""
         return [
             FaultWindow(
-                trouble.record.name,
-                trouble.record.start,
-                trouble.record.end,
-                tuple(trouble.record.targets),
-                trouble.record.line,
+                injected.record.name,
+                injected.record.start,
+                injected.record.end,
+                tuple(injected.record.targets),
+                injected.record.line,
             )
-            for trouble in self.all
-            if trouble.record.hold is not InjectionStatus.SKIPPED
-            and trouble.kind not in INSTANT_FAULTS
+            for injected in self.all
+            if injected.record.hold is not InjectionStatus.SKIPPED
+            and injected.kind not in INSTANT_FAULTS
         ]
 
 
-def _update_evidence(trouble: ActiveFault) -> None:
+def _update_evidence(injected: ActiveFault) -> None:
     """Update a fault's record from its handles, whose evidence may arrive late."""
-    found = [lease.evidence for lease in trouble.leases]
-    trouble.record.hold = weakest([evidence.hold for evidence in found])
-    trouble.record.proof = "; ".join(dict.fromkeys(evidence.proof for evidence in found))
+    found = [handle.evidence for handle in injected.handles]
+    injected.record.hold = weakest([evidence.hold for evidence in found])
+    injected.record.proof = "; ".join(dict.fromkeys(evidence.proof for evidence in found))
 
 
-def weakest(holds: Collection[InjectionStatus]) -> InjectionStatus:
+def weakest(statuses: Collection[InjectionStatus]) -> InjectionStatus:
     """Return the status of a fault as a whole: installed if any of its handles is."""
-    if InjectionStatus.INSTALLED in holds:
+    if InjectionStatus.INSTALLED in statuses:
         return InjectionStatus.INSTALLED
     return (
         InjectionStatus.INDETERMINATE
-        if InjectionStatus.INDETERMINATE in holds
+        if InjectionStatus.INDETERMINATE in statuses
         else InjectionStatus.SKIPPED
     )
 

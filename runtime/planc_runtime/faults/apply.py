@@ -27,62 +27,62 @@ ON_LINKS_WITHOUT_HOOK = {"silence": "partition", "corrupt_messages": "corrupt"}
 
 
 async def apply_fault(
-    fault: Fault, victims: Targets, topology: FaultTopology, rng: Random
+    fault: Fault, targets: Targets, topology: FaultTopology, rng: Random
 ) -> list[FaultHandle]:
     """Apply a fault to its targets. Each returned handle carries its evidence."""
     require(fault.kind, topology.world)
-    patients = victims.sides[0]
+    nodes = targets.sides[0]
     match fault.kind:
         case "crash":
-            return await process_faults.on_each(patients, process_faults.crash)
+            return await process_faults.on_each(nodes, process_faults.crash)
         case "stop" | "restart":
-            return await process_faults.on_each(patients, process_faults.stop)
+            return await process_faults.on_each(nodes, process_faults.stop)
         case "pause":
             return await process_faults.on_each(
-                patients, partial(process_faults.pause, topology=topology)
+                nodes, partial(process_faults.pause, topology=topology)
             )
         case "signal":
-            name = str(victims.amounts["signal"])
+            name = str(targets.amounts["signal"])
             return await process_faults.on_each(
-                patients, partial(process_faults.signal, topology=topology, name=name)
+                nodes, partial(process_faults.signal, topology=topology, name=name)
             )
         case "lose_unsynced":
             return await process_faults.on_each(
-                patients, partial(process_faults.lose_unsynced, topology=topology)
+                nodes, partial(process_faults.lose_unsynced, topology=topology)
             )
         case kind if kind in LINK_FAULTS:
-            return await link_faults.impair(fault, victims, topology, rng)
+            return await link_faults.impair(fault, targets, topology, rng)
         case kind if kind in HOOKS:
-            return await _misbehave(fault, victims, topology, rng)
+            return await _misbehave(fault, targets, topology, rng)
     return [
-        await host_faults.apply_host_fault(fault.kind, patient, victims.amounts, topology, rng)
-        for patient in patients
+        await host_faults.apply_host_fault(fault.kind, node, targets.amounts, topology, rng)
+        for node in nodes
     ]
 
 
 async def _misbehave(
-    fault: Fault, victims: Targets, topology: FaultTopology, rng: Random
+    fault: Fault, targets: Targets, topology: FaultTopology, rng: Random
 ) -> list[FaultHandle]:
     kind = fault.kind
-    if all(kind in patient.hooks for patient in victims.all):
-        return [await _hooked(patient, kind) for patient in victims.all]
+    if all(kind in node.hooks for node in targets.all):
+        return [await _hooked(node, kind) for node in targets.all]
     capability = ON_LINKS_WITHOUT_HOOK.get(kind)
     if capability is None or capability not in topology.world.capabilities:
-        lacking = next(p for p in victims.all if kind not in p.hooks)
+        lacking = next(p for p in targets.all if kind not in p.hooks)
         raise NotSupported(
             topology.world.name,
             f"make {lacking.name} {kind.replace('_', ' ')}",
             help=f"declare `hook {kind.replace('_', '-')} REQUEST` in its service",
         )
-    return await link_faults.impair(fault, victims, topology, rng)
+    return await link_faults.impair(fault, targets, topology, rng)
 
 
-async def _hooked(patient: FaultTarget, kind: str) -> FaultHandle:
-    evidence = await patient.call_hook(kind, True)
+async def _hooked(node: FaultTarget, kind: str) -> FaultHandle:
+    evidence = await node.call_hook(kind, True)
 
-    async def mend() -> Evidence:
-        if not patient.running:
-            return skipped(f"{patient.name} is not running any more")
-        return await patient.call_hook(kind, False)
+    async def heal() -> Evidence:
+        if not node.running:
+            return skipped(f"{node.name} is not running any more")
+        return await node.call_hook(kind, False)
 
-    return CallbackHandle(evidence, mend)
+    return CallbackHandle(evidence, heal)

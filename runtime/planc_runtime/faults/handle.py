@@ -11,10 +11,10 @@ class CallbackHandle:
     """A `FaultHandle` that calls its healing function at most once."""
 
     def __init__(
-        self, evidence: Evidence, mend: Callable[[], Awaitable[Evidence]] | None = None
+        self, evidence: Evidence, heal_function: Callable[[], Awaitable[Evidence]] | None = None
     ) -> None:
         self._evidence = evidence
-        self._mend = mend
+        self._heal_function = heal_function
 
     @property
     def evidence(self) -> Evidence:
@@ -22,5 +22,9 @@ class CallbackHandle:
 
     async def heal(self) -> Evidence:
         """Heal the fault. A second call does nothing."""
-        mend, self._mend = self._mend, None
-        return await mend() if mend is not None else skipped("there was nothing to heal")
+        heal_function, self._heal_function = self._heal_function, None
+        return (
+            await heal_function()
+            if heal_function is not None
+            else skipped("there was nothing to heal")
+        )

@@ -25,13 +25,13 @@ RESOURCES = frozenset({"limit_memory", "throttle_cpu", "exhaust_files"})
 
 
 async def apply_host_fault(
-    kind: str, victim: FaultTarget, amounts: dict[str, Any], topology: FaultTopology, rng: Random
+    kind: str, node: FaultTarget, amounts: dict[str, Any], topology: FaultTopology, rng: Random
 ) -> FaultHandle:
     """Apply a fault to one node's host. Raises NotSupported if the world cannot.
 
     Jitter (`by 50ms +/- 10ms`) is drawn separately for each host.
     """
-    world, name = topology.world, victim.machine
+    world, name = topology.world, node.machine
     if spread := amounts.get("jitter"):
         amounts = {**amounts, "by": max(0.0, amounts["by"] + rng.uniform(-spread, spread))}
     if kind in CLOCKS and isinstance(world, HasClocks):

@@ -72,7 +72,7 @@ class FaultInjector:
         topology: FaultTopology,
         context: Evaluator,
         pending: PendingStatements,
-        ledger: ActiveFaults,
+        faults: ActiveFaults,
         occurrences: Counter[str],
         run_step: Callable[[Step], Awaitable[None]],
         on_injected: Callable[[ActiveFault], Awaitable[None]],
@@ -84,11 +84,11 @@ class FaultInjector:
         self._pending = pending
         self._run_step = run_step
         self._on_injected = on_injected
-        self._ledger = ledger
+        self._faults = faults
         self._occurrences = occurrences
         self._spawn = spawn
         self._until = until - 1e-6  # The margin absorbs rounding errors in sums of periods.
-        self.opened: list[ActiveFault] = []
+        self.injected: list[ActiveFault] = []
         self.entries: list[Entry] = []
         """The statements that became due here. The block reports those that it cuts off."""
         self.durations: list[Entry] = []
@@ -170,18 +170,18 @@ class FaultInjector:
             ]
         except Missing:
             nodes = []
-        active = [each for each in self._ledger.all if each.record.end is None]
-        healed = [node for each in active if each in self.opened for node in each.patients]
+        active = [each for each in self._faults.all if each.record.end is None]
+        healed = [node for each in active if each in self.injected for node in each.nodes]
         if isinstance(action, Fault) and action.kind == "start":
             return all(node.state in UP or node in healed for node in nodes)
         return not any(
-            each not in self.opened and (not targets or any(n in each.patients for n in nodes))
+            each not in self.injected and (not targets or any(n in each.nodes for n in nodes))
             for each in active
         )
 
-    async def heal_opened(self) -> None:
+    async def heal_injected(self) -> None:
         """Heal the faults of this injector that are still active."""
-        await self._ledger.heal_where(lambda trouble: trouble in self.opened)
+        await self._faults.heal_where(lambda injected: injected in self.injected)
 
     async def _together(self, actions: Sequence[Action]) -> None:
         try:
@@ -200,14 +200,14 @@ class FaultInjector:
         self, entry: Entry, values: Sequence[Any], body: Callable[[Any], Sequence[Action]]
     ) -> None:
         """Run a finite loop. Its entry stays open until the last iteration has begun."""
-        agenda = self._pending
+        pending = self._pending
         if not values:
-            agenda.discard(entry)
-            agenda.loop(entry.location, entry.text, 0)
+            pending.discard(entry)
+            pending.loop(entry.location, entry.text, 0)
         for number, value in enumerate(values, start=1):
             entry.progress = f"it was in iteration {number} of {len(values)}"
             if number == len(values):
-                agenda.complete(entry)
+                pending.complete(entry)
             await self._one_by_one(body(value))
 
     def _in_background(self, work: Coroutine[Any, Any, None]) -> None:
@@ -241,8 +241,8 @@ class FaultInjector:
 
     async def _for_each(self, action: ForEach, entry: Entry) -> None:
         def body(value: Any) -> Sequence[Action]:
-            made = action.body(let(action.name, value))
-            return made if isinstance(made, list | tuple) else [made]
+            actions = action.body(let(action.name, value))
+            return actions if isinstance(actions, list | tuple) else [actions]
 
         found = await evaluate(action.values, self._context.scope())
         values = found.one_by_one() if isinstance(found, NodeSet) else list(found)
@@ -250,37 +250,39 @@ class FaultInjector:
 
     async def _heal(self, action: Heal) -> None:
         if action.target is None:
-            await self._ledger.heal_all()
+            await self._faults.heal_all()
         else:
-            patients = resolve_nodes(
+            nodes = resolve_nodes(
                 action.target, self._context, self._topology, self._stream(action)
             )
-            await self._ledger.heal_of(patients)
+            await self._faults.heal_of(nodes)
 
     async def _fault(self, fault: Fault, entry: Entry) -> None:
-        rng, agenda = self._stream(fault), self._pending
+        rng, pending = self._stream(fault), self._pending
         entry.progress = "it was waiting for its target"
         try:
-            victims = await resolve_targets(fault, self._context, self._topology, rng)
-        except Missing as nobody:
-            self._ledger.miss(fault, nobody.message)
-            agenda.complete(entry)  # A fault without a target is reported through its record.
+            targets = await resolve_targets(fault, self._context, self._topology, rng)
+        except Missing as missing:
+            self._faults.miss(fault, missing.message)
+            pending.complete(entry)  # A fault without a target is reported through its record.
             return
         entry.progress = ""
         check_counts(fault.location, entry.text, targets_of(fault), self._context, self._pending)
         lasts = None if _is_permanent(fault) else seconds_of(fault.seconds, self._context, rng)
         if _is_rolling(fault):
-            rolling = self._rolling(fault, victims, lasts, rng, entry)
+            rolling = self._rolling(fault, targets, lasts, rng, entry)
             await self._take_time(_with_location(fault, rolling))
             return
         if fault.kind == "resume":
-            await self._ledger.heal_of(victims.all, {"pause"})
-            agenda.complete(entry)
+            await self._faults.heal_of(targets.all, {"pause"})
+            pending.complete(entry)
             return
-        trouble = await self._lay(fault, victims, rng)
-        agenda.complete(entry)
+        injected = await self._inject(fault, targets, rng)
+        pending.complete(entry)
         if (duration := _duration(fault, lasts)) is not None:
-            await self._take_time(_with_location(fault, self._heal_after(fault, trouble, duration)))
+            await self._take_time(
+                _with_location(fault, self._heal_after(fault, injected, duration))
+            )
 
     async def _take_time(self, work: Coroutine[Any, Any, None]) -> None:
         if self._spawn is None:
@@ -289,7 +291,7 @@ class FaultInjector:
             self._spawn(work)
 
     async def _rolling(
-        self, fault: Fault, victims: Targets, lasts: float | None, rng: Random, entry: Entry
+        self, fault: Fault, targets: Targets, lasts: float | None, rng: Random, entry: Entry
     ) -> None:
         """Inject a fault into one node after another.
 
@@ -297,63 +299,61 @@ class FaultInjector:
         ends.
         """
         every = seconds_of(fault.every, self._context, rng)
-        patients = victims.sides[0]
-        for number, patient in enumerate(patients, start=1):
+        nodes = targets.sides[0]
+        for number, node in enumerate(nodes, start=1):
             began = self._context.now()
-            trouble = await self._lay(fault, Targets(((patient,),), victims.amounts), rng)
-            entry.progress = f"it had reached {number} of {len(patients)} nodes"
-            if number == len(patients):
+            injected = await self._inject(fault, Targets(((node,),), targets.amounts), rng)
+            entry.progress = f"it had reached {number} of {len(nodes)} nodes"
+            if number == len(nodes):
                 self._pending.complete(entry)
             duration = _duration(fault, lasts)
             if duration is not None and (every is None or duration <= every):
-                await self._heal_after(fault, trouble, duration)
+                await self._heal_after(fault, injected, duration)
             elif duration is not None and self._spawn is not None:
-                self._spawn(_with_location(fault, self._heal_after(fault, trouble, duration)))
+                self._spawn(_with_location(fault, self._heal_after(fault, injected, duration)))
             if every is not None:
                 await asyncio.sleep(max(0.0, began + every - self._context.now()))
 
-    async def _lay(self, fault: Fault, victims: Targets, rng: Random) -> ActiveFault:
+    async def _inject(self, fault: Fault, targets: Targets, rng: Random) -> ActiveFault:
         """Apply a fault and record it, without interruption between the two."""
-        return await uninterruptible(self._laid(fault, victims, rng))
+        return await uninterruptible(self._apply_and_record(fault, targets, rng))
 
-    async def _laid(self, fault: Fault, victims: Targets, rng: Random) -> ActiveFault:
+    async def _apply_and_record(self, fault: Fault, targets: Targets, rng: Random) -> ActiveFault:
         since = self._context.now()
         if fault.kind == "start":
-            leases = await self._start(victims)
+            handles = await self._start(targets)
         else:
-            leases = await apply_fault(fault, victims, self._topology, rng)
-        trouble = self._ledger.enter(fault, _recorded_targets(fault, victims), leases, since)
+            handles = await apply_fault(fault, targets, self._topology, rng)
+        injected = self._faults.enter(fault, _recorded_targets(fault, targets), handles, since)
         if not _is_permanent(fault):
-            self.opened.append(trouble)
+            self.injected.append(injected)
         # A client may have appeared while the fault was being applied.
-        await self._ledger.reach()
-        await self._on_injected(trouble)
+        await self._faults.extend_to_new_hosts()
+        await self._on_injected(injected)
         if not FAULTS[fault.kind].lasts:
-            await self._ledger.heal(trouble)
-        return trouble
+            await self._faults.heal(injected)
+        return injected
 
-    async def _start(self, victims: Targets) -> list[FaultHandle]:
+    async def _start(self, targets: Targets) -> list[FaultHandle]:
         """Start nodes, healing the faults that keep them down."""
-        down = [patient for patient in victims.all if patient.state not in UP]
-        await self._ledger.heal_of(victims.all, HEALED_BY_START)
-        revived = [patient for patient in down if patient.state in UP]
-        rest = tuple(patient for patient in victims.all if patient not in revived)
-        again = [
-            CallbackHandle(installed(f"{patient.name} is running again")) for patient in revived
-        ]
+        down = [node for node in targets.all if node.state not in UP]
+        await self._faults.heal_of(targets.all, HEALED_BY_START)
+        revived = [node for node in down if node.state in UP]
+        rest = tuple(node for node in targets.all if node not in revived)
+        again = [CallbackHandle(installed(f"{node.name} is running again")) for node in revived]
         return [*again, *await on_each(rest, start)]
 
-    async def _heal_after(self, fault: Fault, trouble: ActiveFault, seconds: float) -> None:
+    async def _heal_after(self, fault: Fault, injected: ActiveFault, seconds: float) -> None:
         """Heal a fault when its duration has elapsed, counted from the time that it was applied."""
-        agenda = self._pending
-        entry = agenda.add(fault.location, fault.describe(), once=_LATER_ROUND.get())
+        pending = self._pending
+        entry = pending.add(fault.location, fault.describe(), once=_LATER_ROUND.get())
         entry.progress = f"it was healed before its {seconds:.3g} s were over"
-        lasted = self._timer(trouble.since, seconds)
-        entry.harmless = lambda: trouble.record.end is not None or lasted()
+        lasted = self._timer(injected.since, seconds)
+        entry.harmless = lambda: injected.record.end is not None or lasted()
         self.durations.append(entry)
-        await asyncio.sleep(max(0.0, trouble.since + seconds - self._context.now()))
-        agenda.complete(entry)
-        await self._ledger.heal(trouble)
+        await asyncio.sleep(max(0.0, injected.since + seconds - self._context.now()))
+        pending.complete(entry)
+        await self._faults.heal(injected)
 
     def _stream(self, action: Action) -> Random:
         """Return the statement's own random stream, which other statements cannot disturb."""
@@ -372,8 +372,8 @@ async def _with_location(action: Action, work: Coroutine[Any, Any, None]) -> Non
     """Run part of an action, and attach the innermost plan location to its errors."""
     try:
         await work
-    except PlancError as trouble:
-        trouble.location = trouble.location or action.location
+    except PlancError as error:
+        error.location = error.location or action.location
         raise
 
 
@@ -392,9 +392,9 @@ def _duration(fault: Fault, lasts: float | None) -> float | None:
     return 0.0 if fault.kind == "restart" and lasts is None else lasts
 
 
-def _recorded_targets(fault: Fault, victims: Targets) -> Sequence[FaultTarget]:
+def _recorded_targets(fault: Fault, targets: Targets) -> Sequence[FaultTarget]:
     """Return the nodes to record: those that the statement singles out, not `others`."""
-    return victims.sides[0] if fault.links is None and len(victims.sides) > 1 else victims.all
+    return targets.sides[0] if fault.links is None and len(targets.sides) > 1 else targets.all
 
 
 def _by_weight(choices: Sequence[Weighted], context: Evaluator, rng: Random) -> Weighted:

@@ -19,7 +19,7 @@ class FaultTarget(NodeView, Protocol):
     @property
     def machine(self) -> str: ...
     @property
-    def stands_in(self) -> bool:
+    def is_mock(self) -> bool:
         """True for a mock, which supports only link faults."""
 
     @property

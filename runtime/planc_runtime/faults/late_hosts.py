@@ -27,7 +27,7 @@ class ExtendableHandle:
         first: FaultHandle,
         known: Collection[str],
         links: LinksTo,
-        lay: ApplyRule,
+        apply: ApplyRule,
         *,
         linkless: bool = False,
     ) -> None:
@@ -36,13 +36,13 @@ class ExtendableHandle:
         self._linkless = linkless
         self._known = set(known)
         self._links = links
-        self._lay = lay
+        self._apply = apply
         self._over = False
 
     @property
     def evidence(self) -> Evidence:
         """The evidence of the injection and of all extensions."""
-        first, *later = [lease.evidence for lease in self._leases]
+        first, *later = [handle.evidence for handle in self._leases]
         if not later:
             return first
         missed = [found.hold for found in later if found.hold is not InjectionStatus.INSTALLED]
@@ -60,39 +60,39 @@ class ExtendableHandle:
         return max((end for end in ends if end is not None), default=None)
 
     async def proven(self) -> Evidence:
-        for lease in self._leases:
-            if isinstance(lease, TimedFaultHandle):
-                await lease.proven()
+        for handle in self._leases:
+            if isinstance(handle, TimedFaultHandle):
+                await handle.proven()
         return self.evidence
 
-    def misses(self, machines: Collection[str]) -> bool:
+    def misses(self, hosts: Collection[str]) -> bool:
         """Return whether the fault should affect links to some of these hosts and does not yet."""
-        return bool(self._links_to_new(machines))
+        return bool(self._links_to_new(hosts))
 
-    async def reach(self, machines: Collection[str]) -> Evidence | None:
+    async def extend(self, hosts: Collection[str]) -> Evidence | None:
         """Extend the fault to the links of new hosts. Return None if there are none."""
-        pairs = self._links_to_new(machines)
-        self._known.update(machines)
+        pairs = self._links_to_new(hosts)
+        self._known.update(hosts)
         if not pairs:
             return None
-        lease = await self._lay(pairs)
+        handle = await self._apply(pairs)
         if self._linkless:
             # The first links that exist verify the fault, so the empty handle is dropped.
-            empty, self._leases, self._linkless = self._leases[0], [lease], False
+            empty, self._leases, self._linkless = self._leases[0], [handle], False
             await empty.heal()
         else:
-            self._leases.append(lease)
+            self._leases.append(handle)
         if self._over:
             # The fault was healed while this extension was being applied.
-            await lease.heal()
-        return lease.evidence
+            await handle.heal()
+        return handle.evidence
 
-    def _links_to_new(self, machines: Collection[str]) -> Pairs:
-        new = [machine for machine in machines if machine not in self._known]
+    def _links_to_new(self, hosts: Collection[str]) -> Pairs:
+        new = [host for host in hosts if host not in self._known]
         return self._links(new) if new and not self._over else frozenset()
 
     async def heal(self) -> Evidence:
         self._over = True
         if len(self._leases) == 1:
             return await self._leases[0].heal()
-        return combine_evidence(await asyncio.gather(*(lease.heal() for lease in self._leases)))
+        return combine_evidence(await asyncio.gather(*(handle.heal() for handle in self._leases)))

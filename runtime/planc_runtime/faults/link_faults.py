@@ -39,31 +39,31 @@ def both_ways(a: Iterable[str], b: Iterable[str]) -> set[tuple[str, str]]:
     return one_way(left, right) | one_way(right, left)
 
 
-def machines(patients: Iterable[FaultTarget]) -> list[str]:
-    return [patient.machine for patient in patients]
+def hosts_of(nodes: Iterable[FaultTarget]) -> list[str]:
+    return [node.machine for node in nodes]
 
 
-def pairs_for(fault: Fault, victims: Targets, topology: FaultTopology, rng: Random) -> Pairs:
+def pairs_for(fault: Fault, targets: Targets, topology: FaultTopology, rng: Random) -> Pairs:
     """Return the links that a fault affects.
 
     `links of T` includes the links to every other node and every client, like a faulty cable. A
     partition separates only the nodes that it names, and clients reach both sides.
     """
     if fault.kind == "bridge":
-        return frozenset(both_ways(*_halves(victims.sides[0], topology, rng)))
-    return _links(fault, victims, [*machines(topology.nodes()), *topology.client_hosts()])
+        return frozenset(both_ways(*_halves(targets.sides[0], topology, rng)))
+    return _links(fault, targets, [*hosts_of(topology.nodes()), *topology.client_hosts()])
 
 
-def pairs_to(fault: Fault, victims: Targets, hosts: Collection[str]) -> Pairs:
+def pairs_to(fault: Fault, targets: Targets, hosts: Collection[str]) -> Pairs:
     """Return the links of a fault that end at the given client hosts."""
     if fault.kind == "bridge":
         return frozenset()
-    links = _links(fault, victims, hosts)
+    links = _links(fault, targets, hosts)
     return frozenset(pair for pair in links if pair[0] in hosts or pair[1] in hosts)
 
 
-def _links(fault: Fault, victims: Targets, outside: Collection[str]) -> Pairs:
-    sides = [machines(side) for side in victims.sides]
+def _links(fault: Fault, targets: Targets, outside: Collection[str]) -> Pairs:
+    sides = [hosts_of(side) for side in targets.sides]
     match fault.kind:
         case "partition":
             return frozenset(p for a, b in combinations(sides, 2) for p in both_ways(a, b))
@@ -91,9 +91,9 @@ def _halves(
     through: Sequence[FaultTarget], topology: FaultTopology, rng: Random
 ) -> tuple[list[str], list[str]]:
     """Split the other nodes of the bridge's clusters into two random halves."""
-    clusters = {patient.cluster for patient in through}
+    clusters = {node.cluster for node in through}
     rest = [p for p in topology.nodes() if p.cluster in clusters and p not in through]
-    chosen = machines(rest)
+    chosen = hosts_of(rest)
     rng.shuffle(chosen)
     return chosen[: len(chosen) // 2], chosen[len(chosen) // 2 :]
 
@@ -124,27 +124,29 @@ def rule_for(kind: str, amounts: dict[str, float]) -> LinkRule:
 
 
 async def impair(
-    fault: Fault, victims: Targets, topology: FaultTopology, rng: Random
+    fault: Fault, targets: Targets, topology: FaultTopology, rng: Random
 ) -> list[FaultHandle]:
     """Apply a link fault."""
     world = topology.world
     if not isinstance(world, HasLinks):
         raise NotSupported(world.name, "impair links")
     known = topology.client_hosts()
-    pairs = pairs_for(fault, victims, topology, rng)
+    pairs = pairs_for(fault, targets, topology, rng)
 
-    async def lay(pairs: Pairs) -> FaultHandle:
+    async def apply(pairs: Pairs) -> FaultHandle:
         if fault.kind == "flap":
-            return await flap(world, pairs, float(victims.amounts["period"]))
-        return await world.impair(pairs, rule_for(fault.kind, victims.amounts))
+            return await flap(world, pairs, float(targets.amounts["period"]))
+        return await world.impair(pairs, rule_for(fault.kind, targets.amounts))
 
-    lease = await lay(pairs)
+    handle = await apply(pairs)
     if fault.kind == "cut":
         # Connections are reset once, so the fault does not stay active.
-        healed = await lease.heal()
-        return [CallbackHandle(replace(lease.evidence, effect=healed.effect))]
+        healed = await handle.heal()
+        return [CallbackHandle(replace(handle.evidence, effect=healed.effect))]
     return [
-        ExtendableHandle(lease, known, partial(pairs_to, fault, victims), lay, linkless=not pairs)
+        ExtendableHandle(
+            handle, known, partial(pairs_to, fault, targets), apply, linkless=not pairs
+        )
     ]
 
 
@@ -157,22 +159,22 @@ async def flap(world: HasLinks, pairs: Pairs, period: float) -> FaultHandle:
 
     async def go_on() -> None:
         nonlocal cuts
-        lease = first
+        handle = first
         try:
             while True:
                 # Absolute deadlines avoid drift, because verifying a cut and a heal takes time.
                 await asyncio.sleep(began + (cuts - 0.5) * period - clock())
-                healed.append(await lease.heal())
+                healed.append(await handle.heal())
                 await asyncio.sleep(began + cuts * period - clock())
-                lease = await world.impair(pairs, CUT)
+                handle = await world.impair(pairs, CUT)
                 cuts += 1
         finally:
             if len(healed) < cuts:
-                healed.append(await lease.heal())
+                healed.append(await handle.heal())
 
     task = asyncio.create_task(go_on(), name="flap")
 
-    async def mend() -> Evidence:
+    async def heal() -> Evidence:
         task.cancel()
         with contextlib.suppress(asyncio.CancelledError):
             await task
@@ -183,4 +185,4 @@ async def flap(world: HasLinks, pairs: Pairs, period: float) -> FaultHandle:
         whole = installed(f"{len(pairs)} links were cut {times}, and are healed")
         return replace(whole, effect=effect)
 
-    return CallbackHandle(first.evidence, mend)
+    return CallbackHandle(first.evidence, heal)

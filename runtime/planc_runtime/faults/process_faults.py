@@ -16,30 +16,30 @@ UP = frozenset({NodeState.RUNNING, NodeState.PAUSED})
 
 
 async def on_each(
-    victims: tuple[FaultTarget, ...], trouble: Callable[[FaultTarget], Awaitable[FaultHandle]]
+    nodes: tuple[FaultTarget, ...], apply: Callable[[FaultTarget], Awaitable[FaultHandle]]
 ) -> list[FaultHandle]:
     """Apply a fault to several nodes concurrently."""
-    return list(await asyncio.gather(*(trouble(victim) for victim in victims)))
+    return list(await asyncio.gather(*(apply(node) for node in nodes)))
 
 
-async def crash(victim: FaultTarget) -> FaultHandle:
+async def crash(node: FaultTarget) -> FaultHandle:
     """Kill a node with SIGKILL. Healing restarts it."""
-    return _down(victim, await _end(victim, victim.kill))
+    return _down(node, await _end(node, node.kill))
 
 
-async def stop(victim: FaultTarget) -> FaultHandle:
+async def stop(node: FaultTarget) -> FaultHandle:
     """Stop a node as its service declares. Healing restarts it."""
-    return _down(victim, await _end(victim, victim.stop))
+    return _down(node, await _end(node, node.stop))
 
 
-async def start(victim: FaultTarget) -> FaultHandle:
+async def start(node: FaultTarget) -> FaultHandle:
     """Start a node that is down. There is nothing to heal."""
-    if victim.state in UP:
-        return CallbackHandle(skipped(f"{victim.name} is already running"))
-    return CallbackHandle(await victim.start())
+    if node.state in UP:
+        return CallbackHandle(skipped(f"{node.name} is already running"))
+    return CallbackHandle(await node.start())
 
 
-async def lose_unsynced(victim: FaultTarget, topology: FaultTopology) -> FaultHandle:
+async def lose_unsynced(node: FaultTarget, topology: FaultTopology) -> FaultHandle:
     """Cut a node's power, which discards its unsynced writes.
 
     If the node is already down, only its disk is affected, and the earlier fault restarts it.
@@ -47,48 +47,48 @@ async def lose_unsynced(victim: FaultTarget, topology: FaultTopology) -> FaultHa
     world = topology.world
     if not isinstance(world, HasDisks):
         raise NotSupported(world.name, "lose unsynced writes")
-    if victim.state not in UP:
-        return CallbackHandle(await world.lose_unsynced(victim.machine))
-    ended = await _end(victim, victim.kill)
+    if node.state not in UP:
+        return CallbackHandle(await world.lose_unsynced(node.machine))
+    ended = await _end(node, node.kill)
     if ended.hold is not InjectionStatus.INSTALLED:
         return CallbackHandle(ended)
-    return _down(victim, await world.lose_unsynced(victim.machine))
+    return _down(node, await world.lose_unsynced(node.machine))
 
 
-async def pause(victim: FaultTarget, topology: FaultTopology) -> FaultHandle:
+async def pause(node: FaultTarget, topology: FaultTopology) -> FaultHandle:
     """Pause a node. Healing resumes it."""
     world = topology.world
     if not isinstance(world, CanPause):
         raise NotSupported(world.name, "pause nodes")
-    if victim.state is not NodeState.RUNNING:
-        return CallbackHandle(skipped(f"{victim.name} was already {victim.state.value}"))
-    lease = await world.pause(victim.machine)
-    victim.forget()
-    return lease
+    if node.state is not NodeState.RUNNING:
+        return CallbackHandle(skipped(f"{node.name} was already {node.state.value}"))
+    handle = await world.pause(node.machine)
+    node.forget()
+    return handle
 
 
-async def signal(victim: FaultTarget, topology: FaultTopology, name: str) -> FaultHandle:
+async def signal(node: FaultTarget, topology: FaultTopology, name: str) -> FaultHandle:
     """Send a signal to a node. There is nothing to heal."""
     world = topology.world
     if not isinstance(world, SendsSignals):
         raise NotSupported(world.name, "send signals")
-    if victim.state not in UP:
-        return CallbackHandle(skipped(f"{victim.name} was already {victim.state.value}"))
-    return CallbackHandle(await world.send_signal(victim.machine, name))
+    if node.state not in UP:
+        return CallbackHandle(skipped(f"{node.name} was already {node.state.value}"))
+    return CallbackHandle(await world.send_signal(node.machine, name))
 
 
-async def _end(victim: FaultTarget, end: Callable[[], Awaitable[Evidence]]) -> Evidence:
-    if victim.state not in UP:
-        return skipped(f"{victim.name} was already {victim.state.value}")
+async def _end(node: FaultTarget, end: Callable[[], Awaitable[Evidence]]) -> Evidence:
+    if node.state not in UP:
+        return skipped(f"{node.name} was already {node.state.value}")
     evidence = await end()
-    victim.forget()
+    node.forget()
     return evidence
 
 
-def _down(victim: FaultTarget, evidence: Evidence) -> FaultHandle:
-    async def mend() -> Evidence:
-        if victim.state in UP:
-            return skipped(f"{victim.name} is already running")
-        return await victim.start()
+def _down(node: FaultTarget, evidence: Evidence) -> FaultHandle:
+    async def heal() -> Evidence:
+        if node.state in UP:
+            return skipped(f"{node.name} is already running")
+        return await node.start()
 
-    return CallbackHandle(evidence, mend if evidence.hold is not InjectionStatus.SKIPPED else None)
+    return CallbackHandle(evidence, heal if evidence.hold is not InjectionStatus.SKIPPED else None)

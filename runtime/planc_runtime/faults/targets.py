@@ -95,7 +95,7 @@ def _resolve(
         if isinstance(target, Mock):
             found[position] = (target.value(context.scope(rng)),)
             continue
-        taken = [node for side in found.values() for node in side if not node.stands_in]
+        taken = [node for side in found.values() for node in side if not node.is_mock]
         found[position] = resolve_nodes(target, context, topology, rng, taken, began)
     sides = tuple(found[position] for position in range(len(targets)))
     for target, side in zip(targets, sides, strict=True):

@@ -23,11 +23,11 @@ def test_a_new_length_is_noted_once_with_the_time_of_the_look(tmp_path: Path) ->
     times = iter([1.0, 2.5])
     node = node_with(tmp_path / "n1.log")
     arrivals = LogTimestamps(tmp_path / "arrivals.jsonl", times.__next__)
-    arrivals.look(node)
+    arrivals.record_size(node)
     for text in ("ready\n", "", "leader\n"):
         with node.log_path.open("a") as log:
             log.write(text)
-        arrivals.look(node)
+        arrivals.record_size(node)
     arrivals.close()
     rows = [json.loads(line) for line in (tmp_path / "arrivals.jsonl").read_text().splitlines()]
     assert rows == [
@@ -38,7 +38,7 @@ def test_a_new_length_is_noted_once_with_the_time_of_the_look(tmp_path: Path) ->
 
 def test_without_a_word_there_is_no_file(tmp_path: Path) -> None:
     arrivals = LogTimestamps(tmp_path / "arrivals.jsonl", lambda: 0.0)
-    arrivals.look(node_with(tmp_path / "n1.log"))
+    arrivals.record_size(node_with(tmp_path / "n1.log"))
     arrivals.close()
     assert not (tmp_path / "arrivals.jsonl").exists()
 
@@ -46,7 +46,7 @@ def test_without_a_word_there_is_no_file(tmp_path: Path) -> None:
 def test_what_cannot_be_noted_does_not_end_a_scenario(tmp_path: Path) -> None:
     (tmp_path / "n1.log").write_text("ready\n")
     arrivals = LogTimestamps(tmp_path / "no such folder" / "arrivals.jsonl", lambda: 0.0)
-    arrivals.look(node_with(tmp_path / "n1.log"))
+    arrivals.record_size(node_with(tmp_path / "n1.log"))
     arrivals.close()
 
 

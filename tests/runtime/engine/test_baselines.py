@@ -102,13 +102,13 @@ await s.expect(planc.not_slower_than_baseline({}, 0.3))
 
 
 def kept(tmp_path: Path, machine: str = "here", **options: bool) -> BaselineStore:
-    chosen = {"renew": False, "may_keep": True, **options}
+    chosen = {"renew": False, "may_save": True, **options}
     return BaselineStore(tmp_path / "baselines/x.json", machine, **chosen)
 
 
 def test_runs_are_kept_for_this_machine(tmp_path: Path) -> None:
     assert kept(tmp_path).read().values == ()
-    assert kept(tmp_path).keep(Runs(0.5, ((1.0, 2.0),))) == "kept as a baseline"
+    assert kept(tmp_path).save(Runs(0.5, ((1.0, 2.0),))) == "kept as a baseline"
     assert kept(tmp_path).read() == Runs(0.5, ((1.0, 2.0),))
     assert kept(tmp_path, machine="there").read().values == ()
     assert kept(tmp_path, renew=True).read().values == ()
@@ -116,7 +116,7 @@ def test_runs_are_kept_for_this_machine(tmp_path: Path) -> None:
 
 
 def test_a_planted_bug_makes_no_baseline(tmp_path: Path) -> None:
-    assert "not kept" in kept(tmp_path, may_keep=False).keep(Runs(0.5, ((1.0,),)))
+    assert "not kept" in kept(tmp_path, may_save=False).save(Runs(0.5, ((1.0,),)))
     assert not (tmp_path / "baselines").exists()
 
 
@@ -124,7 +124,7 @@ def test_a_planted_bug_makes_no_baseline(tmp_path: Path) -> None:
     "text", ["", "[]", '{"machine": "here"}', '{"machine": "here", "length": 1, "values": [[]]}']
 )
 def test_a_file_of_another_shape_counts_as_absent(tmp_path: Path, text: str) -> None:
-    kept(tmp_path).keep(Runs(0.5, ((1.0,),)))
+    kept(tmp_path).save(Runs(0.5, ((1.0,),)))
     (tmp_path / "baselines/x.json").write_text(text)
     assert kept(tmp_path).read().values == ()
 

@@ -121,9 +121,9 @@ def test_what_is_mended_while_it_reaches_somebody_is_mended_there_too() -> None:
             lease("early"), ["old"], lambda new: frozenset(("n1", n) for n in new), lay
         )
         assert not links.misses(["old"])
-        _, healing = await asyncio.gather(links.reach(["old", "new"]), links.heal())
+        _, healing = await asyncio.gather(links.extend(["old", "new"]), links.heal())
         assert healing.proof == "early is free"
-        assert await links.reach(["newer"]) is None
+        assert await links.extend(["newer"]) is None
 
     asyncio.run(play())
     assert laid == [[("n1", "new")]]

@@ -50,7 +50,7 @@ def _returned(
 
 async def _kill_all(run: Run) -> list[ControlledNode]:
     """Kill the nodes that are up, and return them."""
-    nodes = [node for node in run.patients() if node.state in UP]
+    nodes = [node for node in run.nodes() if node.state in UP]
     await asyncio.gather(*(node.kill() for node in nodes))
     for node in nodes:
         node.forget()
@@ -127,7 +127,7 @@ class NoRecovery(Defect):
         if self.effects or len(injected_faults(self.run)) < self.settings.fault:
             return
         self.effects.append(Effect(self.now(), math.inf))
-        for node in self.run.patients():
+        for node in self.run.nodes():
             node.held_down = True
         await _kill_all(self.run)
         self.run.note("the control no-recovery has stopped all nodes permanently")

@@ -30,7 +30,7 @@ class Snapshots:
         world = self._run.world
         if not isinstance(world, DamagesFiles):
             raise NotSupported(world.name, "delete the files of nodes")
-        for node in self._run.patients():
+        for node in self._run.nodes():
             if node.starts and node.launch is not None:
                 # The backend deletes them, so that a simulated disk forgets them as well.
                 await world.damage_files(node.machine, "*", delete, self._run.rng("snapshots"))

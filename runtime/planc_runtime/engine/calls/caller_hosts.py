@@ -27,7 +27,7 @@ class CallerHosts:
 
         Raises CannotRun or NotSupported, never StepFailed, which `fails` would accept as a rejection.
         """
-        world, said = self.topology.world, f"no call can come from {describe(origin)}"
+        world, message = self.topology.world, f"no call can come from {describe(origin)}"
         if "partition" not in world.capabilities:
             # A backend without link faults has one address for all callers.
             raise NotSupported(world.name, "give a caller an address of its own on this host")
@@ -38,14 +38,14 @@ class CallerHosts:
         if isinstance(value, str) and HOST_NAME.fullmatch(value):
             return f"caller-{value}"
         if not isinstance(value, NodeSet):
-            raise CannotRun(said, help=HOST_HELP)
+            raise CannotRun(message, help=HOST_HELP)
         try:
             nodes = await wait_for_nodes(origin, self.topology, self.context)
-        except StepFailed as nobody:
-            raise CannotRun(f"{said}: {nobody.message}") from None
+        except StepFailed as no_target:
+            raise CannotRun(f"{message}: {no_target.message}") from None
         if len(nodes) != 1:
             raise CannotRun(
-                f"{said}: these are {len(nodes)} nodes", help="write `from any 1 of ...`"
+                f"{message}: these are {len(nodes)} nodes", help="write `from any 1 of ...`"
             )
         try:
             world.host(nodes[0].machine)
@@ -60,4 +60,4 @@ class CallerHosts:
             node.machine != host for node in self.topology.nodes()
         ):
             self.topology.hosts[host] = None
-            await self.faults.reach()
+            await self.faults.extend_to_new_hosts()

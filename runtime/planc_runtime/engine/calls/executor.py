@@ -117,10 +117,10 @@ class CallExecutor:
             if is_not_found(client, operation, reply) and not stored(client, operation, values):
                 self.assume_absent(client, operation, reply)
                 return reply
-            said = f"{client.name}.{operation} ended {reply.outcome.value}{_why(reply)}"
+            message = f"{client.name}.{operation} ended {reply.outcome.value}{_why(reply)}"
             if (reply.error or "").startswith("connection refused:"):
-                said += f"; the log of {reply.node} says whether it listens there"
-            raise StepFailed(said, help=suggest_fix(reply.error))
+                message += f"; the log of {reply.node} says whether it listens there"
+            raise StepFailed(message, help=suggest_fix(reply.error))
         return reply
 
     async def reply(
@@ -193,9 +193,9 @@ class CallExecutor:
         seconds = 5.0 if timeout is None else number(timeout, scope)
         host = await self._host(origin)
         began = self._context.now()
-        papers = self._certificates
-        tls = papers.of_anybody() if papers.wanted() else None
-        asked = f"{request.method} {request.path}"
+        certificates = self._certificates
+        tls = certificates.anonymous() if certificates.wanted() else None
+        request_line = f"{request.method} {request.path}"
         try:
             fields = await self._controls.http(
                 request.method,
@@ -204,16 +204,21 @@ class CallExecutor:
                 lambda: self.as_tester(send(request, seconds, tls), host),
             )
         except TimeoutError:
-            said = f"no whole answer within {seconds:g} s"
-            raise NoResponse(f"{asked} got no answer: {said}", help="", late=True) from None
+            message = f"no whole answer within {seconds:g} s"
+            raise NoResponse(
+                f"{request_line} got no answer: {message}", help="", late=True
+            ) from None
         except (NotSent, NoAnswer) as error:
-            said = failure_text(error, tls)
+            message = failure_text(error, tls)
             unsent = isinstance(error, InvalidRequest) or isinstance(error.__cause__, gaierror)
             raise NoResponse(
-                f"{asked} got no answer: {said}", help=suggest_fix(said), late=False, unsent=unsent
+                f"{request_line} got no answer: {message}",
+                help=suggest_fix(message),
+                late=False,
+                unsent=unsent,
             ) from None
         if must and fields["status"] >= 400:
-            raise StepFailed(f"{asked} answered {fields['status']}")
+            raise StepFailed(f"{request_line} answered {fields['status']}")
         return {**fields, "latency": self._context.now() - began}
 
     async def exec(self, text: Any, on: Any, *, must: bool) -> Any:
@@ -231,8 +236,8 @@ class CallExecutor:
             argv = render_argv(text, scope.with_names(**node.names()))
             done = await self._commands.run_on_node(node, argv)
         if must and done["exit"] != 0:
-            said = (done["errors"] or done["output"]).strip() or "it wrote nothing"
-            raise StepFailed(f"{argv[0]} ended with {done['exit']}: {said}")
+            message = (done["errors"] or done["output"]).strip() or "it wrote nothing"
+            raise StepFailed(f"{argv[0]} ended with {done['exit']}: {message}")
         return done
 
     async def python(self, reference: str, args: Sequence[Any]) -> Any:
@@ -264,8 +269,8 @@ class CallExecutor:
         """Return the nodes named, or those of the first cluster that has the client's port."""
         if on is not None:
             return [
-                self._node(patient)
-                for patient in await wait_for_nodes(on, self._topology, self._context)
+                self._node(target)
+                for target in await wait_for_nodes(on, self._topology, self._context)
             ]
         for nodes in (
             [DEFAULT_NODES.get()] if DEFAULT_NODES.get() else self._topology.clusters.values()
@@ -276,9 +281,9 @@ class CallExecutor:
             f"no cluster of this scenario has the port {client.port!r} of client {client.name!r}"
         )
 
-    def _node(self, patient: Any) -> ClusterNode:
-        assert isinstance(patient, ClusterNode)
-        return patient
+    def _node(self, target: Any) -> ClusterNode:
+        assert isinstance(target, ClusterNode)
+        return target
 
 
 def _why(reply: Reply) -> str:

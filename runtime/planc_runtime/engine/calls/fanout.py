@@ -114,9 +114,9 @@ class Fanout:
                 found = nodes_in(
                     target, self.context.scope(self.context.rng("on", len(self.context.history)))
                 )
-            except Missing as nobody:
+            except Missing as no_target:
                 if late:
-                    raise StepFailed(f"the step has no target: {nobody.message}") from None
+                    raise StepFailed(f"the step has no target: {no_target.message}") from None
             else:
                 if found.nodes:
                     return found

@@ -49,11 +49,11 @@ async def ending_of(steps: CallExecutor, step: Step, faults: ActiveFaults) -> Ca
         if done["exit"] == NOT_FOUND:
             return replace(ending, unsent="its program was not found")
         return ending
-    except StepFailed as trouble:
-        late = isinstance(trouble, NoResponse) and trouble.late
-        sent = isinstance(trouble, NoResponse) and not trouble.unsent
-        unsent = "" if sent else trouble.message
-        return CallOutcome(False, trouble.message, late, help=trouble.help, unsent=unsent)
+    except StepFailed as error:
+        late = isinstance(error, NoResponse) and error.late
+        sent = isinstance(error, NoResponse) and not error.unsent
+        unsent = "" if sent else error.message
+        return CallOutcome(False, error.message, late, help=error.help, unsent=unsent)
 
 
 def _of_client(reply: Reply) -> CallOutcome:
@@ -61,8 +61,8 @@ def _of_client(reply: Reply) -> CallOutcome:
     names = {**reply.fields, "outcome": reply.outcome.value, "error": reply.error}
     if reply.outcome is Outcome.OK or (ok and reply.value is not None):
         names["value"] = reply.value
-    told = f"ended {reply.outcome.value}" + (f": {reply.error}" if reply.error else "")
-    return CallOutcome(ok, told, reply.error in _LATE, names, suggest_fix(reply.error))
+    text = f"ended {reply.outcome.value}" + (f": {reply.error}" if reply.error else "")
+    return CallOutcome(ok, text, reply.error in _LATE, names, suggest_fix(reply.error))
 
 
 async def _of_request(steps: CallExecutor, method: Any, url: Any, options: Any) -> CallOutcome:

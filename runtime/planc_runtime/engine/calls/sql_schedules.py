@@ -44,15 +44,15 @@ async def play(
         spec = replace(spec, isolation=render_template(level, scope))
     wanted = [] if showing is None else list(plain(showing, scope))
     titles = [each.title for each in schedule.interleavings]
-    if strange := [each for each in wanted if each not in titles]:
+    if unknown := [each for each in wanted if each not in titles]:
         raise CannotRun(
-            f"schedule {schedule.name!r} has no {strange[0]!r}", help=f"it has {', '.join(titles)}"
+            f"schedule {schedule.name!r} has no {unknown[0]!r}", help=f"it has {', '.join(titles)}"
         )
     player = _Player(spec, endpoint, context)
     shown, evidence, steps = [], [], {}
     for each in schedule.interleavings:
-        for patience in BLOCK_TIMEOUTS:
-            happened, turns = await player.play(each, patience)
+        for block_timeout in BLOCK_TIMEOUTS:
+            happened, turns = await player.play(each, block_timeout)
             if happened == (each.title in wanted):
                 break
         else:
@@ -75,14 +75,16 @@ class _Player:
         self._endpoint = endpoint
         self._scope = context.scope()
 
-    async def play(self, each: Interleaving, patience: float) -> tuple[bool, list[SessionStep]]:
+    async def play(
+        self, each: Interleaving, block_timeout: float
+    ) -> tuple[bool, list[SessionStep]]:
         """Return whether the anomaly happened, and the result of every step."""
         given = [SessionStep("given", self._statement(query)) for query in each.given]
         await self._take(given, self._spec.timeout)
         if failed := next((turn for turn in given if turn.value is None), None):
             raise StepFailed(f'"{each.title}" cannot begin: {failed.describe()}')
         turns = [SessionStep(turn.session, self._statement(turn.query)) for turn in each.turns]
-        await self._take(turns, patience)
+        await self._take(turns, block_timeout)
         for turn in turns:
             if isinstance(turn.answer, SqlError) and turn.answer.lasting:
                 raise StepFailed(f'"{each.title}" cannot be played: {turn.describe()}')
@@ -97,10 +99,10 @@ class _Player:
                 )
         return all(_fits(turn, value) for turn, value in pairs), turns
 
-    async def _take(self, turns: Sequence[SessionStep], patience: float) -> None:
+    async def _take(self, turns: Sequence[SessionStep], block_timeout: float) -> None:
         sessions = Sessions(self._endpoint, self._open, self._spec.timeout)
         try:
-            await sessions.take(turns, patience)
+            await sessions.take(turns, block_timeout)
         except (NotSent, NoResponse) as refusal:
             where = f"{self._endpoint.node} refused a session of client {self._spec.name!r}"
             raise StepFailed(f"{where}: {refusal}") from None
@@ -134,12 +136,12 @@ def _fits(turn: SessionStep, wanted: Any) -> bool:
 
 def _turn_data(turn: SessionStep) -> dict[str, Any]:
     """Return a step as JSON data."""
-    told: dict[str, Any] = {"session": turn.session, "returned": turn.value}
+    data: dict[str, Any] = {"session": turn.session, "returned": turn.value}
     if turn.waited:
-        told["waited"] = True
+        data["waited"] = True
     if turn.value is None:
-        told["error"] = getattr(turn.answer, "code", "not taken")
-    return told
+        data["error"] = getattr(turn.answer, "code", "not taken")
+    return data
 
 
 def _listed(titles: Sequence[str]) -> str:

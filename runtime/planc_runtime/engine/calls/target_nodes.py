@@ -24,7 +24,7 @@ async def wait_for_nodes(target: Any, topology: Topology, context: EvalContext) 
     while True:
         try:
             return resolve_nodes(target, context, topology, context.rng("on", len(context.history)))
-        except Missing as nobody:
+        except Missing as no_target:
             if clock() >= deadline:
-                raise StepFailed(f"the step has no target: {nobody.message}") from None
+                raise StepFailed(f"the step has no target: {no_target.message}") from None
         await context.observed()

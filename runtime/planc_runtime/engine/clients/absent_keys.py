@@ -84,7 +84,7 @@ class AbsentKeys:
         last = max(reversed(changes), key=lambda change: change.invoked, default=None)
         return last is not None and last.outcome is Outcome.OK and last.f in ("write", "cas")
 
-    def doubts(self) -> Iterator[str]:
+    def inconclusive_reasons(self) -> Iterator[str]:
         """Yield a reason for each read that was assumed to work but never succeeded."""
         for (client, name), status in self._assumed.items():
             if not self.is_proven(client, name):

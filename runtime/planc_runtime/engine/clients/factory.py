@@ -109,7 +109,9 @@ class ClientFactory:
             self.client_spec(token.client),
             token.operation,
             tuple(value_of(each, scope) for each in token.arguments),
-            lambda said: render_templates(client.headers, scope.with_names(token=said)),
+            lambda token_value: render_templates(
+                client.headers, scope.with_names(token=token_value)
+            ),
         )
 
     def endpoints(self, client: Client, nodes: Sequence[ClusterNode]) -> list[clients.Endpoint]:
@@ -124,7 +126,7 @@ class ClientFactory:
                 leads = partial(_leads, node) if "leader" in node.service.roles else None
                 data = str(node.placement.data)
                 secured = client.tls is not None or uses_tls(node, client.port)
-                terms = self.certificates.of_client(client, name) if secured else None
+                terms = self.certificates.for_client(client, name) if secured else None
                 found.append(
                     clients.Endpoint(node.name, node.host, port, node.ip6, leads, data, terms)
                 )
@@ -188,8 +190,8 @@ def _builder(action: Request, scope: Scope) -> Callable[[clients.Scope], clients
             case Redis():
                 return clients.RedisCommand(tuple(value_of(word, inner) for word in action.words))
             case Query(texts=texts):
-                made = (partial(statement, text, scope) for text in texts)
-                return clients.Queries(tuple(made))
+                statements = (partial(statement, text, scope) for text in texts)
+                return clients.Queries(tuple(statements))
             case Transaction():
                 return clients.TransactionSteps(action.operations)
             case Line():

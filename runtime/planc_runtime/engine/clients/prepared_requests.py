@@ -63,10 +63,10 @@ def redis_encoder(
             parts.append((piece, b""))
 
     def write(args: Arguments) -> bytes:
-        made = begin
+        encoded = begin
         for part, after in parts:
-            made += bulk_string(part(args)) + after
-        return made
+            encoded += bulk_string(part(args)) + after
+        return encoded
 
     return write
 
@@ -79,9 +79,9 @@ def _body(action: Http, quick: ExprCompiler) -> Callable[[Arguments], bytes] | N
     text = quick.function(action.body)
 
     def encode(args: Arguments) -> bytes:
-        made: Any = text(args)
-        if type(made) is not str:
+        encoded: Any = text(args)
+        if type(encoded) is not str:
             raise TypeError
-        return made.encode()
+        return encoded.encode()
 
     return encode

@@ -42,10 +42,10 @@ class GeneratorClient:
     ) -> None:
         self._name = name
         # A simulation must block meanwhile, or virtual time would advance.
-        self._waits = not world.real_time
+        self._blocks = not world.real_time
         with contextlib.ExitStack() as stack:
             # Output from user code could fill a pipe, so it goes to a file.
-            self._said = stack.enter_context(tempfile.TemporaryFile())
+            self._stderr = stack.enter_context(tempfile.TemporaryFile())
             own = {
                 "PYTHONPATH": os.pathsep.join(filter(None, sys.path)),
                 "HYPOTHESIS_STORAGE_DIRECTORY": str(config.root / ".planc" / "hypothesis"),
@@ -54,47 +54,47 @@ class GeneratorClient:
                 [sys.executable, "-P", "-m", "planc_runtime.engine.inputs.generator_process"],
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
-                stderr=self._said,
+                stderr=self._stderr,
                 env={**os.environ, **own},
                 text=True,
                 encoding="utf-8",
             )
             stack.pop_all()
-        self._tell(json.dumps(wanted, default=str))
+        self._send(json.dumps(wanted, default=str))
 
     async def next(self) -> list[Any]:
         """Return the next value in a list, or an empty list after the last. Raises CannotRun."""
         assert self._process.stdout is not None
         read = self._process.stdout.readline
-        line = read() if self._waits else await asyncio.to_thread(read)
-        heard = json.loads(line) if line else {"error": self._last_words()}
-        if "error" in heard:
-            said = f"no values for `{self._name}`: {heard['error']}"
-            raise CannotRun(said, help=heard.get("help", ""))
-        return [heard["value"]] if "value" in heard else []
+        line = read() if self._blocks else await asyncio.to_thread(read)
+        response = json.loads(line) if line else {"error": self._error_output()}
+        if "error" in response:
+            message = f"no values for `{self._name}`: {response['error']}"
+            raise CannotRun(message, help=response.get("help", ""))
+        return [response["value"]] if "value" in response else []
 
     def answer(self, *, held: bool) -> None:
-        self._tell("held" if held else "failed")
+        self._send("held" if held else "failed")
 
     def close(self) -> None:
-        if not self._said.closed:
+        if not self._stderr.closed:
             self._process.kill()
             self._process.communicate()
-            self._said.close()
+            self._stderr.close()
 
-    def _tell(self, line: str) -> None:
+    def _send(self, line: str) -> None:
         assert self._process.stdin is not None
         # The next read reports why the process has exited.
         with contextlib.suppress(BrokenPipeError):
             self._process.stdin.write(f"{line}\n")
             self._process.stdin.flush()
 
-    def _last_words(self) -> str:
-        self._said.seek(0)
-        said = self._said.read().decode("utf-8", "replace").strip()
-        if "No module named 'hypothesis'" in said:
+    def _error_output(self) -> str:
+        self._stderr.seek(0)
+        message = self._stderr.read().decode("utf-8", "replace").strip()
+        if "No module named 'hypothesis'" in message:
             raise NotInstalled(
                 "generated values need the Python package 'hypothesis'",
                 help="pip install 'planc[inputs]'",
             )
-        return said.rpartition("\n")[2] or "the generator process has exited"
+        return message.rpartition("\n")[2] or "the generator process has exited"

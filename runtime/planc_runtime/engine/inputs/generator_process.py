@@ -34,35 +34,35 @@ def main() -> None:
     answers = os.fdopen(os.dup(sys.stdout.fileno()), "w", encoding="utf-8")
     os.dup2(sys.stderr.fileno(), sys.stdout.fileno())
 
-    def say(line: str) -> None:
+    def send(line: str) -> None:
         print(line, file=answers, flush=True)
 
     def holds(value: str) -> bool:
-        say(f'{{"value": {value}}}')
-        said = sys.stdin.readline().strip()
-        if not said:
+        send(f'{{"value": {value}}}')
+        message = sys.stdin.readline().strip()
+        if not message:
             os._exit(0)
-        return said != "failed"
+        return message != "failed"
 
     try:
         search_values(_strategy(wanted), holds, wanted)
     except Unsatisfiable:
-        said = {
+        message = {
             "error": "there is no such value, or it is too hard to find",
             "help": "look for bounds that contradict each other, or generate the values `from "
             "python`",
         }
-    except PlancError as trouble:
-        said = {"error": trouble.message, "help": trouble.help}
-    except Exception as trouble:
+    except PlancError as error:
+        message = {"error": error.message, "help": error.help}
+    except Exception as error:
         from planc_runtime.clients.user_errors import describe_exception
 
-        said = {
-            "error": f"{wanted.get('python', 'the schema')} raised {describe_exception(trouble)}"
+        message = {
+            "error": f"{wanted.get('python', 'the schema')} raised {describe_exception(error)}"
         }
     else:
-        said = {}
-    say(json.dumps(said or {"done": True}))
+        message = {}
+    send(json.dumps(message or {"done": True}))
 
 
 def _strategy(wanted: dict[str, Any]) -> st.SearchStrategy[Any]:
@@ -110,7 +110,7 @@ def search_values(
 
     if values.is_empty:
         raise Unsatisfiable
-    way = settings(
+    configure = settings(
         max_examples=wanted["count"],
         phases=[Phase.generate, Phase.shrink],
         suppress_health_check=list(HealthCheck),
@@ -120,7 +120,7 @@ def search_values(
         database=None,
     )
     with contextlib.suppress(TrialFailed):
-        seed(wanted["seed"])(way(given(values)(tried)))()
+        seed(wanted["seed"])(configure(given(values)(tried)))()
 
 
 def _plain(value: Any) -> Any:

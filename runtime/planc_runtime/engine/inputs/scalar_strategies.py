@@ -59,30 +59,30 @@ def _multiples(steps: Sequence[float], low: float | None, high: float | None) ->
         math.lcm(*(each.numerator for each in exact)),
         math.gcd(*(each.denominator for each in exact)),
     )
-    least = None if low is None else math.ceil(Fraction(str(low)) / step)
-    most = None if high is None else math.floor(Fraction(str(high)) / step)
-    if least is not None and most is not None and least > most:
+    minimum = None if low is None else math.ceil(Fraction(str(low)) / step)
+    maximum = None if high is None else math.floor(Fraction(str(high)) / step)
+    if minimum is not None and maximum is not None and minimum > maximum:
         return st.nothing()
     kind = int if step.denominator == 1 else float
-    return st.integers(least, most).map(lambda times: kind(times * step))
+    return st.integers(minimum, maximum).map(lambda times: kind(times * step))
 
 
 def strings(shapes: Shapes) -> Values:
-    least, most = sizes(shapes, "Length")
-    if least > most:
+    minimum, maximum = sizes(shapes, "Length")
+    if minimum > maximum:
         return st.nothing()
-    made = [_FORMATS[name] for name in keyword_values(shapes, "format")]
-    if made:
-        return st.one_of(*made, *map(_matching, keyword_values(shapes, "pattern")))
+    strategies = [_FORMATS[name] for name in keyword_values(shapes, "format")]
+    if strategies:
+        return st.one_of(*strategies, *map(_matching, keyword_values(shapes, "pattern")))
     if patterns := keyword_values(shapes, "pattern"):
-        return st.one_of([_fitted(_matching(each), least, most) for each in patterns])
-    if least > _LONG:
-        return _fitted(st.text(min_size=1), least, most)
-    usual = st.text(min_size=least, max_size=None if most == math.inf else int(most))
-    if most > _LONG * 100:
+        return st.one_of([_fitted(_matching(each), minimum, maximum) for each in patterns])
+    if minimum > _LONG:
+        return _fitted(st.text(min_size=1), minimum, maximum)
+    usual = st.text(min_size=minimum, max_size=None if maximum == math.inf else int(maximum))
+    if maximum > _LONG * 100:
         return usual
     # Random strings rarely have the maximum length, which exposes short columns and buffers.
-    longest = _fitted(st.text(min_size=1), int(most), most)
+    longest = _fitted(st.text(min_size=1), int(maximum), maximum)
     return st.tuples(st.integers(0, 9), usual).flatmap(
         lambda drawn: longest if drawn[0] == 9 else st.just(drawn[1])
     )
@@ -120,16 +120,16 @@ def _in_python(pattern: str) -> str:
 
 
 @st.composite
-def _fitted(draw: st.DrawFn, made: Values, least: int, most: float) -> Any:
+def _fitted(draw: st.DrawFn, strategies: Values, minimum: int, maximum: float) -> Any:
     """Draw a string, then truncate it or repeat one of its characters to reach a valid length."""
-    text = draw(made)
-    if not text or len(text) >= least:
-        return text[: int(min(most, len(text)))]
+    text = draw(strategies)
+    if not text or len(text) >= minimum:
+        return text[: int(min(maximum, len(text)))]
     at = draw(st.integers(0, len(text) - 1))
-    return text[:at] + text[at] * (least - len(text)) + text[at:]
+    return text[:at] + text[at] * (minimum - len(text)) + text[at:]
 
 
-def near_misses(shapes: Shapes, right: Values) -> Iterator[Values]:
+def near_misses(shapes: Shapes, valid: Values) -> Iterator[Values]:
     """Yield numbers and strings just outside the schemas' limits, derived from valid ones."""
     for bound in keyword_values(shapes, "minimum", "exclusiveMinimum"):
         yield st.just(bound) | st.integers(max_value=math.ceil(bound) - 1)
@@ -137,34 +137,36 @@ def near_misses(shapes: Shapes, right: Values) -> Iterator[Values]:
     for bound in keyword_values(shapes, "maximum", "exclusiveMaximum"):
         yield st.just(bound) | st.integers(min_value=math.floor(bound) + 1)
         yield st.sampled_from([math.floor(bound) + 1, bound + 0.5])
-    within = right.filter(lambda value: type(value) in (int, float) and abs(value) < 2**53)
+    within = valid.filter(lambda value: type(value) in (int, float) and abs(value) < 2**53)
     for step in keyword_values(shapes, "multipleOf"):
         yield st.builds(lambda value, more: value + more, within, st.sampled_from([1, step / 2]))
-    text = right.map(lambda value: value if isinstance(value, str) and value else "a")
-    least, most = sizes(shapes, "Length")
-    if least:
-        yield text.map(lambda value: value[: least - 1]) | st.just("")
-    if most < _LONG * _LONG * 10:
-        longer = st.integers(int(most) + 1, int(most) + 9)
+    text = valid.map(lambda value: value if isinstance(value, str) and value else "a")
+    minimum, maximum = sizes(shapes, "Length")
+    if minimum:
+        yield text.map(lambda value: value[: minimum - 1]) | st.just("")
+    if maximum < _LONG * _LONG * 10:
+        longer = st.integers(int(maximum) + 1, int(maximum) + 9)
         yield st.builds(lambda value, size: value.ljust(size, value[-1]), text, longer)
     if keyword_values(shapes, "pattern", "format", "enum", "const"):
         yield st.text() | text.map(str.swapcase) | _misspelt(text)
 
 
 @st.composite
-def _misspelt(draw: st.DrawFn, right: Values) -> Any:
-    text = draw(right)
+def _misspelt(draw: st.DrawFn, valid: Values) -> Any:
+    text = draw(valid)
     at = draw(st.integers(0, len(text) - 1))
     return text[:at] + draw(st.text(max_size=1)) + text[at + 1 :]
 
 
 def _joined(*parts: Values | str) -> Values:
-    made = (st.just(part) if isinstance(part, str) else part for part in parts)
-    return st.tuples(*made).map(lambda drawn: "".join(map(str, drawn)))
+    strategies = (st.just(part) if isinstance(part, str) else part for part in parts)
+    return st.tuples(*strategies).map(lambda drawn: "".join(map(str, drawn)))
 
 
 def _versioned(version: int) -> Values:
-    return st.uuids(version=4).map(lambda made: f"{str(made)[:14]}{version}{str(made)[15:]}")
+    return st.uuids(version=4).map(
+        lambda strategies: f"{str(strategies)[:14]}{version}{str(strategies)[15:]}"
+    )
 
 
 _WORD = st.text(string.ascii_lowercase + string.digits, min_size=1, max_size=12)

@@ -79,13 +79,15 @@ def _steps(workload: Workload, scope: Scope) -> loads.StepShape:
     """Return the shape of transactions, which by default mix all operations that the client
     allows.
     """
-    said, usual = workload.steps, loads.StepShape()
+    declared_steps, usual = workload.steps, loads.StepShape()
     operations = workload.client.operations
-    shares = dict(said.shares) if said is not None else {}
+    shares = dict(declared_steps.shares) if declared_steps is not None else {}
     if not shares:
         done = [op.action for op in operations.values() if isinstance(op.action, Transaction)]
         verbs = sorted({operations[name].meaning.verb for each in done for name in each.operations})
         shares = dict.fromkeys(verbs, 1 / len(verbs)) if verbs else dict(usual.shares)
-    if said is None:
+    if declared_steps is None:
         return loads.StepShape(shares=shares)
-    return loads.StepShape(int(number(said.low, scope)), int(number(said.high, scope)), shares)
+    return loads.StepShape(
+        int(number(declared_steps.low, scope)), int(number(declared_steps.high, scope)), shares
+    )

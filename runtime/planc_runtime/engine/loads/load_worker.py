@@ -65,7 +65,7 @@ class LoadWorker:
         return connect(member.client, self.endpoints, clock=clock, rng=rng, start=member.position)
 
     @contextmanager
-    def told(self) -> Iterator[None]:
+    def reporting(self) -> Iterator[None]:
         """Emit the events that mark the start and the end of the workload."""
         self.recorder.emit("workload", name=self.spec.name, phase="start")
         try:

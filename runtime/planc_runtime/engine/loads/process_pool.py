@@ -34,14 +34,14 @@ class _WorkerResult:
     columns: Columns
     values: UniqueCounter
     processes: UniqueCounter
-    strained: list[tuple[float, float]]
+    overloaded: list[tuple[float, float]]
     load: LoadStats | None = None
-    trouble: tuple[type[PlancError], dict[str, Any]] | None = None
+    error: tuple[type[PlancError], dict[str, Any]] | None = None
     """The type and attributes of an error, because not every exception survives pickling."""
 
 
 async def drive_in_processes(
-    crew: LoadWorker,
+    worker: LoadWorker,
     parts: int,
     seconds: float | None,
     until: asyncio.Future[float] | None,
@@ -54,112 +54,112 @@ async def drive_in_processes(
         try:
             channels = [
                 await stack.enter_async_context(forked(partial(_work, each, seconds), each.hosts))
-                for each in _split(crew, parts)
+                for each in _split(worker, parts)
             ]
         except OSError as error:
-            said = f"cannot start the processes of {crew.spec.name}: {error.strerror}"
-            raise CannotRun(said, help="use fewer `processes`") from error
+            message = f"cannot start the processes of {worker.spec.name}: {error.strerror}"
+            raise CannotRun(message, help="use fewer `processes`") from error
         for channel in channels:
-            await _receive(crew, channel, oplog, overload)
-        with crew.told():
-            return await _coordinate(crew, channels, until, context, oplog, overload)
+            await _receive(worker, channel, oplog, overload)
+        with worker.reporting():
+            return await _coordinate(worker, channels, until, context, oplog, overload)
 
 
-def _split(crew: LoadWorker, parts: int) -> Iterator[LoadWorker]:
-    values, processes = crew.values.fork(parts), crew.processes.fork(parts)
+def _split(worker: LoadWorker, parts: int) -> Iterator[LoadWorker]:
+    values, processes = worker.values.fork(parts), worker.processes.fork(parts)
     for part in range(parts):
         yield replace(
-            crew,
-            spec=replace(crew.spec, part=part, parts=parts),
-            members=crew.members[part::parts],
+            worker,
+            spec=replace(worker.spec, part=part, parts=parts),
+            members=worker.members[part::parts],
             values=values[part],
             processes=processes[part],
         )
 
 
 async def _coordinate(
-    crew: LoadWorker,
+    worker: LoadWorker,
     channels: Sequence[Channel],
     until: asyncio.Future[float] | None,
     context: EvalContext,
     oplog: OperationLog,
     overload: OverloadMonitor,
 ) -> LoadStats:
-    def say(*message: object) -> None:
+    def broadcast(*message: object) -> None:
         for channel in channels:
             channel.say(message)
 
-    async def tell_leaders() -> None:
-        told = None
+    async def publish_leaders() -> None:
+        published = None
         while True:
-            leading = {each.node for each in crew.endpoints if each.leads and each.leads()}
-            if leading != told:
-                say("leaders", told := leading)
+            leading = {each.node for each in worker.endpoints if each.leads and each.leads()}
+            if leading != published:
+                broadcast("leaders", published := leading)
             await context.observed()
 
     if until is not None:
         until.add_done_callback(
-            lambda done: None if done.cancelled() else say("until", done.result())
+            lambda done: None if done.cancelled() else broadcast("until", done.result())
         )
-    telling = asyncio.create_task(tell_leaders())
-    hearing = [
-        asyncio.create_task(_receive(crew, channel, oplog, overload)) for channel in channels
+    publisher = asyncio.create_task(publish_leaders())
+    receivers = [
+        asyncio.create_task(_receive(worker, channel, oplog, overload)) for channel in channels
     ]
-    whole = LoadStats(crew.spec.name)
+    whole = LoadStats(worker.spec.name)
     try:
-        for part in await asyncio.shield(asyncio.gather(*hearing)):
+        for part in await asyncio.shield(asyncio.gather(*receivers)):
             assert part is not None
             whole.add(part)
     finally:
-        telling.cancel()
+        publisher.cancel()
         # The operations completed before an abort are still evidence.
-        say("abort")
-        await asyncio.wait([telling, *hearing], timeout=_ABORT_TIMEOUT)
+        broadcast("abort")
+        await asyncio.wait([publisher, *receivers], timeout=_ABORT_TIMEOUT)
     return whole
 
 
 async def _receive(
-    crew: LoadWorker, channel: Channel, oplog: OperationLog, overload: OverloadMonitor
+    worker: LoadWorker, channel: Channel, oplog: OperationLog, overload: OverloadMonitor
 ) -> LoadStats | None:
     """Wait until a process is ready, or receive its result. Raises the error that ended it."""
     try:
-        handed: _WorkerResult | None = await channel.hear()
+        result: _WorkerResult | None = await channel.hear()
     except EOFError:
         raise CannotRun(
-            f"a process of the workload {crew.spec.name} was killed",
+            f"a process of the workload {worker.spec.name} was killed",
             help="its operations are lost; check whether the host ran out of memory",
         ) from None
-    if handed is None:
+    if result is None:
         return None
-    oplog.unmerged.append(handed.columns)
-    overload.spans += handed.strained
-    crew.values.merge(handed.values)
-    crew.processes.merge(handed.processes)
-    if handed.trouble is not None:
-        kind, fields = handed.trouble
-        trouble = kind.__new__(kind, fields["message"])
-        vars(trouble).update(fields)
-        raise trouble
-    return handed.load
+    oplog.unmerged.append(result.columns)
+    overload.spans += result.overloaded
+    worker.values.merge(result.values)
+    worker.processes.merge(result.processes)
+    if result.error is not None:
+        kind, fields = result.error
+        error = kind.__new__(kind, fields["message"])
+        vars(error).update(fields)
+        raise error
+    return result.load
 
 
 # --- in the forked process
 
 
-async def _work(crew: LoadWorker, seconds: float | None, channel: Channel) -> None:
-    history, strain = History(), OverloadMonitor(crew.context.now)
-    handed = _WorkerResult(history.columns, crew.values, crew.processes, strain.spans)
+async def _work(worker: LoadWorker, seconds: float | None, channel: Channel) -> None:
+    history, overload = History(), OverloadMonitor(worker.context.now)
+    result = _WorkerResult(history.columns, worker.values, worker.processes, overload.spans)
     leading: set[str] = set()
     known = [replace(each, leads=partial(leading.__contains__, each.node))
-             for each in crew.endpoints]  # fmt: skip
+             for each in worker.endpoints]  # fmt: skip
     go, until = asyncio.Event(), asyncio.get_running_loop().create_future()
 
     async def drive() -> None:
-        async with replace(crew, endpoints=known).connected() as connections:
+        async with replace(worker, endpoints=known).connected() as connections:
             channel.say(None)
             await go.wait()
-            strain.begin()
-            handed.load = await crew.drive(connections, history, seconds, until)
+            overload.begin()
+            result.load = await worker.drive(connections, history, seconds, until)
 
     async def listen() -> None:
         while True:
@@ -175,12 +175,12 @@ async def _work(crew: LoadWorker, seconds: float | None, channel: Channel) -> No
 
     driving, listening = asyncio.create_task(drive()), asyncio.create_task(listen())
     await asyncio.wait((driving, listening), return_when=asyncio.FIRST_COMPLETED)
-    if driving.done() and (trouble := driving.exception()):
-        trouble = first_error(trouble) if isinstance(trouble, BaseExceptionGroup) else trouble
-        if not isinstance(trouble, PlancError):
-            trouble = CannotRun(f"a process of the workload {crew.spec.name} raised {trouble!r}")
-        handed.trouble = type(trouble), vars(trouble)
+    if driving.done() and (error := driving.exception()):
+        error = first_error(error) if isinstance(error, BaseExceptionGroup) else error
+        if not isinstance(error, PlancError):
+            error = CannotRun(f"a process of the workload {worker.spec.name} raised {error!r}")
+        result.error = type(error), vars(error)
     driving.cancel()
-    channel.say(handed)
+    channel.say(result)
     # Exiting before the last message arrives could reset the connection and lose the result.
     await listening

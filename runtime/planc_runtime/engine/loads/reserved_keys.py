@@ -61,8 +61,8 @@ class ReservedKeys:
             return spec
         run = max(place for place, each in enumerate(self.phases.workloads) if each is workload)
         first = self.first_reserved(workload) + run * _RANGE
-        most = max(3, min(_MAX_KEYS, _MAX_BYTES // (spec.values.high or spec.values.low or 1)))
-        pause = max(_MIN_PAUSE * _MAX_KEYS, seconds or 0.0) / most
+        max_keys = max(3, min(_MAX_KEYS, _MAX_BYTES // (spec.values.high or spec.values.low or 1)))
+        pause = max(_MIN_PAUSE * _MAX_KEYS, seconds or 0.0) / max_keys
         return replace(spec, reservation=Reservation(first, first + _RANGE - 1, durable, pause))
 
     def first_reserved(self, workload: Workload) -> int:

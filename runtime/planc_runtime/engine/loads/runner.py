@@ -75,7 +75,7 @@ class LoadRunner:
             members.append(
                 LoadClient(position, clients[position % parts], self.topology.world.host(name))
             )
-        crew = LoadWorker(
+        worker = LoadWorker(
             self.context,
             self.recorder,
             self.phases,
@@ -85,7 +85,7 @@ class LoadRunner:
             self.oplog.values,
             self.oplog.processes,
         )
-        await self.faults.reach()
+        await self.faults.extend_to_new_hosts()
         # A control keeps its state in this process, so its load is not forked.
         if (
             parts > 1
@@ -95,11 +95,11 @@ class LoadRunner:
             from planc_runtime.engine.loads.process_pool import drive_in_processes
 
             return await drive_in_processes(
-                crew, parts, seconds, until, self.context, self.oplog, self.overload
+                worker, parts, seconds, until, self.context, self.oplog, self.overload
             )
-        async with crew.connected() as connections:
-            with crew.told():
-                load = await crew.drive(connections, self.oplog.history, seconds, until)
+        async with worker.connected() as connections:
+            with worker.reporting():
+                load = await worker.drive(connections, self.oplog.history, seconds, until)
         self.reserved_keys.exclude_rejected(spec)
         return load
 
@@ -130,11 +130,11 @@ class LoadRunner:
         named = await wait_for_nodes(workload.nodes, self.topology, self.context)
         if found := [node for node in nodes if node in named]:
             return found
-        said = (
+        message = (
             f"the workload has no target: no node of {workload.on.name} is one of "
             f"{describe(workload.nodes)}"
         )
-        raise StepFailed(said)
+        raise StepFailed(message)
 
 
 def _check_limits(spec: LoadSpec, seconds: float | None) -> None:

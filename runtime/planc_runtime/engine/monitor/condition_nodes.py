@@ -29,8 +29,7 @@ def visible_times(
         return {}
     named = {(node.cluster, node.name) for node in _named(condition, context.scope())}
     watched = [node for node in topology.nodes() if (node.cluster, node.name) in named]
-    sights = observations
-    return {node.machine: sights.share(node, since) for node in watched if node.starts}
+    return {node.machine: observations.share(node, since) for node in watched if node.starts}
 
 
 def describe_visibility(found: Mapping[str, VisibleTime]) -> str:
@@ -55,9 +54,8 @@ def unseen_role(
 
     If no node was ever a leader, the run does not show that a leader would have been recognized.
     """
-    sights = observations
     for cluster, role in dict.fromkeys([*asked, *_compared(condition, context.scope())]):
-        if not sights.held(cluster, role):
+        if not observations.role_seen(cluster, role):
             return f"no node of {cluster} was ever seen as {role}"
     return None
 

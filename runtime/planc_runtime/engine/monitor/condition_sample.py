@@ -27,13 +27,13 @@ class Sample:
 
     holds: bool | None
     seen: Sequence[str] = ()
-    doubts: Sequence[str] = ()
+    unknowns: Sequence[str] = ()
     """The missing node states that left the condition undecided."""
-    accused: bool = False
+    nodes_at_fault: bool = False
     """True if the nodes are at fault: they responded earlier, and the known state fails the
     condition.
     """
-    mistake: str = ""
+    condition_error: str = ""
     """An error in the condition itself."""
     roles: Sequence[tuple[str, str]] = ()
     """The (cluster, role) pairs that the condition refers to."""
@@ -41,7 +41,7 @@ class Sample:
     @property
     def unseen(self) -> bool:
         """True if the condition is undecided because nodes never reported their state."""
-        return self.holds is None and bool(self.doubts) and not self.accused
+        return self.holds is None and bool(self.unknowns) and not self.nodes_at_fault
 
 
 _PLAIN = (
@@ -87,19 +87,18 @@ async def sample_condition(
     roles = tuple(view.asked)
     seen = _witness(condition, scope)
     if isinstance(missing, Incomparable):
-        return Sample(None, seen, mistake=missing.message, roles=roles)
+        return Sample(None, seen, condition_error=missing.message, roles=roles)
     hidden = [each for each in (missing, *scope.replaced) if isinstance(each, StatusUnavailable)]
     if not hidden and isinstance(missing, NotObserved):
         return Sample(None, seen, [missing.message], roles=roles)
     if hidden:
-        told = list(dict.fromkeys(each.message for each in hidden))
-        accused = not found and all(each.spoke for each in hidden)
-        return Sample(None, seen, told, accused, roles=roles)
+        messages = list(dict.fromkeys(each.message for each in hidden))
+        nodes_at_fault = not found and all(each.spoke for each in hidden)
+        return Sample(None, seen, messages, nodes_at_fault, roles=roles)
     if _is_certain(condition, scope, view, found):
         return Sample(found, seen or [missing.message if missing else ""], roles=roles)
-    sights = observations
-    accused = not found and all(map(sights.fell_silent, view.doubts))
-    return Sample(None, seen, list(view.doubts.values()), accused, roles=roles)
+    nodes_at_fault = not found and all(map(observations.stopped_responding, view.unknowns))
+    return Sample(None, seen, list(view.unknowns.values()), nodes_at_fault, roles=roles)
 
 
 def _is_certain(condition: Any, scope: Scope, view: HypotheticalView, found: bool | None) -> bool:

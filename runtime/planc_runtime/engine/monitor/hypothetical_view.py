@@ -23,7 +23,7 @@ class HypotheticalView:
         self.others = 0
         self.most = 0
         """The largest number of unresponsive nodes that could have a requested role."""
-        self.doubts: dict[ClusterNode, str] = {}
+        self.unknowns: dict[ClusterNode, str] = {}
         """These nodes, each with the reason why its role is unknown."""
         self.asked: dict[tuple[str, str], None] = {}
         """The requested (cluster, role) pairs."""
@@ -33,12 +33,12 @@ class HypotheticalView:
 
     def with_role(self, cluster: str, role: str) -> NodeSet:
         seen = self._view.with_role(cluster, role)
-        return self._with_others(seen, self._view.doubtful(cluster, role), cluster, role)
+        return self._with_others(seen, self._view.uncertain_nodes(cluster, role), cluster, role)
 
     def most_seen(self, cluster: str, role: str, by: str, since: float) -> tuple[Any, NodeSet]:
         value, seen = self._view.most_seen(cluster, role, by, since)
-        doubtful = self._view.doubtful(cluster, role, by)
-        return value, self._with_others(seen, doubtful, cluster, role)
+        uncertain_nodes = self._view.uncertain_nodes(cluster, role, by)
+        return value, self._with_others(seen, uncertain_nodes, cluster, role)
 
     def mock(self, name: str) -> Any:
         return self._view.mock(name)
@@ -47,10 +47,10 @@ class HypotheticalView:
         return await self._view.read(what, arguments)
 
     def _with_others(
-        self, seen: NodeSet, doubtful: dict[ClusterNode, str], cluster: str, role: str
+        self, seen: NodeSet, uncertain_nodes: dict[ClusterNode, str], cluster: str, role: str
     ) -> NodeSet:
         self.asked[cluster, role] = None
-        others = {node: why for node, why in doubtful.items() if node not in seen.nodes}
-        self.doubts.update(others)
+        others = {node: why for node, why in uncertain_nodes.items() if node not in seen.nodes}
+        self.unknowns.update(others)
         self.most = max(self.most, len(others))
         return NodeSet((*seen.nodes, *list(others)[: self.others])) if self.others else seen

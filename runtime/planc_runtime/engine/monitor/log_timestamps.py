@@ -30,7 +30,7 @@ class LogTimestamps:
         self._file: IO[str] | None = None
         self._closed = False
 
-    def look(self, node: ClusterNode) -> None:
+    def record_size(self, node: ClusterNode) -> None:
         """Record the size of a node's log if it has changed."""
         with contextlib.suppress(OSError):
             size = node.log.size()
@@ -41,7 +41,7 @@ class LogTimestamps:
     def grew(self, name: str, size: int, now: float) -> None:
         """Record the new size of a log and the time."""
         self._sizes[name] = size
-        self._note({"log": name, "size": size, "t": round(now, 6)})
+        self._write({"log": name, "size": size, "t": round(now, 6)})
 
     def close(self) -> None:
         """Close the file. Output during tear-down is not part of the run."""
@@ -50,7 +50,7 @@ class LogTimestamps:
             with contextlib.suppress(OSError):
                 self._file.close()
 
-    def _note(self, row: dict[str, object]) -> None:
+    def _write(self, row: dict[str, object]) -> None:
         if self._closed:
             return
         if self._file is None:

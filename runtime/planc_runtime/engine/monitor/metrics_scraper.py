@@ -97,7 +97,7 @@ class MetricsScraper:
         self._user_code = user_code
         self._commands = commands
         self._tasks: dict[ClusterNode, asyncio.Task[None]] = {}
-        self._askers: dict[ClusterNode, ProbeClient] = {}
+        self._probe_clients: dict[ClusterNode, ProbeClient] = {}
         self._readings: dict[ClusterNode, Readings] = {}
         self._bell = window_boundary
 
@@ -110,16 +110,16 @@ class MetricsScraper:
                 name = f"metrics of {node.name}"
                 self._tasks[node] = asyncio.create_task(self._watch(node), name=name)
 
-    async def look(self, nodes: Iterable[ClusterNode]) -> None:
+    async def scrape(self, nodes: Iterable[ClusterNode]) -> None:
         """Scrape some nodes now, so that an expectation sees current values."""
-        await asyncio.gather(*(self._look(node) for node in nodes if node in self._readings))
+        await asyncio.gather(*(self._scrape(node) for node in nodes if node in self._readings))
 
     async def close(self) -> None:
         for task in self._tasks.values():
             task.cancel()
         await asyncio.gather(*self._tasks.values(), return_exceptions=True)
-        for asker in self._askers.values():
-            asker.drop()
+        for probe_client in self._probe_clients.values():
+            probe_client.drop()
 
     def store(self) -> None:
         """Write all pages, each preceded by a comment with the time of its scrape."""
@@ -181,7 +181,7 @@ class MetricsScraper:
         every = number(declared.every, self._context.scope()) if declared else DEFAULT_INTERVAL
         due = self._context.now()
         while self._readings[node].size < _MAX_BYTES:
-            await self._look(node)
+            await self._scrape(node)
             now = self._context.now()
             if now >= due:
                 due = max(due + every, now)
@@ -189,15 +189,15 @@ class MetricsScraper:
                 async with asyncio.timeout(max(due - now, 0.001)):
                     await self._bell.wait()
 
-    async def _look(self, node: ClusterNode) -> None:
+    async def _scrape(self, node: ClusterNode) -> None:
         moment = self._context.now()
         readings = self._readings[node]
         try:
             if not node.running:
                 raise ProbeFailed(f"it is {node.state.value}")
             page = zlib.compress((await self.page(node)).encode(), 1)
-        except (ProbeFailed, Missing, OSError) as silent:
-            readings.add(Reading(moment, None, str(silent)))
+        except (ProbeFailed, Missing, OSError) as failure:
+            readings.add(Reading(moment, None, str(failure)))
             return
         # An extra scrape may have overtaken a scheduled one.
         if not readings.all or readings.all[-1].moment < moment:
@@ -213,8 +213,8 @@ class MetricsScraper:
             case Command():
                 try:
                     return str((await self._commands.run_command(node, request))["output"])
-                except StepFailed as silent:
-                    raise ProbeFailed(silent.message) from silent
+                except StepFailed as failure:
+                    raise ProbeFailed(failure.message) from failure
             case Python(reference=reference):
                 try:
                     return str(
@@ -222,15 +222,15 @@ class MetricsScraper:
                             reference, (node,), node.service.folder, OBSERVER
                         )
                     )
-                except StepFailed as silent:
-                    raise ProbeFailed(silent.message) from silent
+                except StepFailed as failure:
+                    raise ProbeFailed(failure.message) from failure
         raise ProbeFailed(f"{type(request).__name__} cannot read metrics")
 
     async def _over_http(self, node: ClusterNode, request: Http, scope: Scope) -> str:
         # A separate connection keeps a slow page from delaying the status probes.
-        if node not in self._askers:
-            self._askers[node] = node.asker(request.port)
-        answer = await self._askers[node].ask(build_request(request, scope), SCRAPE_TIMEOUT)
+        if node not in self._probe_clients:
+            self._probe_clients[node] = node.probe_client(request.port)
+        answer = await self._probe_clients[node].ask(build_request(request, scope), SCRAPE_TIMEOUT)
         if answer.status != 200:
             raise ProbeFailed(f"status {answer.status}")
         text = fields_of(answer, frozenset({"text"}))["text"]

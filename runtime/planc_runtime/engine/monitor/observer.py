@@ -61,15 +61,15 @@ class Observer:
             task.cancel()
         await asyncio.gather(*self._tasks.values(), return_exceptions=True)
         for node in self._tasks:
-            self._log_timestamps.look(node)
+            self._log_timestamps.record_size(node)
             node.forget()
 
-    def notice_deaths(self) -> None:
+    def check_exits(self) -> None:
         """Check all nodes for unexpected exits once more."""
         for node in self._tasks:
-            self._exits.look(node)
+            self._exits.check(node)
 
-    async def first_sight(self, nodes: Sequence[ClusterNode]) -> None:
+    async def wait_for_first_status(self, nodes: Sequence[ClusterNode]) -> None:
         """Wait briefly until every running node has reported a status, so that roles are known."""
         asked = [node for node in nodes if node.service.status is not None]
         with contextlib.suppress(TimeoutError):
@@ -77,36 +77,36 @@ class Observer:
                 while any(node.running and not node.known for node in asked):
                     await self._observations.bell.wait()
 
-    async def look_at_all(self) -> None:
+    async def poll_all(self) -> None:
         """Poll every running node now, so that an expectation sees the current state."""
         running = [node for node in self._tasks if node.running]
-        await asyncio.gather(*(self.look(node) for node in running))
+        await asyncio.gather(*(self.poll(node) for node in running))
 
-    async def look(self, node: ClusterNode) -> None:
+    async def poll(self, node: ClusterNode) -> None:
         """Poll a node now, and discard its status if it does not respond."""
         if node.service.status is None:
             return
-        life = node.starts
+        incarnation = node.starts
         try:
             status = await self._status_probe.read_status(node)
-        except (ProbeFailed, Missing, OSError) as silent:
+        except (ProbeFailed, Missing, OSError) as failure:
             known = node.known
-            node.forget(str(silent))
+            node.forget(str(failure))
             if known:
                 self._recorder.emit("status", node=node.name, role=None, fields=None)
                 self._observations.bell.ring()
             return
-        if node.running and node.starts == life:
-            self._learn(node, status)
+        if node.running and node.starts == incarnation:
+            self._update(node, status)
 
     async def _watch(self, node: ClusterNode) -> None:
         clock = self._world.now
         while not self._closed:
             began = clock()
             if node.running:
-                await self.look(node)
-            self._log_timestamps.look(node)
-            self._exits.look(node)
+                await self.poll(node)
+            self._log_timestamps.record_size(node)
+            self._exits.check(node)
             self._observations.note(node)
             # A condition may also depend on files, logs or time, so it is evaluated after every
             # poll.
@@ -114,15 +114,19 @@ class Observer:
             late = clock() - began
             await asyncio.sleep(max(self._period - late % self._period, 0.001))
 
-    def _learn(self, node: ClusterNode, status: Any) -> None:
+    def _update(self, node: ClusterNode, status: Any) -> None:
         role, unclear = role_of(node, status)
-        if unclear and role == "follower" and not self._observations.held(node.cluster, "leader"):
+        if (
+            unclear
+            and role == "follower"
+            and not self._observations.role_seen(node.cluster, "leader")
+        ):
             # No leader has been recognized yet, so this node could be one.
             role = None
         changed = node.learn(status, role)
         self._observations.answered(node, unclear)
         if changed:
-            node.note_changes(self._world.now())
+            node.record_changes(self._world.now())
             self._recorder.emit("status", node=node.name, role=node.role, fields=status)
             self._observations.bell.ring()
         self._observations.record_role(node)

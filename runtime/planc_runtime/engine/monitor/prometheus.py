@@ -63,8 +63,8 @@ def selector(wanted: str) -> tuple[str, dict[str, str]]:
     if name == wanted.strip():
         return name, {}
     found = _parsed([f"{wanted.strip()} 0"])
-    told = wanted.partition("{")[2].strip(" }")
-    if len(found) != 1 or not wanted.strip().endswith("}") or (told and not found[0][0]):
+    label_text = wanted.partition("{")[2].strip(" }")
+    if len(found) != 1 or not wanted.strip().endswith("}") or (label_text and not found[0][0]):
         raise InvalidMetrics(f"{wanted!r} is not a metric name")
     return name, found[0][0]
 

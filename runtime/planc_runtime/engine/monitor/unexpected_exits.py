@@ -22,9 +22,9 @@ GRACE_PERIOD = 2.0
 @dataclass(frozen=True, slots=True)
 class NodeExit:
     node: str
-    said: str
+    description: str
     """The exit status, and the time at which the exit was detected."""
-    meant: str
+    cause: str
     """The part of the plan that caused or allows the exit. Empty if there is none."""
     log: str
     """The path of the node's log."""
@@ -34,8 +34,8 @@ class NodeExit:
     def __str__(self) -> str:
         shown = "".join(f"\n    {line}" for line in self.last)
         lines = f"; the last lines:{shown}" if shown else ", which is empty"
-        meant = f" ({self.meant})" if self.meant else ""
-        return f"node {self.node} {self.said}{meant}; its log is {self.log}{lines}"
+        cause = f" ({self.cause})" if self.cause else ""
+        return f"node {self.node} {self.description}{cause}; its log is {self.log}{lines}"
 
 
 class UnexpectedExits:
@@ -51,36 +51,38 @@ class UnexpectedExits:
         self._seen: set[tuple[ClusterNode, int]] = set()
         self.all: list[NodeExit] = []
 
-    def look(self, node: ClusterNode) -> None:
+    def check(self, node: ClusterNode) -> None:
         key = (node, node.starts)
         if node.state is not NodeState.CRASHED or node.killed or key in self._seen:
             return
         self._seen.add(key)
         node.forget()
         how = f"exited unexpectedly, with {describe_exit(node.node.exit_status)}"
-        meant = self._meant(node)
-        proof = f"{how}: {meant}" if meant else how
+        cause = self._cause(node)
+        proof = f"{how}: {cause}" if cause else how
         self._recorder.emit("node", node=node.name, state=node.state.value, proof=proof)
-        said = f"{how} (seen at {self._world.now():.3f} s)"
+        description = f"{how} (seen at {self._world.now():.3f} s)"
         log = node.save_log()
-        self.all.append(NodeExit(node.machine, said, meant, str(log), tuple(last_lines(log))))
+        self.all.append(
+            NodeExit(node.machine, description, cause, str(log), tuple(last_lines(log)))
+        )
 
-    def _meant(self, node: ClusterNode) -> str:
+    def _cause(self, node: ClusterNode) -> str:
         """Return the fault that explains an exit, or the setting that allows it."""
         if node.service.mortal:
             return f"the service {node.service.name} is `mortal`"
         if self._config.declaration.mortal:
             return "the scenario says `mortal`"
         now = self._world.now()
-        for trouble in reversed(self._faults.all):
-            if node in trouble.patients and _can_kill(trouble, now):
-                return f"under `{trouble.record.name}`"
+        for fault in reversed(self._faults.all):
+            if node in fault.nodes and _can_kill(fault, now):
+                return f"under `{fault.record.name}`"
         return ""
 
 
-def _can_kill(trouble: ActiveFault, now: float) -> bool:
-    record = trouble.record
-    word = FAULTS[trouble.kind]
+def _can_kill(fault: ActiveFault, now: float) -> bool:
+    record = fault.record
+    word = FAULTS[fault.kind]
     if not word.may_kill or record.hold is InjectionStatus.SKIPPED:
         return False
     # An instantaneous fault, such as file damage, can kill the node whenever it next reads the

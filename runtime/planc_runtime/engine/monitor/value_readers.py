@@ -56,8 +56,8 @@ class ValueReaders:
         name = str(selector)
         try:
             found = sample_sum(await self._scraper.page(node), name)
-        except ProbeFailed as silent:
-            raise Missing(f"{node.name} did not show its metrics: {silent}") from None
+        except ProbeFailed as failure:
+            raise Missing(f"{node.name} did not show its metrics: {failure}") from None
         except InvalidMetrics as broken:
             raise Missing(f"{node.name}: {broken}") from None
         if found is None:

@@ -35,16 +35,18 @@ class Certificates:
     def __init__(self, config: ScenarioConfig, topology: Topology) -> None:
         self._config = config
         self._topology = topology
-        self._made: CertificateAuthority | None = None
+        self._cached_authority: CertificateAuthority | None = None
         self._terms: dict[tuple[str, str | None, str | None], TlsConfig] = {}
 
     @property
     def _authority(self) -> CertificateAuthority:
-        if self._made is None:
+        if self._cached_authority is None:
             from planc_runtime.clients.tls.certificate_authority import CertificateAuthority
 
-            self._made = CertificateAuthority(fixed_length=self._topology.world.name == "sim")
-        return self._made
+            self._cached_authority = CertificateAuthority(
+                fixed_length=self._topology.world.name == "sim"
+            )
+        return self._cached_authority
 
     def wanted(self) -> bool:
         """Return whether any port uses TLS, in which case every node gets a certificate."""
@@ -68,38 +70,38 @@ class Certificates:
         place = node.placement
         places = [place.address, node.name, place.name, "localhost", "127.0.0.1", "::1"]
         places += [place.address6] if place.address6 else []
-        texts = self._texts(node.name, places)
+        texts = self._pem_files(node.name, places)
         return {f"{FOLDER}/{FILES[word]}": text for word, text in texts.items()}
 
-    def of_observer(self) -> TlsConfig:
+    def for_probes(self) -> TlsConfig:
         """Return the TLS settings of probes, with a client certificate in case the server needs
         one.
         """
-        return self._shown(PROBE_NAME, "mutual", None)
+        return self._client_config(PROBE_NAME, "mutual", None)
 
-    def of_anybody(self) -> TlsConfig:
+    def anonymous(self) -> TlsConfig:
         """Return TLS settings without a client certificate."""
-        return self._shown(PROBE_NAME, None, None)
+        return self._client_config(PROBE_NAME, None, None)
 
-    def of_client(self, client: Client, name: str | None) -> TlsConfig:
+    def for_client(self, client: Client, name: str | None) -> TlsConfig:
         """Return the TLS settings of a client. `name` overrides the name in its certificate."""
-        said = client.tls
-        if said is None:
-            return self.of_anybody()
-        return self._shown(name or client.name, said.shows, said.version)
+        settings = client.tls
+        if settings is None:
+            return self.anonymous()
+        return self._client_config(name or client.name, settings.shows, settings.version)
 
-    def _shown(self, name: str, shows: str | None, version: str | None) -> TlsConfig:
+    def _client_config(self, name: str, shows: str | None, version: str | None) -> TlsConfig:
         key = (name, shows, version)
         if key not in self._terms:
             folder = self._config.folder.absolute() / FOLDER / str(len(self._terms) + 1)
-            texts = self._texts(name, ()) if shows else {"ca": self._authority.certificate}
+            texts = self._pem_files(name, ()) if shows else {"ca": self._authority.certificate}
             write(folder, {FILES[word]: text for word, text in texts.items()})
             cert = str(folder / FILES[CLIENT_CERTIFICATES[shows]]) if shows else None
             secret = str(folder / FILES["key"]) if shows else None
             self._terms[key] = TlsConfig(str(folder / FILES["ca"]), cert, secret, version)
         return self._terms[key]
 
-    def _texts(self, name: str, places: Iterable[str]) -> dict[str, str]:
+    def _pem_files(self, name: str, places: Iterable[str]) -> dict[str, str]:
         from planc_runtime.clients.tls.certificate_authority import CertificateAuthority, key_pem
 
         authority, places = self._authority, tuple(places)

@@ -42,14 +42,14 @@ def check_needs(services: Iterable[Service], config: ScenarioConfig, world: Worl
                 wanting[service.name] = None
     if not missing:
         return
-    said = (
+    message = (
         f"service{'s' * (len(wanting) > 1)} {_listed(wanting)} need{'s' * (len(wanting) == 1)} "
         f"{_listed(missing)}, which {'is' if len(missing) == 1 else 'are'} not installed"
     )
-    ways = _install_hints(list(missing.values()), config.root)
+    hints = _install_hints(list(missing.values()), config.root)
     if os.environ.get(REQUIRE_SYSTEMS) == "1":
-        raise CannotRun(said, help=ways)
-    raise NotInstalled(f"{said}: {ways}", help=ways)
+        raise CannotRun(message, help=hints)
+    raise NotInstalled(f"{message}: {hints}", help=hints)
 
 
 def _listed(names: Iterable[str]) -> str:

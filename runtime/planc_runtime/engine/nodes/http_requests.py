@@ -33,7 +33,9 @@ def describe_request(request: Http, scope: Scope) -> str:
     return f"{render_template(request.method, scope)} {render_template(request.path, scope)}{port}"
 
 
-def quoted(said: Any) -> str:
+def quoted(response: Any) -> str:
     """Return the beginning of a response on one line."""
-    text = " ".join((str(said) if isinstance(said, str | Undecodable) else show(said)).split())
+    text = " ".join(
+        (str(response) if isinstance(response, str | Undecodable) else show(response)).split()
+    )
     return text if len(text) <= _SHOWN else f"{text[:_SHOWN]}…"

@@ -84,7 +84,7 @@ class ClusterNode:
         """Its IPv6 address, or the reason why it has none."""
         self.host = node.placement.address
         """The address that planc connects to."""
-        self.told_of: frozenset[str] = frozenset()
+        self.referenced_clusters: frozenset[str] = frozenset()
         """The clusters that the settings of its own cluster refer to."""
         self.usable = asyncio.Event()
         """Set when it is ready for the first time."""
@@ -97,14 +97,14 @@ class ClusterNode:
         """True if a control prevents it from restarting."""
         self._status: Any = UNKNOWN
         self._role: str | None = None
-        self.silence = ""
+        self.probe_error = ""
         """The reason why the last status probe failed."""
-        self.spoke = False
+        self.has_reported = False
         """True if it has ever reported a status."""
         self.changes: dict[str, float] = {}
         """See `NodeView`."""
-        self._shown: dict[str, Any] = {}
-        self._askers: dict[int, ProbeClient] = {}
+        self._reported: dict[str, Any] = {}
+        self._probe_clients: dict[int, ProbeClient] = {}
 
     def __repr__(self) -> str:
         return self.name
@@ -134,7 +134,7 @@ class ClusterNode:
         return self.node.state
 
     @property
-    def stands_in(self) -> bool:
+    def is_mock(self) -> bool:
         return False
 
     @property
@@ -157,21 +157,21 @@ class ClusterNode:
     @property
     def status(self) -> Any:
         if not self.known:
-            self._tell_silence("status")
+            self._raise_if_unresponsive("status")
             raise Missing(f"the status of {self.name} is not known: it is {self.state.value}")
         return self._status
 
     def field(self, name: str) -> Any:
         if name == "role" and self.role is None:
-            self._tell_silence("role")
+            self._raise_if_unresponsive("role")
         return field_of_node(self, name)
 
-    def _tell_silence(self, what: str) -> None:
+    def _raise_if_unresponsive(self, what: str) -> None:
         """Raise Silent if the node should have reported this field and did not."""
         if why := self._listener.unknown_reason(self):
             raise StatusUnavailable(
                 f"the {what} of {self.name} is not known: {why}",
-                spoke=self.spoke and not self.known,
+                spoke=self.has_reported and not self.known,
             )
 
     def address6(self) -> Any:
@@ -206,32 +206,32 @@ class ClusterNode:
 
     def learn(self, status: Any, role: str | None) -> bool:
         """Store a new status, and return whether it differs from the previous one."""
-        self.silence, self.spoke = "", True
+        self.probe_error, self.has_reported = "", True
         changed = self._status is UNKNOWN or status != self._status or role != self._role
         self._status, self._role = status, role
         return changed
 
-    def note_changes(self, now: float) -> None:
+    def record_changes(self, now: float) -> None:
         """Record which fields differ from the last reported status, also across restarts."""
         shown = dict(self._status) if isinstance(self._status, dict) else {}
         if self.service.roles:
             shown["role"] = self._role
         for name, value in shown.items():
-            if name not in self._shown or self._shown[name] != value:
-                self.changes[name] = now if self._shown else -math.inf
-        self._shown |= shown
+            if name not in self._reported or self._reported[name] != value:
+                self.changes[name] = now if self._reported else -math.inf
+        self._reported |= shown
 
     def forget(self, why: str = "") -> None:
         """Discard the observed status. `why` is the error of the last probe."""
-        self._status, self._role, self.silence = UNKNOWN, None, why
-        for asker in self._askers.values():
-            asker.drop()
+        self._status, self._role, self.probe_error = UNKNOWN, None, why
+        for probe_client in self._probe_clients.values():
+            probe_client.drop()
 
-    def turn_to(self, host: str) -> None:
+    def switch_address(self, host: str) -> None:
         """Connect to another of its addresses from now on."""
-        for asker in self._askers.values():
-            asker.drop()
-        self._askers.clear()
+        for probe_client in self._probe_clients.values():
+            probe_client.drop()
+        self._probe_clients.clear()
         self.host = host
 
     async def ask(
@@ -244,12 +244,12 @@ class ClusterNode:
     ) -> HttpResponse:
         """Send an HTTP request of the plan to this node. Raises ProbeFailed or Missing."""
         _, port = host_and_port(self, request.port)
-        if port not in self._askers:
-            self._askers[port] = self.asker(request.port)
-        question = build_request(request, scope)
-        return await self._askers[port].ask(question, timeout, repeatable=repeatable)
+        if port not in self._probe_clients:
+            self._probe_clients[port] = self.probe_client(request.port)
+        http_request = build_request(request, scope)
+        return await self._probe_clients[port].ask(http_request, timeout, repeatable=repeatable)
 
-    def asker(self, port: str | None) -> ProbeClient:
+    def probe_client(self, port: str | None) -> ProbeClient:
         """Return a new probe client for one of its ports. Raises Missing."""
         terms = self._listener.probe_tls() if uses_tls(self, port) else None
         return ProbeClient(*host_and_port(self, port), terms)
@@ -283,16 +283,16 @@ class ClusterNode:
         if evidence.hold is not InjectionStatus.SKIPPED:
             self.starts += 1
             self._listener.after_start(self)
-        self._tell(evidence)
+        self._emit_state(evidence)
         return evidence
 
     async def stop(self) -> Evidence:
         self.killed = True
-        return self._tell(await self.node.stop())
+        return self._emit_state(await self.node.stop())
 
     async def kill(self) -> Evidence:
         self.killed = True
-        return self._tell(await self.node.kill())
+        return self._emit_state(await self.node.kill())
 
     async def call_hook(self, name: str, on: bool) -> Evidence:
         """Call a Byzantine hook of the service. The same request with DELETE switches it off."""
@@ -302,12 +302,12 @@ class ClusterNode:
         request = hook if on else Http("DELETE", hook.path, hook.port, hook.headers)
         try:
             answer = await self.ask(request, Scope(self.names()), 2.0, repeatable=False)
-        except ProbeFailed as silent:
-            return indeterminate(f"{self.name} did not answer its hook {name!r}: {silent}")
+        except ProbeFailed as failure:
+            return indeterminate(f"{self.name} did not answer its hook {name!r}: {failure}")
         word = "misbehaves" if on else "is honest again"
         proof = f"{self.name} answered {answer.status} to its hook {name!r} and {word}"
         return installed(proof) if answer.status < 300 else indeterminate(proof)
 
-    def _tell(self, evidence: Evidence) -> Evidence:
+    def _emit_state(self, evidence: Evidence) -> Evidence:
         self._listener.emit("node", node=self.name, state=self.state.value, proof=evidence.proof)
         return evidence

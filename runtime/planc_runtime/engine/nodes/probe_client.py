@@ -46,7 +46,7 @@ class ProbeClient:
 
     async def ask(
         self,
-        question: HttpRequest,
+        request: HttpRequest,
         timeout: float,  # noqa: ASYNC109
         *,
         repeatable: bool = True,
@@ -61,7 +61,7 @@ class ProbeClient:
                 # This is the common case. The exchange enforces the timeout with one reused timer.
                 async with self._turn:
                     try:
-                        return await self._over(line, question, timeout)
+                        return await self._over(line, request, timeout)
                     except (OSError, EOFError, ValueError) as lost:
                         # The peer may have closed the idle connection, so retry once on a new one.
                         if isinstance(lost, TimeoutError) or not repeatable:
@@ -71,15 +71,15 @@ class ProbeClient:
             async with asyncio.timeout(left), self._turn:
                 if self._line is None or not self._line.idle:
                     self._line = await self._open()
-                return await self._over(self._line, question, timeout)
+                return await self._over(self._line, request, timeout)
         except TimeoutError:
             self.drop()
             raise ProbeFailed(f"no answer within {timeout:g} s") from None
-        except NotSent as trouble:
-            raise ProbeFailed(trouble.word) from None
-        except (OSError, EOFError, ValueError) as trouble:
+        except NotSent as error:
+            raise ProbeFailed(error.word) from None
+        except (OSError, EOFError, ValueError) as error:
             self.drop()
-            raise ProbeFailed(failure_text(trouble, self._tls)) from None
+            raise ProbeFailed(failure_text(error, self._tls)) from None
         except asyncio.CancelledError:
             self.drop()
             raise
@@ -101,16 +101,16 @@ class ProbeClient:
         return line
 
     async def _over(
-        self, line: _ProbeExchange, question: HttpRequest, seconds: float
+        self, line: _ProbeExchange, request: HttpRequest, seconds: float
     ) -> HttpResponse:
         """Send a request on an open connection. Raises OSError, EOFError or ValueError."""
-        told: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
-        data = self._requests.encode(line.place, question)
-        line.expect(question.method)
+        response: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
+        data = self._requests.encode(line.place, request)
+        line.expect(request.method)
         until = line.clock() + seconds
-        line.begin(data, _in_full, partial(resolve_future, told), until)
-        answer: HttpResponse = await told
-        if self._requests.closes(line.place, question):
+        line.begin(data, _in_full, partial(resolve_future, response), until)
+        answer: HttpResponse = await response
+        if self._requests.closes(line.place, request):
             line.abort()
         return answer
 
@@ -134,11 +134,11 @@ class _ProbeExchange(TcpConnection):
         self._over = True
         super().eof_received()
 
-    def connection_lost(self, trouble: Exception | None) -> None:
-        if isinstance(trouble, UncleanClose):
+    def connection_lost(self, error: Exception | None) -> None:
+        if isinstance(error, UncleanClose):
             self._end(self._cut_answer() or EOFError())
         else:
-            self._end(trouble or EOFError())
+            self._end(error or EOFError())
 
     def _end(self, result: object) -> None:
         if isinstance(result, ClosedAfterHandshake):

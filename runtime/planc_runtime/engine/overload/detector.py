@@ -44,24 +44,26 @@ class OverloadMonitor:
         """The periods in which the nodes, rather than planc, were short of CPU time."""
         self.spans: list[tuple[float, float]] = []
         self._on_span = on_span
-        self.of_authors = False
+        self.includes_workers = False
         """True if some spans come from a worker process."""
 
-    def excuse(self, since: float) -> str:
+    def explain_delay(self, since: float) -> str:
         """Describe an overload or CPU contention that may explain a missed deadline, or return
         "".
         """
         now = self._clock()
         share = Intervals.union(self.spans).within(since, now).duration / max(now - since, PERIOD)
         if share > OVERLOAD_SHARE:
-            return f"but {self.whose} was overloaded for {share:.0%} of that time"
+            return f"but {self.subject} was overloaded for {share:.0%} of that time"
         if self.nodes.slowed(since, now):
             return f"but {self.nodes.report(since, now)}"
         return ""
 
     @property
-    def whose(self) -> str:
-        return "planc itself, with the plan's own Python," if self.of_authors else "planc itself"
+    def subject(self) -> str:
+        return (
+            "planc itself, with the plan's own Python," if self.includes_workers else "planc itself"
+        )
 
     def begin(self, world: object = None) -> None:
         """Watch this event loop, and the nodes if the world can measure their CPU waits."""
@@ -74,7 +76,7 @@ class OverloadMonitor:
         """Add a span that a worker process reported on the event loop's clock."""
         ahead = self._clock() - asyncio.get_running_loop().time()
         self.spans.append((start + ahead, end + ahead))
-        self.of_authors = True
+        self.includes_workers = True
 
     async def close(self) -> None:
         for task in self._tasks:

@@ -54,10 +54,10 @@ class NodeCommands:
             return await run_locally(program, node.launch.cwd or node.placement.data)
         with _files(self.config.folder) as (output, errors):
             try:
-                errand = HostCommand(program, output, errors, launch=node.launch)
-                running = await world.exec_command(node.machine, errand)
-            except CannotRun as trouble:
-                raise StepFailed(f"{argv[0]} on {node.name}: {trouble.message}") from None
+                command = HostCommand(program, output, errors, launch=node.launch)
+                running = await world.exec_command(node.machine, command)
+            except CannotRun as error:
+                raise StepFailed(f"{argv[0]} on {node.name}: {error.message}") from None
             try:
                 status = await running.wait()
             except BaseException:

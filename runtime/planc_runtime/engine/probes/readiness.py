@@ -75,12 +75,12 @@ class Readiness:
                 if raised := self._fatal_exception(node):
                     raise CannotRun(f"{ended}: {raised}", help=f"its log is {node.save_log()}")
                 raise CannotRun(ended, help=log_tail(node))
-            told = self._wrong_address(node, ready.probe) or waiting.last
-            way = suggest_fix(told)
+            message = self._wrong_address(node, ready.probe) or waiting.last
+            fix = suggest_fix(message)
             raise CannotRun(
-                f"node {node.name} was not ready within {within:g} s: {told}",
+                f"node {node.name} was not ready within {within:g} s: {message}",
                 help="\n".join(
-                    filter(None, (way and f"{self._line(node)}: {way}", log_tail(node)))
+                    filter(None, (fix and f"{self._line(node)}: {fix}", log_tail(node)))
                 ),
             )
         finally:
@@ -119,13 +119,13 @@ class Readiness:
         found = world.listeners(node.placement.name)
         if set(found) & {wanted, f"0.0.0.0:{port}", f"[::]:{port}"}:
             return ""
-        told = f"at {', '.join(found)}" if found else "nowhere"
-        asked = ""
+        message = f"at {', '.join(found)}" if found else "nowhere"
+        request_text = ""
         if isinstance(request, Http):
-            asked = (
+            request_text = (
                 f" for {describe_request(request, self.context.scope().with_names(**node.names()))}"
             )
-        return f"it listens {told}, but is probed at {wanted}{asked}"
+        return f"it listens {message}, but is probed at {wanted}{request_text}"
 
     async def _probe_until(self, node: ClusterNode, ready: Ready, waiting: WaitState) -> None:
         # Readiness can only be polled.
@@ -156,21 +156,23 @@ class Readiness:
 
     async def _python_probe(self, node: ClusterNode, reference: str) -> None:
         try:
-            said = await self.user_code.call(reference, (node,), node.service.folder, OBSERVER)
-        except StepFailed as trouble:
-            raise NotReady(trouble.message) from None
-        if not said:
-            raise NotReady(f"{reference} returned {quoted(said)}")
+            output = await self.user_code.call(reference, (node,), node.service.folder, OBSERVER)
+        except StepFailed as error:
+            raise NotReady(error.message) from None
+        if not output:
+            raise NotReady(f"{reference} returned {quoted(output)}")
 
     async def _succeeds(self, node: ClusterNode, request: Command) -> None:
         try:
             ended = await self.commands.run_command(node, request)
-        except StepFailed as trouble:
-            raise CannotRun(trouble.message) from None
+        except StepFailed as error:
+            raise CannotRun(error.message) from None
         if ended["exit"]:
-            said = quoted(ended["errors"] or ended["output"]) or "no output"
-            asked = render_template(request.text, self.context.scope().with_names(**node.names()))
-            raise NotReady(f'exec "{asked}" ended with {ended["exit"]}: {said}')
+            output = quoted(ended["errors"] or ended["output"]) or "no output"
+            request_text = render_template(
+                request.text, self.context.scope().with_names(**node.names())
+            )
+            raise NotReady(f'exec "{request_text}" ended with {ended["exit"]}: {output}')
 
 
 def _default(node: ClusterNode) -> Ready | None:
@@ -192,18 +194,20 @@ def log_tail(node: ClusterNode) -> str:
 
 
 async def _over_http(node: ClusterNode, ready: Ready, request: Http, scope: Scope) -> None:
-    asked = describe_request(request, scope)
+    request_text = describe_request(request, scope)
     try:
         answer = await node.ask(request, scope, 1.0)
-    except ProbeFailed as silent:
-        raise NotReady(f"{asked}: {silent}") from None
+    except ProbeFailed as failure:
+        raise NotReady(f"{request_text}: {failure}") from None
     names = names_of(answer)
-    told = f"{asked} answered {answer.status}, {quoted(names['text']) or 'and nothing else'}"
+    message = (
+        f"{request_text} answered {answer.status}, {quoted(names['text']) or 'and nothing else'}"
+    )
     if ready.has is None:
         if answer.status >= 400:
-            raise NotReady(told)
+            raise NotReady(message)
         return
-    wanted = f"{told}; wanted: {describe(ready.has)}"
+    wanted = f"{message}; wanted: {describe(ready.has)}"
     try:
         if not value_of(ready.has, scope.with_names(**names)):
             raise NotReady(wanted)
@@ -225,7 +229,7 @@ async def _switch_to_ipv6(node: ClusterNode, request: object) -> bool:
     # The order matters: a dual-stack server may start listening between the two attempts.
     if not await _connects(six, port) or await _connects(host, port):
         return False
-    node.turn_to(six)
+    node.switch_address(six)
     return True
 
 

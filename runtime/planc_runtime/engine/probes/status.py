@@ -41,44 +41,46 @@ class StatusProbe:
                 return await _over_http(node, declared.request, declared.returns, scope)
             case Command():
                 try:
-                    said = await self.commands.run_command(node, declared.request)
-                except StepFailed as silent:
-                    raise ProbeFailed(silent.message) from silent
-                asked = render_template(declared.request.text, scope)
-                told = partial('exec "{}" gave {}'.format, asked, quoted(said))
-                return _read(declared.returns, scope, said, told)
+                    output = await self.commands.run_command(node, declared.request)
+                except StepFailed as failure:
+                    raise ProbeFailed(failure.message) from failure
+                command = render_template(declared.request.text, scope)
+                describe_response = partial('exec "{}" gave {}'.format, command, quoted(output))
+                return _read(declared.returns, scope, output, describe_response)
             case Python(reference=reference):
                 try:
                     return await self.user_code.call(
                         reference, (node,), node.service.folder, OBSERVER
                     )
-                except (StepFailed, CannotRun) as silent:
-                    raise ProbeFailed(silent.message) from silent
+                except (StepFailed, CannotRun) as failure:
+                    raise ProbeFailed(failure.message) from failure
         raise ProbeFailed(f"{type(declared.request).__name__} cannot read a status")
 
 
 async def _over_http(node: ClusterNode, request: Http, returns: Any, scope: Scope) -> Any:
     try:
         answer = await node.ask(request, scope, STATUS_TIMEOUT)
-    except ProbeFailed as silent:
-        raise ProbeFailed(f"{describe_request(request, scope)}: {silent}") from None
+    except ProbeFailed as failure:
+        raise ProbeFailed(f"{describe_request(request, scope)}: {failure}") from None
     names = names_of(answer)
 
-    def told() -> str:
-        said = quoted(names["text"]) or "and nothing else"
-        return f"{describe_request(request, scope)} answered {answer.status}, {said}"
+    def describe_response() -> str:
+        output = quoted(names["text"]) or "and nothing else"
+        return f"{describe_request(request, scope)} answered {answer.status}, {output}"
 
     if answer.status >= 400:
-        raise ProbeFailed(told())
-    found = names["json"] if returns is None else _read(returns, scope, names, told)
+        raise ProbeFailed(describe_response())
+    found = names["json"] if returns is None else _read(returns, scope, names, describe_response)
     if isinstance(found, Undecodable):
-        raise ProbeFailed(told())
+        raise ProbeFailed(describe_response())
     if found is None and _is_no_json(names):
-        raise ProbeFailed(f"{told()}: that is not JSON")
+        raise ProbeFailed(f"{describe_response()}: that is not JSON")
     return found
 
 
-def _read(returns: Any, scope: Scope, names: dict[str, Any], told: Callable[[], str]) -> Any:
+def _read(
+    returns: Any, scope: Scope, names: dict[str, Any], describe_response: Callable[[], str]
+) -> Any:
     """Extract the status from a response. `describe_response` supplies the text of an error."""
     if returns is None:
         return names.get("json", names)
@@ -87,7 +89,7 @@ def _read(returns: Any, scope: Scope, names: dict[str, Any], told: Callable[[], 
     try:
         return value_of(returns, scope.with_names(**names))
     except Missing as missing:
-        raise ProbeFailed(f"{told()}: {missing.message}") from None
+        raise ProbeFailed(f"{describe_response()}: {missing.message}") from None
 
 
 def _is_no_json(names: dict[str, Any]) -> bool:

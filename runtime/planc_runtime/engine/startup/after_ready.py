@@ -40,7 +40,7 @@ class ClusterStarter:
         wanted = [(steps, home) for steps, home in owners if steps is not None and home]
         await self.node_starter.start_nodes(nodes, usable=not wanted)
         for steps, home in wanted:
-            await self.observer.first_sight(nodes)
+            await self.observer.wait_for_first_status(nodes)
             DEFAULT_NODES.set(home)
             await self._take(steps(NamedValue(NodeSet((home[0],), single=True), "node")), cluster)
         for node in started:
@@ -53,7 +53,7 @@ class ClusterStarter:
                 await self.injectors().perform(steps)
         except TimeoutError:
             raise CannotRun(f"{what} did not end within {AFTER_READY_TIMEOUT:g} s") from None
-        except (StepFailed, Missing) as trouble:
-            error = CannotRun(f"{what}: {trouble.message}", help=trouble.help)
-            error.location = trouble.location
+        except (StepFailed, Missing) as cause:
+            error = CannotRun(f"{what}: {cause.message}", help=cause.help)
+            error.location = cause.location
             raise error from None

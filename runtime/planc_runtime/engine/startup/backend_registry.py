@@ -25,8 +25,8 @@ def find_backend(name: str) -> Backend:
         raise CannotRun(lack, help=REMEDY)
     if name in BUILT_IN:
         module, _, attribute = BUILT_IN[name].partition(":")
-        made: Backend = getattr(import_module(module), attribute)()
-        return made
+        backend: Backend = getattr(import_module(module), attribute)()
+        return backend
     points = {point.name: point for point in entry_points(group=GROUP)}
     if name not in points:
         known = ", ".join(sorted({*BUILT_IN, *points}))
@@ -38,10 +38,10 @@ def _load_plugin(point: EntryPoint) -> Backend:
     """Load a third-party backend, which may raise any exception."""
     try:
         found: Backend = point.load()()
-    except Exception as trouble:
+    except Exception as error:
         package = f" of {point.dist.name} {point.dist.version}" if point.dist else ""
         raise CannotRun(
-            f"the backend {point.name!r}{package} cannot be loaded: {trouble}",
+            f"the backend {point.name!r}{package} cannot be loaded: {error}",
             help=f"its entry point is {point.value}",
-        ) from trouble
+        ) from error
     return found

@@ -48,7 +48,7 @@ async def apply_normal_links(
     )
     if rule == LinkRule():
         return
-    machines = [node.machine for node in nodes]
-    lease = await world.impair(frozenset(both_ways(machines, machines)), rule)
-    recorder.emit("links", cluster=cluster.name, proof=lease.evidence.proof)
-    recorder.summary.conditions.append(f"{cluster.name}: {lease.evidence.proof}")
+    hosts = [node.machine for node in nodes]
+    handle = await world.impair(frozenset(both_ways(hosts, hosts)), rule)
+    recorder.emit("links", cluster=cluster.name, proof=handle.evidence.proof)
+    recorder.summary.conditions.append(f"{cluster.name}: {handle.evidence.proof}")

@@ -45,7 +45,7 @@ class ClusterLauncher:
             self.launch_builder.prepare_launches(cluster, placed[cluster.name])
         nodes = [node for cluster in clusters for node in placed[cluster.name]]
         # An error in a user module is reported before any node has started.
-        await self.user_code.look_over(node.service for node in nodes)
+        await self.user_code.import_all(node.service for node in nodes)
         for cluster in clusters:
             await apply_normal_links(
                 cluster, placed[cluster.name], world, self.context, self.recorder
@@ -53,6 +53,6 @@ class ClusterLauncher:
         with self.controls.setup():
             await run_concurrently(map(self.cluster_starter.start_cluster, clusters))
         for cluster in clusters:
-            await self.observer.first_sight(placed[cluster.name])
+            await self.observer.wait_for_first_status(placed[cluster.name])
             self.scraper.watch(placed[cluster.name])
         await self.controls.nodes_ready(nodes)

@@ -14,9 +14,9 @@ def copies_of(service: Service, root: Path) -> dict[str, str]:
     for name, path in service.copies.items():
         try:
             found[name] = (root / path).read_bytes().decode("utf-8", "surrogateescape")
-        except OSError as trouble:
+        except OSError as error:
             raise CannotRun(
                 f"the file {name!r} of {service.name} cannot be copied from {path}: "
-                f"{trouble.strerror}"
+                f"{error.strerror}"
             ) from None
     return found

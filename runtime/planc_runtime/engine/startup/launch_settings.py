@@ -67,7 +67,7 @@ class LaunchBuilder:
             address6=node.placement.address6,
             tls=node.tls_files if isinstance(node.tls_files, dict) else {},
         )
-        papers = self.certificates.files(node)
+        tls_files = self.certificates.files(node)
         scope = self.context.scope().with_names(**template_variables(node, info))
         folder = self.config.root / service.folder
         argv = self._argv(service, plant, scope)
@@ -85,11 +85,11 @@ class LaunchBuilder:
             files={
                 **render_templates(service.files, scope),
                 **copies_of(service, self.config.root),
-                **papers,
+                **tls_files,
             },
             modes={
                 **{name: int(mode, 8) for name, mode in service.modes.items()},
-                **dict.fromkeys(papers, SECRET),
+                **dict.fromkeys(tls_files, SECRET),
             },
             stop=StopPolicy(service.stop.signal, number(service.stop.kill_after, scope)),
             coverage=self.config.options.coverage,
@@ -126,9 +126,9 @@ def _host(placement: Placement, launch: Launch) -> str:
     """Return the address to connect to: IPv6 if the node is configured with only that, else
     IPv4.
     """
-    told = "\n".join([*(launch.argv or ()), *launch.env.values(), *launch.files.values()])
+    settings = "\n".join([*(launch.argv or ()), *launch.env.values(), *launch.files.values()])
     six = placement.address6
-    if six is None or not _is_named(six, told) or _is_named(placement.address, told):
+    if six is None or not _is_named(six, settings) or _is_named(placement.address, settings):
         return placement.address
     return six
 

@@ -36,7 +36,7 @@ _LONGEST_HEAD = 64 * 1024
 class MockServer:
     """An HTTP/1.1 server for one mock."""
 
-    stands_in = True
+    is_mock = True
     cluster = ""
 
     def __init__(
@@ -91,7 +91,7 @@ class MockServer:
         host = self.machine
         context = self._topology.world.host(host)
         self._topology.hosts[host] = None
-        await self._faults.reach()
+        await self._faults.extend_to_new_hosts()
         loop = asyncio.get_running_loop()
         await loop.create_task(self._open(host), context=context)
 
@@ -133,9 +133,9 @@ class MockServer:
             answer = await self._answer(request)
         except Missing as missing:
             asked = f"{request['method']} {request['path']}"
-            said = f"the mock {self.name} cannot answer {asked}: {missing.message}"
-            self._recorder.note(said)
-            answer = _refusal(500, said)
+            message = f"the mock {self.name} cannot answer {asked}: {missing.message}"
+            self._recorder.note(message)
+            answer = _refusal(500, message)
         if answer is None:
             writer.transport.abort()
             return False
@@ -170,8 +170,8 @@ class MockServer:
                 # A truncated body lacks at least one byte.
                 end = None if reply.cut is None else min(int(len(body) * reply.cut), len(body) - 1)
                 return status, headers, body[:end], len(body)
-        said = f"the mock {self._mock.name} has no {request['method']} {request['path']}"
-        return _refusal(404, said)
+        message = f"the mock {self._mock.name} has no {request['method']} {request['path']}"
+        return _refusal(404, message)
 
     def _choose(self, replies: Sequence[MockReply], scope: Scope) -> MockReply:
         """Choose a reply at random by probability, or else the next of the remaining replies."""
@@ -187,8 +187,8 @@ class MockServer:
         return certain[min(turn, len(certain) - 1)]
 
 
-def _refusal(status: int, said: str) -> tuple[int, dict[str, str], bytes, int]:
-    body = said.encode()
+def _refusal(status: int, message: str) -> tuple[int, dict[str, str], bytes, int]:
+    body = message.encode()
     return status, {"content-type": "text/plain"}, body, len(body)
 
 

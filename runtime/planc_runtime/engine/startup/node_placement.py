@@ -53,7 +53,7 @@ class NodePlacer:
                 spare=members.spare,
             )
             node.ip6 = _ip6(created.placement, self.topology.world)
-            node.told_of = clusters_in(cluster.settings)
+            node.referenced_clusters = clusters_in(cluster.settings)
             placed.append(node)
         return placed
 

@@ -39,11 +39,13 @@ class NodeStarter:
 
     def _prerequisites(self, nodes: Sequence[ClusterNode]) -> Iterator[ClusterNode]:
         """Yield the nodes that must be ready before a cluster starts."""
-        told = {
-            name: others[0].told_of for name, others in self.topology.clusters.items() if others
+        references = {
+            name: others[0].referenced_clusters
+            for name, others in self.topology.clusters.items()
+            if others
         }
         for name in {node.cluster for node in nodes}:
-            for other in prerequisites(name, told):
+            for other in prerequisites(name, references):
                 yield from (node for node in self.topology.nodes_of(other) if not node.spare)
 
     async def _start_one(self, node: ClusterNode, usable: bool) -> None:
@@ -52,9 +54,9 @@ class NodeStarter:
             await node.start()
         except NotSupported:
             raise
-        except PlancError as trouble:
+        except PlancError as error:
             lines = log_tail(node)
-            raise CannotRun(trouble.message, help=trouble.help or lines) from None
+            raise CannotRun(error.message, help=error.help or lines) from None
         await self.readiness.wait_ready(node)
         if usable:
             node.usable.set()
@@ -73,13 +75,13 @@ class NodeStarter:
             argv = (program_of(node.service, program, self.config.root), *rest)
             argv = with_user(node.service, argv, node, scope, self.topology.world) or argv
             done = await self.commands.run_on_node(node, argv)
-        except StepFailed as trouble:
-            raise CannotRun(f"the setup command of node {node.name}: {trouble.message}") from None
+        except StepFailed as error:
+            raise CannotRun(f"the setup command of node {node.name}: {error.message}") from None
         if done["exit"] != 0:
-            said = (done["errors"] or done["output"]).strip()
-            early = next((name for name in node.launch.files if name in said), "")
+            output = (done["errors"] or done["output"]).strip()
+            early = next((name for name in node.launch.files if name in output), "")
             raise CannotRun(
-                f"the setup command of node {node.name} ended with {done['exit']}: {said}",
+                f"the setup command of node {node.name} ended with {done['exit']}: {output}",
                 help=early
                 and f"{self.config.line(node.service.location)}: {early} is written after `setup`; "
                 "work on it in `command`: sh -c 'PREPARE && exec SERVER'",

@@ -29,19 +29,19 @@ def _clusters_in(thing: Any) -> Iterator[str]:
                 yield from _clusters_in(item)
 
 
-def prerequisites(name: str, told: Mapping[str, Set[str]]) -> list[str]:
+def prerequisites(name: str, references: Mapping[str, Set[str]]) -> list[str]:
     """Return the clusters that must be ready before this one starts.
 
     The mapping gives the clusters that each cluster refers to. Clusters in a cycle start together.
     """
-    return [other for other in sorted(told[name]) if name not in _reached(other, told)]
+    return [other for other in sorted(references[name]) if name not in _reached(other, references)]
 
 
-def _reached(name: str, told: Mapping[str, Set[str]]) -> set[str]:
+def _reached(name: str, references: Mapping[str, Set[str]]) -> set[str]:
     """Return a cluster and all clusters that it refers to, directly or indirectly."""
     found, ahead = set[str](), [name]
     while ahead:
         if (next_one := ahead.pop()) not in found:
             found.add(next_one)
-            ahead += told.get(next_one, ())
+            ahead += references.get(next_one, ())
     return found

@@ -45,14 +45,16 @@ class ClusterView:
     def with_role(self, cluster: str, role: str) -> NodeSet:
         return NodeSet(tuple(n for n in self._topology.nodes_of(cluster) if n.role == role))
 
-    def doubtful(self, cluster: str, role: str, by: str | None = None) -> dict[ClusterNode, str]:
+    def uncertain_nodes(
+        self, cluster: str, role: str, by: str | None = None
+    ) -> dict[ClusterNode, str]:
         """Return the nodes that may have a role without being seen in it, each with the reason.
 
         With `by`, also return the nodes that have the role but do not report that field.
         """
-        sights, found = self._observations, {}
+        observations, found = self._observations, {}
         for node in self._topology.nodes_of(cluster):
-            why = sights.doubt(node, role)
+            why = observations.unknown_reason(node, role)
             if why is None and by is not None and node.role == role:
                 why = _missing_field(node, by)
             if why is not None:

@@ -49,7 +49,7 @@ class VisibleTime:
 @dataclass(slots=True)
 class _Record:
     changes: list[tuple[float, Visibility]] = field(default_factory=list)
-    life: int = -1
+    incarnation: int = -1
     began: float = 0.0
     """The time at which the incarnation `life` was first polled."""
     answered: int = -1
@@ -89,7 +89,7 @@ class Observations:
     def __init__(self, clock: Callable[[], float]) -> None:
         self._clock = clock
         self._records: dict[ClusterNode, _Record] = {}
-        self._held: set[tuple[str, str]] = set()
+        self._seen_roles: set[tuple[str, str]] = set()
         self._holders: dict[tuple[str, str, str], RoleHolders] = {}
         self.bell = Bell()
         """Rings after every poll of a node."""
@@ -101,51 +101,51 @@ class Observations:
         record = self._of(node)
         record.answered, record.unclear = node.starts, unclear
         if node.role is not None:
-            self._held.add((node.cluster, node.role))
+            self._seen_roles.add((node.cluster, node.role))
         self.note(node)
 
     def note(self, node: ClusterNode) -> None:
         """Record a node's current visibility."""
-        record, standing = self._of(node), self.standing(node)
-        if not record.changes or record.changes[-1][1] is not standing:
-            record.changes.append((self._clock(), standing))
+        record, visibility = self._of(node), self.visibility(node)
+        if not record.changes or record.changes[-1][1] is not visibility:
+            record.changes.append((self._clock(), visibility))
 
     # --- queries
 
-    def standing(self, node: ClusterNode) -> Visibility:
+    def visibility(self, node: ClusterNode) -> Visibility:
         if node.known:
             return Visibility.KNOWN
-        return Visibility.AWAY if not node.running or self._is_fresh(node) else Visibility.SILENT
+        return Visibility.AWAY if not node.running or self._is_starting(node) else Visibility.SILENT
 
-    def _is_fresh(self, node: ClusterNode) -> bool:
+    def _is_starting(self, node: ClusterNode) -> bool:
         """Return whether a node has only just started and need not have a status yet."""
         record = self._of(node)
         young = record.answered != node.starts and self._clock() - record.began < STARTING
         return young and node.service.status is not None
 
-    def held(self, cluster: str, role: str) -> bool:
+    def role_seen(self, cluster: str, role: str) -> bool:
         """Return whether any node of a cluster was ever seen in a role."""
-        return (cluster, role) in self._held
+        return (cluster, role) in self._seen_roles
 
-    def doubt(self, node: ClusterNode, role: str | None = None) -> str | None:
+    def unknown_reason(self, node: ClusterNode, role: str | None = None) -> str | None:
         """Return why a node may have a role, or any role, that was not observed. Otherwise return
         None.
         """
         unclear = self._of(node).unclear or None
         if unclear is None and node.known:
             return None
-        match self.standing(node):
+        match self.visibility(node):
             case Visibility.SILENT if node.service.status is None:
                 return f"{node.service.name} declares no `status`"
             case Visibility.SILENT:
-                return node.silence or "it has not been polled since"
-            case Visibility.KNOWN if role is None or not self.held(node.cluster, role):
+                return node.probe_error or "it has not been polled since"
+            case Visibility.KNOWN if role is None or not self.role_seen(node.cluster, role):
                 return unclear
         return None
 
-    def fell_silent(self, node: ClusterNode) -> bool:
+    def stopped_responding(self, node: ClusterNode) -> bool:
         """Return whether a node reported a status earlier and has stopped responding."""
-        return node.spoke and self.standing(node) is Visibility.SILENT
+        return node.has_reported and self.visibility(node) is Visibility.SILENT
 
     def share(self, node: ClusterNode, since: float) -> VisibleTime:
         """Return how long a node was known, silent and away since a given time."""
@@ -153,8 +153,8 @@ class Observations:
         seconds = dict.fromkeys(Visibility, 0.0)
         changes = self._of(node).changes
         ends = [moment for moment, _ in changes[1:]] + [self._clock()]
-        for (begin, standing), end in zip(changes, ends, strict=True):
-            seconds[standing] += max(0.0, end - max(begin, since))
+        for (begin, visibility), end in zip(changes, ends, strict=True):
+            seconds[visibility] += max(0.0, end - max(begin, since))
         return VisibleTime(
             seconds[Visibility.KNOWN], seconds[Visibility.SILENT], seconds[Visibility.AWAY]
         )
@@ -162,8 +162,8 @@ class Observations:
     def _of(self, node: ClusterNode) -> _Record:
         if (record := self._records.get(node)) is None:
             record = self._records[node] = _Record()
-        if record.life != node.starts:
-            record.life, record.began = node.starts, self._clock()
+        if record.incarnation != node.starts:
+            record.incarnation, record.began = node.starts, self._clock()
         return record
 
     def most_seen(

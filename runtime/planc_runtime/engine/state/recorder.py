@@ -75,18 +75,18 @@ class Recorder:
         if self._config.options.debug and verdict.result is Result.FAILED and not self.quiet:
             self._debug_here(f"{line}: {line.text or text}: {verdict.measured}")
 
-    def debug_error(self, trouble: BaseException) -> None:
+    def debug_error(self, error: BaseException) -> None:
         """Let the author look at the scenario's body as it was when a step of it failed."""
         if not self._config.options.debug:
             return
-        stack = [frame for frame, _ in traceback.walk_tb(trouble.__traceback__)]
+        stack = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
         inside = [
             frame for frame in stack if frame.f_code is self._config.declaration.body.__code__
         ]
         where = (inside or stack)[-1]
         inspect_frame(where, f"planc: {self.summary.because}; c goes on, q ends the run")
 
-    def _debug_here(self, said: str) -> None:
+    def _debug_here(self, message: str) -> None:
         """Let the author look at the scenario's body where it is, or at us when it is over."""
         here = frame = sys._getframe()
         while (
@@ -94,4 +94,4 @@ class Recorder:
         ):
             frame = frame.f_back
         inside = frame.f_code is self._config.declaration.body.__code__
-        inspect_frame(frame if inside else here, f"planc: {said}; c goes on, q ends the run")
+        inspect_frame(frame if inside else here, f"planc: {message}; c goes on, q ends the run")

@@ -39,8 +39,8 @@ class SearchTrial:
     expectations: Sequence[ExpectationSummary]
 
     def data(self) -> dict[str, Any]:
-        said = [each.model_dump(mode="json") for each in self.expectations]
-        return {"value": self.value, "result": self.result.value, "expectations": said}
+        results = [each.model_dump(mode="json") for each in self.expectations]
+        return {"value": self.value, "result": self.result.value, "expectations": results}
 
 
 class LargestSearch(AsyncIterator[Expr]):
@@ -74,7 +74,7 @@ class LargestSearch(AsyncIterator[Expr]):
         """The index of the largest value that has passed, or -1."""
         self._beyond = len(self._values)
         """The index of the smallest value that has not passed."""
-        self._tried: dict[int, SearchTrial] = {}
+        self._trials: dict[int, SearchTrial] = {}
         self._trying: int | None = None
         self._first = 0
         """The index of this trial's first entry in the scenario's expectations."""
@@ -87,7 +87,7 @@ class LargestSearch(AsyncIterator[Expr]):
 
     async def __anext__(self) -> Expr:
         began = self._phases.since
-        if self._trying is not None and self._judge(self._trying):
+        if self._trying is not None and self._evaluate(self._trying):
             raise StopAsyncIteration
         if self._beyond - self._holds == 1:
             self._conclude()
@@ -103,10 +103,10 @@ class LargestSearch(AsyncIterator[Expr]):
         self._recorder.emit_step(self._spot, f"{self._name} = {self._shown(value)}")
         return NamedValue(value, self._name)
 
-    def _judge(self, place: int) -> bool:
+    def _evaluate(self, place: int) -> bool:
         """Evaluate a trial and narrow the search. Return whether it violated a safety property."""
         expectations = self._recorder.summary.expectations
-        said = expectations[self._first :]
+        results = expectations[self._first :]
         late = next(self._inconclusive.slow_generators(self._phases.measured_blocks), "")
         del expectations[self._first :]
         for block in self._phases.measured_blocks:
@@ -116,7 +116,7 @@ class LargestSearch(AsyncIterator[Expr]):
         self._thresholds.clear()
         violations = [
             each
-            for each in said
+            for each in results
             if each.result is Result.FAILED
             and each.concern is Concern.SAFETY
             and id(each) not in thresholds
@@ -124,10 +124,10 @@ class LargestSearch(AsyncIterator[Expr]):
         for each in violations:
             each.measured = f"at {self._name} = {self._shown(self._values[place])}: {each.measured}"
         expectations += violations
-        result, because = _result(said, late)
+        result, because = _result(results, late)
         if result is Result.FAILED and self._backlog:
             result, because = Result.INCONCLUSIVE, f"{because}, but {self._backlog}"
-        self._tried[place] = SearchTrial(self._values[place], result, because, said)
+        self._trials[place] = SearchTrial(self._values[place], result, because, results)
         if result is Result.PASSED:
             self._holds = place
         else:
@@ -135,7 +135,7 @@ class LargestSearch(AsyncIterator[Expr]):
         return bool(violations)
 
     def _conclude(self) -> None:
-        beyond = self._tried.get(self._beyond)
+        beyond = self._trials.get(self._beyond)
         best = None if self._holds < 0 else self._values[self._holds]
         found = "none holds" if best is None else f"the largest {self._name} is {self._shown(best)}"
         result = Result.PASSED if best is not None else Result.FAILED
@@ -150,16 +150,16 @@ class LargestSearch(AsyncIterator[Expr]):
         data = {
             "value": best,
             "unit": self._unit,
-            "samples": len(self._tried),
+            "samples": len(self._trials),
             "better": "higher",
             "name": self._name,
-            "tried": [self._tried[place].data() for place in sorted(self._tried)],
+            "tried": [self._trials[place].data() for place in sorted(self._trials)],
         }
         wanted = f"one of {len(self._values):,} values for which the block holds"
         verdict = Verdict(result, found, wanted, (), data)
         self._recorder.record_expectation(self._spot, self._words, verdict, Concern.SERVICE)
-        said = self._recorder.summary.expectations[-1]
-        said.text = said.text.removesuffix("{").rstrip()
+        results = self._recorder.summary.expectations[-1]
+        results.text = results.text.removesuffix("{").rstrip()
 
     def _shown(self, value: float) -> str:
         return show_literal(value, self._unit) if self._unit else scalar_text(value)
@@ -170,18 +170,18 @@ def _ordered(found: Any, words: str) -> Sequence[float]:
     if isinstance(found, Range):
         return range(math.ceil(found.low), math.floor(found.high) + 1)
     values = list(found)
-    if strange := [v for v in values if isinstance(v, bool) or not isinstance(v, int | float)]:
-        raise StepFailed(f"{words}: {strange[0]!r} is not a number")
+    if invalid := [v for v in values if isinstance(v, bool) or not isinstance(v, int | float)]:
+        raise StepFailed(f"{words}: {invalid[0]!r} is not a number")
     return sorted(set(values))
 
 
-def _result(said: Sequence[ExpectationSummary], late: str) -> tuple[Result, str]:
+def _result(results: Sequence[ExpectationSummary], late: str) -> tuple[Result, str]:
     """Return the combined result of a trial's expectations, with the reason unless it passed."""
     for result in (Result.FAILED, Result.INCONCLUSIVE):
         if result is Result.INCONCLUSIVE and late:
             return result, late
-        if found := next((each for each in said if each.result is result), None):
+        if found := next((each for each in results if each.result is result), None):
             return result, found.measured
-    if not said:
+    if not results:
         return Result.INCONCLUSIVE, "the block evaluated no expectation"
     return Result.PASSED, ""

@@ -35,7 +35,7 @@ MAX_SHRINK_SECONDS = 30.0
 @dataclass(frozen=True, slots=True)
 class Failure:
     value: Any
-    said: str
+    message: str
     """The expectation or step that failed."""
     evidence: list[str]
 
@@ -58,10 +58,10 @@ class Trials(AsyncIterator["Trial"]):
         self._wanted = wanted
         self._source: GeneratorClient | None = None
         self._tried = 0
-        self._held: list[Any] = []
+        self._passed: list[Any] = []
         """The values that passed before the first failure."""
         self._failed: list[Failure] = []
-        self._unsure = ""
+        self._inconclusive = ""
         """The reason why a trial was inconclusive."""
         self._since = 0.0
         """The time of the first failure."""
@@ -76,7 +76,7 @@ class Trials(AsyncIterator["Trial"]):
         return self
 
     async def __anext__(self) -> Trial:
-        if self._failed and self._held and not self._checks:
+        if self._failed and self._passed and not self._checks:
             return self._check()
         if not self._over and (found := await self._next()):
             return Trial(self, self._recorder, found[0])
@@ -91,38 +91,38 @@ class Trials(AsyncIterator["Trial"]):
             self._source = GeneratorClient(self.name, self._wanted, self._config, self._world)
         try:
             return [] if self._is_enough() else await self._source.next()
-        except BaseException as trouble:
+        except BaseException as error:
             # An error while shrinking does not invalidate the failure.
-            if self._failed and isinstance(trouble, CannotRun):
+            if self._failed and isinstance(error, CannotRun):
                 return []
             self._source.close()
             raise
 
     def _check(self) -> Trial:
         self._checks, self._checking = self._checks + 1, True
-        return Trial(self, self._recorder, self._held[0])
+        return Trial(self, self._recorder, self._passed[0])
 
-    def note(self, value: Any, failure: Failure | None, unsure: str) -> None:
+    def note(self, value: Any, failure: Failure | None, inconclusive: str) -> None:
         """Record the result of a trial."""
         assert self._source is not None
         if self._checking:
             self._checking, self._changed = False, failure
-            if failure is not None and (self._over or failure.said == self._failed[0].said):
+            if failure is not None and (self._over or failure.message == self._failed[0].message):
                 self._over = True
                 del self._failed[1:]
             return
-        if failure and self._changed and failure.said != self._failed[0].said:
+        if failure and self._changed and failure.message != self._failed[0].message:
             failure = None
         self._tried += 1
         if failure is not None:
             self._since = self._since if self._failed else self._world.now()
             self._failed.append(failure)
-        elif not self._failed and not unsure:
-            self._held.append(value)
-        self._unsure = self._unsure or unsure
+        elif not self._failed and not inconclusive:
+            self._passed.append(value)
+        self._inconclusive = self._inconclusive or inconclusive
         self._source.answer(held=failure is None)
 
-    def give_up(self, value: Any) -> None:
+    def abort(self, value: Any) -> None:
         """Stop the trials because an unrelated error has ended the scenario."""
         assert self._source is not None
         self._source.close()
@@ -142,35 +142,37 @@ class Trials(AsyncIterator["Trial"]):
         self._source.close()
         data: dict[str, Any] = {"samples": self._tried}
         evidence: list[str] = []
-        result = Result.INCONCLUSIVE if self._unsure else Result.PASSED
-        said = self._unsure or f"it holds for {self._tried:,} value{'s' * (self._tried != 1)}"
+        result = Result.INCONCLUSIVE if self._inconclusive else Result.PASSED
+        message = (
+            self._inconclusive or f"it holds for {self._tried:,} value{'s' * (self._tried != 1)}"
+        )
         if self._failed:
             # Each failing value is simpler than the previous one.
             simplest = self._failed[-1]
             result = Result.FAILED
-            said = self._told(simplest)
+            message = self._describe(simplest)
             evidence = [*simplest.evidence, *self._how_found()]
             data |= {"simplest": simplest.value, "first": self._failed[0].value}
         wanted = f"what the block expects, for each of {self._wanted['count']:,} values"
-        verdict = Verdict(result, said, wanted, tuple(evidence), data)
+        verdict = Verdict(result, message, wanted, tuple(evidence), data)
         self._recorder.record_expectation(self._spot, f"for {self.name} in values", verdict)
         line = self._recorder.summary.expectations[-1]
         line.text = line.text.removesuffix("{").rstrip()
 
     def _how_found(self) -> list[str]:
-        found = [f"it is the first that fails; {len(self._held):,} held before it"]
+        found = [f"it is the first that fails; {len(self._passed):,} held before it"]
         if len(self._failed) > 1:
-            first = self._told(self._failed[0])
+            first = self._describe(self._failed[0])
             found = [f"the simplest of {len(self._failed):,} that fail", f"the first: {first}"]
         if self._changed is not None:
             found.append(
                 "answers depend on what was sent before; a value that held was tried again:"
-                f" {self._told(self._changed)}"
+                f" {self._describe(self._changed)}"
             )
         return found
 
-    def _told(self, failure: Failure) -> str:
-        return f"with {self.name} = {show(failure.value)} {failure.said}"
+    def _describe(self, failure: Failure) -> str:
+        return f"with {self.name} = {show(failure.value)} {failure.message}"
 
 
 class Trial:
@@ -192,35 +194,35 @@ class Trial:
     async def __aexit__(
         self,
         kind: type[BaseException] | None,
-        trouble: BaseException | None,
+        error: BaseException | None,
         trace: TracebackType | None,
     ) -> bool:
 
         self._recorder.quiet = False
         expectations = self._recorder.summary.expectations
-        said = expectations[self._first :]
+        message = expectations[self._first :]
         del expectations[self._first :]
-        if trouble is not None and not isinstance(trouble, StepFailed | Inconclusive):
-            self._trials.give_up(self._value)
+        if error is not None and not isinstance(error, StepFailed | Inconclusive):
+            self._trials.abort(self._value)
             return False
-        unsure = (
-            trouble.message
-            if isinstance(trouble, Inconclusive)
-            else _first(said, Result.INCONCLUSIVE)
+        inconclusive = (
+            error.message
+            if isinstance(error, Inconclusive)
+            else _first(message, Result.INCONCLUSIVE)
         )
-        self._trials.note(self._value, self._failure(said, trouble), unsure)
+        self._trials.note(self._value, self._failure(message, error), inconclusive)
         return True
 
     def _failure(
-        self, said: list[ExpectationSummary], trouble: BaseException | None
+        self, message: list[ExpectationSummary], error: BaseException | None
     ) -> Failure | None:
-        broken = next((each for each in said if each.result is Result.FAILED), None)
+        broken = next((each for each in message if each.result is Result.FAILED), None)
         if broken is not None:
             return Failure(self._value, broken.measured, [broken.text, *broken.evidence])
-        if isinstance(trouble, StepFailed):
-            return Failure(self._value, trouble.message, [])
+        if isinstance(error, StepFailed):
+            return Failure(self._value, error.message, [])
         return None
 
 
-def _first(said: list[ExpectationSummary], result: Result) -> str:
-    return next((each.measured for each in said if each.result is result), "")
+def _first(message: list[ExpectationSummary], result: Result) -> str:
+    return next((each.measured for each in message if each.result is result), "")

@@ -73,14 +73,14 @@ class Interpreter:
         self._blocks = blocks
         self._searches = searches
         self._monitors: list[tuple[InvariantMonitor, asyncio.Task[None]]] = []
-        self._performer = self._injectors()
+        self._injector = self._injectors()
 
-    async def judge_monitors(self) -> None:
+    async def check_invariants(self) -> None:
         """Evaluate the `always` and `never` statements one last time and record their verdicts."""
         for monitor, task in self._monitors:
             await monitor.once()
             task.cancel()
-            monitor.judge()
+            monitor.record_verdict()
         await asyncio.gather(*(task for _, task in self._monitors), return_exceptions=True)
         self._monitors.clear()
 
@@ -101,7 +101,7 @@ class Interpreter:
 
     async def do(self, action: Action) -> None:
         self._recorder.emit_step(action.location or caller_location(), action.describe())
-        await self._performer.perform(action)
+        await self._injector.perform(action)
 
     # --- steps ---------------------------------------------------------------------------------
 
@@ -151,11 +151,11 @@ class Interpreter:
         retransmit: Any = None,
         after_ready: Callable[[Expr], Any] | None = None,
     ) -> Cluster:
-        made = declarations.cluster(
+        declared = declarations.cluster(
             name, *members, set=set, links=links, retransmit=retransmit, after_ready=after_ready
         )
-        await self._launcher.launch([made])
-        return made
+        await self._launcher.launch([declared])
+        return declared
 
     async def wait(self, seconds: Any) -> None:
         await self._steps.wait(seconds)
@@ -204,9 +204,9 @@ class Interpreter:
     async def when(self, condition: Any) -> bool:
         found = await self._conditions.sample_now(condition)
         if found.holds is None:
-            told = "; ".join(evidence(found))
+            seen = "; ".join(evidence(found))
             raise (Inconclusive if found.unseen else StepFailed)(
-                f"the condition of `when` could not be evaluated: {told}"
+                f"the condition of `when` could not be evaluated: {seen}"
             )
         return found.holds
 

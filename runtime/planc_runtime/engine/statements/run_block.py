@@ -66,7 +66,7 @@ class BlockTasks:
         self._done = 0
         self._progress = asyncio.Event()
         self.group: asyncio.TaskGroup | None = None
-        self.performer: FaultInjector = self._injectors(self.spawn, until)
+        self.injector: FaultInjector = self._injectors(self.spawn, until)
 
     def spawn(self, work: Coroutine[Any, Any, None]) -> None:
         assert self.group is not None
@@ -78,7 +78,7 @@ class BlockTasks:
         await asyncio.sleep(begin)
         for action, entry in zip(actions, entries, strict=True):
             self._recorder.emit_step(action.location, action.describe())
-            await self.performer.perform(action, entry)
+            await self.injector.perform(action, entry)
         self._done += 1
         self._progress.set()
 
@@ -141,7 +141,7 @@ class BlockRunner:
         With `until`, the block ends when that condition holds, and raises an error if it never
         does.
         """
-        made = {w: await self._workload_values.values_for(w, seconds, rate) for w in workloads}
+        values = {w: await self._workload_values.values_for(w, seconds, rate) for w in workloads}
         begun = len(self._oplog.history)
         monitors = [self._conditions.monitor(*each) for each in block.conditions]
         running = BlockTasks(
@@ -159,12 +159,12 @@ class BlockRunner:
                 for monitor in monitors:
                     running.spawn(monitor.watch())
                 for begin, actions in block.planned:
-                    entries = [running.performer.plan(action) for action in actions]
+                    entries = [running.injector.plan(action) for action in actions]
                     running.spawn(running.at(begin, actions, entries))
                 loads = [
                     group.create_task(
                         self._load_runner.drive_workload(
-                            w, seconds=seconds, rate=rate, until=reached, generated=made[w]
+                            w, seconds=seconds, rate=rate, until=reached, generated=values[w]
                         )
                     )
                     for w in workloads
@@ -176,35 +176,35 @@ class BlockRunner:
                 record.end = self._context.now()
                 for monitor in monitors:
                     await monitor.once()
-                self._cut_off(running.performer, record, early=until is not None)
+                self._cut_off(running.injector, record, early=until is not None)
                 running.stop()
                 # Operations that are still in flight complete against a healed system.
-                await uninterruptible(running.performer.heal_opened())
+                await uninterruptible(running.injector.heal_injected())
             record.loads = [task.result() for task in loads]
-        except BaseExceptionGroup as troubles:
-            raise first_error(troubles) from None
+        except BaseExceptionGroup as errors:
+            raise first_error(errors) from None
         finally:
             record.end = record.end or self._context.now()
             self._phases.blocks.append(record)
             self._oplog.history.merge(self._oplog.unmerged)
             self._oplog.unmerged.clear()
-            for workload in filter(made.get, workloads):
+            for workload in filter(values.get, workloads):
                 self._recorder.summary.remarks += remarks(
                     workload, self._oplog.history.operations[begun:]
                 )
             for monitor in monitors:
-                monitor.judge()
-            await uninterruptible(running.performer.heal_opened())
+                monitor.record_verdict()
+            await uninterruptible(running.injector.heal_injected())
         if missed is not None:
             raise missed
 
-    def _cut_off(self, performer: FaultInjector, record: BlockRecord, *, early: bool) -> None:
+    def _cut_off(self, injector: FaultInjector, record: BlockRecord, *, early: bool) -> None:
         """Report the statements that the end of the block leaves unexecuted."""
-        entries = performer.entries
+        entries = injector.entries
         if early:
             advice = "move it earlier, or use `run ... for` with a fixed duration"
             # Other blocks state their own length, and so how long their faults can last.
-            entries = [*entries, *performer.durations]
+            entries = [*entries, *injector.durations]
         else:
             advice = "move it earlier, or make the block longer"
         ended = f"its block ended after {round(record.end - record.start, 2):g} s"

@@ -114,11 +114,11 @@ class StepRunner:
         reply = await self._executor.call(first, rest[0], rest[1:], on, must=must, origin=origin)
         beside = {**reply.fields, "outcome": reply.outcome.value, "error": reply.error}
         if why := why_unsent(first, reply, self._faults):
-            agenda, text = self._recorder.pending, step.describe()
-            entry = agenda.omit(
+            pending, text = self._recorder.pending, step.describe()
+            entry = pending.omit(
                 step.location, text, f"`{text}` was never sent: {why}; {UNSENT_HELP}"
             )
-            acknowledge = partial(agenda.discard, entry)
+            acknowledge = partial(pending.discard, entry)
             return UnsentResult(None, None, step.location, beside, acknowledge=acknowledge)
         if is_not_found(first, rest[0], reply):
             assume = partial(self._executor.assume_absent, first, rest[0], reply)

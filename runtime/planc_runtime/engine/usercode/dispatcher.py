@@ -35,7 +35,7 @@ from planc_runtime.plan.entities import Service
 from planc_runtime.plan.library_loader import folders_of
 from planc_runtime.plan.scenario_requirements import requirements_of
 
-_TALKATIVE = {"PYTHONUNBUFFERED": "1", "PYTHONFAULTHANDLER": "1"}
+_WORKER_ENV = {"PYTHONUNBUFFERED": "1", "PYTHONFAULTHANDLER": "1"}
 """These settings preserve the worker's output and stack trace if it crashes."""
 _START = (
     "import json, sys; sys.path[:] = json.loads(sys.argv.pop(1));"
@@ -57,22 +57,22 @@ class UserCode:
         self._recorder = recorder
         self._oplog = oplog
         self._overload = overload
-        self._away = isinstance(self._topology.world, CanExec)
+        self._uses_workers = isinstance(self._topology.world, CanExec)
         """True if user code runs in worker processes."""
-        self._expected = False
+        self._prepared = False
         """True once the world has been prepared for user code in this process."""
-        self._doors: dict[tuple[str, int], asyncio.Task[WorkerClient]] = {}
+        self._workers: dict[tuple[str, int], asyncio.Task[WorkerClient]] = {}
         self._drivers: set[tuple[WorkerClient, str]] = set()
         self._folders: dict[tuple[str | Sequence[str], ...], list[Path]] = {}
         """Cache of search paths, because a status function needs one at every poll."""
 
-    def _here(self) -> None:
+    def _prepare_in_process(self) -> None:
         """Prepare the world for user code that runs in this process."""
-        if not self._expected and isinstance(self._topology.world, RunsUserCodeInProcess):
+        if not self._prepared and isinstance(self._topology.world, RunsUserCodeInProcess):
             self._topology.world.prepare_user_code()
-        self._expected = True
+        self._prepared = True
 
-    async def look_over(self, services: Iterable[Service]) -> None:
+    async def import_all(self, services: Iterable[Service]) -> None:
         """Import all user code that a scenario and its services name. Raises CannotRun."""
         named = requirements_of(self._config.declaration.body)
         for client in named.clients:
@@ -98,10 +98,10 @@ class UserCode:
     ) -> None:
         """Import one reference in the process that will run it."""
         if isinstance(self._topology.world, CanExec):
-            door = await self._door(host)
-            await door.ask("find", reference, _texts(folders), operations, doing=reference)
+            worker = await self._worker(host)
+            await worker.ask("find", reference, _texts(folders), operations, doing=reference)
             return
-        self._here()
+        self._prepare_in_process()
         if operations is None:
             load_reference(reference, folders)
         else:
@@ -114,29 +114,29 @@ class UserCode:
         CannotRun.
         """
         folders = self.folders(folder)
-        if not self._away:
-            self._here()
+        if not self._uses_workers:
+            self._prepare_in_process()
             return await call_function(reference, arguments, folders)
-        door = await self._door(host)
+        worker = await self._worker(host)
         what = (reference, list(arguments), _texts(folders))
         try:
-            return await door.ask("call", HOST.get(), *what, doing=f"python {reference}")
+            return await worker.ask("call", HOST.get(), *what, doing=f"python {reference}")
         except NoResponse as cancelled:
             raise StepFailed(f"python {reference}: {cancelled}") from None
 
-    async def judge(
+    async def check_history(
         self, prop: str, history: History, reference: str, folders: Sequence[Path]
     ) -> Verdict | None:
         """Check a history with a user-defined model in a worker. Return None if there are no
         workers.
         """
         if not isinstance(self._topology.world, CanExec):
-            self._here()
+            self._prepare_in_process()
             return None
-        door = await self._door(TESTER)
-        chance = self._config.rng("power", prop).getrandbits(64)
-        what = (prop, history, reference, _texts(folders), chance)
-        verdict: Verdict = await door.ask("judge", *what, doing=f"the model {reference}")
+        worker = await self._worker(TESTER)
+        seed = self._config.rng("power", prop).getrandbits(64)
+        what = (prop, history, reference, _texts(folders), seed)
+        verdict: Verdict = await worker.ask("check_history", *what, doing=f"the model {reference}")
         return verdict
 
     def client(
@@ -155,54 +155,54 @@ class UserCode:
             if spec.over == "sql":
                 lacking = "its network is simulated, and a SQL driver opens real connections"
                 raise NotSupported(self._topology.world.name, "run SQL", help=lacking)
-            self._here()
+            self._prepare_in_process()
             return replace(spec, python=load_client(reference, folders, spec.operations))
-        door = partial(self._door, host, part)
+        worker = partial(self._worker, host, part)
         if spec.over != "sql":
             return replace(
-                spec, wire=lambda of: RemoteTransport(of, reference, _texts(folders), door)
+                spec, wire=lambda of: RemoteTransport(of, reference, _texts(folders), worker)
             )
-        door = partial(self._door_with, reference, folders, host, part)
+        worker = partial(self._worker_with, reference, folders, host, part)
         return replace(
             spec,
             driver=reference.partition(":")[0],
             wire=lambda of: SqlTransport(
-                of, RemoteTransport(driver_of(of), DRIVER, _texts(folders), door)
+                of, RemoteTransport(driver_of(of), DRIVER, _texts(folders), worker)
             ),
         )
 
     async def close(self) -> None:
         """Stop the worker processes, including any calls in progress."""
-        doors, self._doors = self._doors, {}
+        doors, self._workers = self._workers, {}
         for opening in doors.values():
             if opening.done() and opening.exception() is None:
                 await opening.result().close()
             else:
                 opening.cancel()
 
-    async def _door(self, host: str, part: int = 0) -> WorkerClient:
+    async def _worker(self, host: str, part: int = 0) -> WorkerClient:
         """Return the client of a worker process, starting the process on first use."""
-        opening = self._doors.get((host, part))
+        opening = self._workers.get((host, part))
         if opening is None or (opening.done() and _is_lost(opening)):
-            opening = self._doors[host, part] = asyncio.create_task(self._open(host, part))
+            opening = self._workers[host, part] = asyncio.create_task(self._open(host, part))
         return await asyncio.shield(opening)
 
-    async def _door_with(
+    async def _worker_with(
         self, driver: str, folders: Sequence[Path], host: str, part: int
     ) -> WorkerClient:
         """Return the client of a worker process that has imported a SQL driver."""
-        door = await self._door(host, part)
-        if (door, driver) not in self._drivers:
-            await door.ask("find", driver, _texts(folders), None, doing=driver)
-            self._drivers.add((door, driver))
-        return door
+        worker = await self._worker(host, part)
+        if (worker, driver) not in self._drivers:
+            await worker.ask("find", driver, _texts(folders), None, doing=driver)
+            self._drivers.add((worker, driver))
+        return worker
 
     async def _open(self, host: str, part: int) -> WorkerClient:
         world = self._topology.world
         assert isinstance(world, CanExec)
         name = f"{host}-{part + 1}" if part else host
         log = self._config.folder.absolute() / "logs" / f"python-of-{name}.log"
-        door = WorkerClient(
+        worker = WorkerClient(
             name,
             log,
             self._oplog.history,
@@ -214,11 +214,11 @@ class UserCode:
         async def begin(path: str) -> WorkerProcess:
             argv = (sys.executable, "-P", "-c", _START, json.dumps(sys.path), path)
             place = str((self._config.folder / FILES).absolute())
-            env = {**_TALKATIVE, FILES_VARIABLE: place}
+            env = {**_WORKER_ENV, FILES_VARIABLE: place}
             return await world.exec_command(host, HostCommand(argv, log, env=env))
 
-        await door.open(self._config.folder, begin, world.open_socket_channel())
-        return door
+        await worker.open(self._config.folder, begin, world.open_socket_channel())
+        return worker
 
     def folders(self, first: str = "") -> Sequence[Path]:
         """Return where the author's modules lie, of those of one name the first one's first.

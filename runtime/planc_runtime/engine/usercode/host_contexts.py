@@ -18,31 +18,31 @@ class HostContext:
     that C code creates. C code that is called from the event loop uses the worker's own host.
     """
 
-    def __init__(self, name: str, lead: Callable[[], None] | None = None) -> None:
+    def __init__(self, name: str, initializer: Callable[[], None] | None = None) -> None:
         self.context = contextvars.copy_context()
         self._name = name
-        self._lead = lead
+        self._initializer = initializer
 
     def thread(self) -> Executor:
         return self.threads(1)
 
-    def threads(self, most: int) -> Executor:
-        return ThreadPoolExecutor(most, self._name, self._lead)
+    def threads(self, max_threads: int) -> Executor:
+        return ThreadPoolExecutor(max_threads, self._name, self._initializer)
 
 
 class HostContexts:
     """Factory of host contexts. Without a descriptor for the test network, all share one host."""
 
-    def __init__(self, own: str, line: int | None) -> None:
+    def __init__(self, own: str, descriptor: int | None) -> None:
         self._own = own
-        self._line = None if line is None else NetnsClient(socket.socket(fileno=line))
-        if self._line is not None:
+        self._netns = None if descriptor is None else NetnsClient(socket.socket(fileno=descriptor))
+        if self._netns is not None:
             socket_factory.SocketPatch().__enter__()
 
     def of(self, host: str) -> HostContext:
-        if self._line is None or host in ("", self._own):
+        if self._netns is None or host in ("", self._own):
             return HostContext(host)
-        seat = socket_factory.NetnsSocketFactory(self._line, host)
+        seat = socket_factory.NetnsSocketFactory(self._netns, host)
         place = HostContext(host, seat.lead_thread)
         place.context.run(socket_factory.use_factory, seat)
         return place

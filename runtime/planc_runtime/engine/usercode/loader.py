@@ -39,16 +39,16 @@ def load_reference(reference: str, folders: Sequence[Path]) -> Any:
 
 def load_client(reference: str, folders: Sequence[Path], operations: Collection[str]) -> Any:
     """Return a client class. Also raises CannotRun if the class lacks an operation."""
-    made = load_reference(reference, folders)
+    factory = load_reference(reference, folders)
     # The methods of a factory function, or of a class with __getattr__, cannot be checked.
-    told = isinstance(made, type) and not hasattr(made, "__getattr__")
-    missing = [name for name in operations if not callable(getattr(made, name, None))]
-    if told and missing:
+    is_plain_class = isinstance(factory, type) and not hasattr(factory, "__getattr__")
+    missing = [name for name in operations if not callable(getattr(factory, name, None))]
+    if is_plain_class and missing:
         raise CannotRun(
             f"the client {reference} has no method {missing[0]!r}",
             help="each operation that the plan declares must be a method of the class",
         )
-    return made
+    return factory
 
 
 async def call_function(reference: str, arguments: Sequence[Any], folders: Sequence[Path]) -> Any:
@@ -57,19 +57,19 @@ async def call_function(reference: str, arguments: Sequence[Any], folders: Seque
     try:
         result = function(*arguments)
         return await result if inspect.isawaitable(result) else result
-    except Exception as trouble:
-        raise error_for(reference, trouble) from trouble
+    except Exception as error:
+        raise error_for(reference, error) from error
 
 
-def error_for(reference: str, trouble: Exception) -> PlancError:
+def error_for(reference: str, error: Exception) -> PlancError:
     """Translate an exception of a user function into the error that the scenario reports."""
-    if isinstance(trouble, SkipTest):
-        return NotInstalled(str(trouble), help="")
-    if isinstance(trouble, AssertionError):
-        where = user_code_location(trouble)
-        said = f"{trouble or 'an assertion failed'}" + (f" ({where})" if where else "")
-        return StepFailed(f"python {reference}: {said}")
-    return StepFailed(f"python {reference} raised {describe_exception(trouble)}")
+    if isinstance(error, SkipTest):
+        return NotInstalled(str(error), help="")
+    if isinstance(error, AssertionError):
+        where = user_code_location(error)
+        message = f"{error or 'an assertion failed'}" + (f" ({where})" if where else "")
+        return StepFailed(f"python {reference}: {message}")
+    return StepFailed(f"python {reference} raised {describe_exception(error)}")
 
 
 def _import(name: str, folders: Sequence[Path]) -> ModuleType:
@@ -94,17 +94,17 @@ def _import(name: str, folders: Sequence[Path]) -> ModuleType:
             raise CannotRun(
                 f"there is no module {name!r}", help=f"the search path was {where}"
             ) from None
-        way = f"is it installed? `pip install {missing.name}`" if missing.name else ""
-        raise CannotRun(_import_failure(name, missing), help=way) from missing
-    except (Exception, SystemExit) as trouble:
-        raise CannotRun(_import_failure(name, trouble)) from trouble
+        fix = f"is it installed? `pip install {missing.name}`" if missing.name else ""
+        raise CannotRun(_import_failure(name, missing), help=fix) from missing
+    except (Exception, SystemExit) as error:
+        raise CannotRun(_import_failure(name, error)) from error
     finally:
         for path in paths:
             sys.path.remove(path)
 
 
-def _import_failure(name: str, trouble: BaseException) -> str:
-    return f"the module {name!r} cannot be imported: {describe_exception(trouble)}"
+def _import_failure(name: str, error: BaseException) -> str:
+    return f"the module {name!r} cannot be imported: {describe_exception(error)}"
 
 
 def _belongs_elsewhere(module: ModuleType, top: str, folders: Sequence[Path]) -> bool:

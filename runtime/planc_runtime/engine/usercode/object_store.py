@@ -25,11 +25,11 @@ _MAX_REPR = 300
 class ObjectStore:
     def __init__(self) -> None:
         self._history = History()
-        self._kept: list[Any] = []
+        self._objects: list[Any] = []
         self.names = {
             history_ref.__name__: lambda: self._history,
             operation_ref.__name__: self._history.operations.__getitem__,
-            object_ref.__name__: self._kept.__getitem__,
+            object_ref.__name__: self._objects.__getitem__,
         }
 
     def learn(self, operations: Sequence[tuple[Any, ...]]) -> None:
@@ -58,9 +58,9 @@ class ObjectStore:
             return serialization.reduce_data(thing)
         if (same := serialization.reduce_to_builtin(thing)) is not None:
             return same
-        self._kept.append(thing)
+        self._objects.append(thing)
         kind = type(thing).__name__
-        return RemoteObject, (len(self._kept) - 1, kind, _safe_repr(thing))
+        return RemoteObject, (len(self._objects) - 1, kind, _safe_repr(thing))
 
     def _is_ours(self, operation: Operation) -> bool:
         known = 0 <= operation.index < len(self._history)

@@ -26,22 +26,22 @@ class RemoteTransport:
         spec: ClientSpec,
         reference: str,
         folders: Sequence[str],
-        door: Callable[[], Awaitable[WorkerClient]],
+        worker: Callable[[], Awaitable[WorkerClient]],
     ) -> None:
         self._spec = spec
         self._reference = reference
         self._folders = folders
-        self._enter = door
-        self._door: WorkerClient | None = None
+        self._get_worker = worker
+        self._worker: WorkerClient | None = None
         self._number = next(_numbers)
         self.sent = False
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
         self.sent = False
-        door = self._door or await self._begin()
+        worker = self._worker or await self._register()
         self.sent = True
         arguments = [scope[name] for name in operation.parameters]
-        outcome, value, error = await door.ask(
+        outcome, value, error = await worker.ask(
             "ask",
             self._number,
             _plain(endpoint),
@@ -53,26 +53,26 @@ class RemoteTransport:
 
     async def prepare(self, endpoint: Endpoint) -> None:
         """Create the client object for a node ahead of its first operation."""
-        door = self._door or await self._begin()
-        await door.ask("prepare", self._number, _plain(endpoint), doing=self._spec.name)
+        worker = self._worker or await self._register()
+        await worker.ask("prepare", self._number, _plain(endpoint), doing=self._spec.name)
 
     async def drop(self, endpoint: Endpoint) -> None:
-        if self._door is not None:
-            await self._door.ask("drop", self._number, _plain(endpoint))
+        if self._worker is not None:
+            await self._worker.ask("drop", self._number, _plain(endpoint))
 
     async def close(self) -> None:
-        door, self._door = self._door, None
-        if door is not None and door.lost is None:
-            await door.ask("close", self._number, doing=f"the close of {self._spec.name}")
+        worker, self._worker = self._worker, None
+        if worker is not None and worker.lost is None:
+            await worker.ask("close", self._number, doing=f"the close of {self._spec.name}")
 
-    async def _begin(self) -> WorkerClient:
+    async def _register(self) -> WorkerClient:
         """Register this client with the worker, on the host of the current context."""
-        door = await self._enter()
+        worker = await self._get_worker()
         shapes = {name: shape.parameters for name, shape in self._spec.operations.items()}
         where = (HOST.get(), self._reference, self._folders)
-        await door.ask("client", self._number, self._spec.name, *where, shapes)
-        self._door = door
-        return door
+        await worker.ask("client", self._number, self._spec.name, *where, shapes)
+        self._worker = worker
+        return worker
 
 
 def _plain(endpoint: Endpoint) -> tuple[Any, ...]:

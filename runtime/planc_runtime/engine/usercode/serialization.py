@@ -109,8 +109,8 @@ def _is_known(module: str, name: str) -> bool:
 
 def is_data(thing: Any) -> bool:
     """Return whether the other process can reconstruct this object or import this class."""
-    made = thing if isinstance(thing, type | FunctionType) else type(thing)
-    return _is_known(made.__module__, made.__qualname__)
+    definition = thing if isinstance(thing, type | FunctionType) else type(thing)
+    return _is_known(definition.__module__, definition.__qualname__)
 
 
 def reduce_data(thing: Any) -> Any:

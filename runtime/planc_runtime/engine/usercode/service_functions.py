@@ -8,9 +8,9 @@ from planc_runtime.plan.requests import Python
 
 def probe_functions(service: Service) -> list[str]:
     """Return the references of a service's readiness, status and metrics functions."""
-    questions = (
+    probes = (
         service.ready and service.ready.probe,
         service.status and service.status.request,
         service.metrics and service.metrics.request,
     )
-    return [question.reference for question in questions if isinstance(question, Python)]
+    return [probe.reference for probe in probes if isinstance(probe, Python)]

@@ -51,39 +51,39 @@ class HostExecutor(NamedTuple):
 
 
 class Worker(asyncio.Protocol):
-    def __init__(self, places: HostContexts) -> None:
-        self._places = places
-        self._shelf = ObjectStore()
+    def __init__(self, hosts: HostContexts) -> None:
+        self._hosts = hosts
+        self._store = ObjectStore()
         self._frames = serialization.Frames()
-        self._hands: dict[int, HostedClient] = {}
+        self._clients: dict[int, HostedClient] = {}
         self._tasks: dict[int, asyncio.Task[None]] = {}
-        self._rooms: dict[str, HostExecutor] = {}
+        self._executors: dict[str, HostExecutor] = {}
         self._transport: asyncio.Transport | None = None
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         assert isinstance(transport, asyncio.Transport)
         self._transport = transport
 
-    def connection_lost(self, trouble: Exception | None) -> None:
+    def connection_lost(self, error: Exception | None) -> None:
         os._exit(0)
 
     def data_received(self, data: bytes) -> None:
         for frame in self._frames.feed(data):
-            number, what, *arguments = serialization.unpack(frame, self._shelf.names)
+            number, what, *arguments = serialization.unpack(frame, self._store.names)
             if what == "cancel":
                 if (task := self._tasks.get(number)) is not None:
                     task.cancel()
             elif what == "history":
-                self._shelf.learn(*arguments)
+                self._store.learn(*arguments)
             else:
                 self._begin(number, what, arguments)
 
     def _begin(self, number: int, what: str, arguments: Sequence[Any]) -> None:
         context = None
         if what in ("ask", "prepare", "drop", "close"):
-            context = self._hands[arguments[0]].context
+            context = self._clients[arguments[0]].context
         elif what == "call":
-            context = self._room(arguments[0]).context
+            context = self._executor(arguments[0]).context
         work = getattr(self, f"_{what}")(*arguments)
         task = asyncio.get_running_loop().create_task(self._answer(number, work), context=context)
         self._tasks[number] = task
@@ -97,28 +97,28 @@ class Worker(asyncio.Protocol):
             answer = ("not sent", (str(refusal), refusal.word))
         except TimeoutError:
             answer = ("timeout", None)
-        except PlancError as trouble:
+        except PlancError as error:
             kinds = {CannotRun: "cannot", NotInstalled: "skip"}
-            kind = kinds.get(type(trouble), "failed")
-            answer = (kind, (trouble.message, trouble.help))
+            kind = kinds.get(type(error), "failed")
+            answer = (kind, (error.message, error.help))
         except Exception:
             answer = ("broken", traceback.format_exc())
         finally:
             self._tasks.pop(number, None)
-        self._say(number, *answer)
+        self._send(number, *answer)
 
-    def tell_strain(self, start: float, end: float) -> None:
+    def report_overload(self, start: float, end: float) -> None:
         """Report an overload of this process, which matters only if it runs clients."""
-        if self._hands:
-            self._say(0, "overload", (start, end))
+        if self._clients:
+            self._send(0, "overload", (start, end))
 
-    def _say(self, number: int, kind: str, value: Any) -> None:
+    def _send(self, number: int, kind: str, value: Any) -> None:
         assert self._transport is not None
         try:
-            data = serialization.pack((number, kind, value), self._shelf.reduce)
-        except Exception as trouble:
-            said = f"its result cannot be sent to planc: {type(trouble).__name__}: {trouble}"
-            data = serialization.pack((number, "failed", (said, "")), self._shelf.reduce)
+            data = serialization.pack((number, kind, value), self._store.reduce)
+        except Exception as error:
+            message = f"its result cannot be sent to planc: {type(error).__name__}: {error}"
+            data = serialization.pack((number, "failed", (message, "")), self._store.reduce)
         self._transport.write(data)
 
     # --- request handlers
@@ -127,17 +127,17 @@ class Worker(asyncio.Protocol):
         self, reference: str, folders: Sequence[str], operations: Sequence[str] | None
     ) -> None:
         """Import a reference, to verify that it exists."""
-        places = list(map(Path, folders))
+        hosts = list(map(Path, folders))
         if operations is None:
-            load_reference(reference, places)
+            load_reference(reference, hosts)
         else:
-            load_client(reference, places, operations)
+            load_client(reference, hosts, operations)
 
-    def _room(self, host: str) -> HostExecutor:
-        if host not in self._rooms:
-            place = self._places.of(host)
-            self._rooms[host] = HostExecutor(place.context, place.threads(_MAX_THREADS))
-        return self._rooms[host]
+    def _executor(self, host: str) -> HostExecutor:
+        if host not in self._executors:
+            place = self._hosts.of(host)
+            self._executors[host] = HostExecutor(place.context, place.threads(_MAX_THREADS))
+        return self._executors[host]
 
     async def _call(
         self, host: str, reference: str, arguments: Sequence[Any], folders: Sequence[str]
@@ -148,13 +148,15 @@ class Worker(asyncio.Protocol):
                 return await function(*arguments)
             run = copy_context().run
             loop = asyncio.get_running_loop()
-            result = await loop.run_in_executor(self._room(host).threads, run, function, *arguments)
+            result = await loop.run_in_executor(
+                self._executor(host).threads, run, function, *arguments
+            )
             return await result if asyncio.iscoroutine(result) else result
-        except Exception as trouble:
-            raise error_for(reference, trouble) from trouble
+        except Exception as error:
+            raise error_for(reference, error) from error
 
-    async def _judge(
-        self, prop: str, history: History, reference: str, folders: Sequence[str], chance: int
+    async def _check_history(
+        self, prop: str, history: History, reference: str, folders: Sequence[str], seed: int
     ) -> Verdict:
         """Check a history with a user-defined model, and analyze the power of the check."""
         from planc_runtime.checkers import HISTORY_CHECKS
@@ -165,7 +167,7 @@ class Worker(asyncio.Protocol):
 
         def check() -> Verdict:
             verdict = HISTORY_CHECKS[prop](history, options=options, budget=Budget())
-            return with_power(prop, verdict, history, options=options, rng=Random(chance))
+            return with_power(prop, verdict, history, options=options, rng=Random(seed))
 
         return await asyncio.get_running_loop().run_in_executor(None, check)
 
@@ -180,40 +182,40 @@ class Worker(asyncio.Protocol):
     ) -> None:
         """Register a client. It opens no connection before its first operation."""
         shapes = {op: OperationSpec(op, parameters) for op, parameters in operations.items()}
-        made = load_client(reference, list(map(Path, folders)), shapes)
-        spec = ClientSpec(name, "python", shapes, python=made)
-        place = self._places.of(host)
-        self._hands[number] = HostedClient(
+        factory = load_client(reference, list(map(Path, folders)), shapes)
+        spec = ClientSpec(name, "python", shapes, python=factory)
+        place = self._hosts.of(host)
+        self._clients[number] = HostedClient(
             shapes,
-            PythonTransport(spec, place.thread, lambda said: self._say(0, "error", said)),
+            PythonTransport(spec, place.thread, lambda message: self._send(0, "error", message)),
             place.context,
         )
 
     async def _ask(
         self, client: int, node: tuple[Any, ...], operation: str, arguments: Sequence[Any]
     ) -> tuple[str, Any, str | None]:
-        hand = self._hands[client]
-        shape = hand.operations[operation]
+        hosted = self._clients[client]
+        shape = hosted.operations[operation]
         scope = dict(zip(shape.parameters, arguments, strict=True))
-        reply = await hand.wire.ask(Endpoint(*node), shape, scope)
+        reply = await hosted.wire.ask(Endpoint(*node), shape, scope)
         return reply.outcome.value, reply.value, reply.error
 
     async def _prepare(self, client: int, node: tuple[Any, ...]) -> None:
-        await self._hands[client].wire.prepare(Endpoint(*node))
+        await self._clients[client].wire.prepare(Endpoint(*node))
 
     async def _drop(self, client: int, node: tuple[Any, ...]) -> None:
-        await self._hands[client].wire.drop(Endpoint(*node))
+        await self._clients[client].wire.drop(Endpoint(*node))
 
     async def _close(self, client: int) -> None:
-        await self._hands[client].wire.close()
-        del self._hands[client]
+        await self._clients[client].wire.close()
+        del self._clients[client]
 
 
-async def _serve(line: socket.socket, places: HostContexts) -> None:
+async def _serve(connection: socket.socket, hosts: HostContexts) -> None:
     loop = asyncio.get_running_loop()
-    _, workshop = await loop.connect_accepted_socket(lambda: Worker(places), line)
-    strain = OverloadMonitor(loop.time, busy_process, on_span=workshop.tell_strain)
-    strain.begin()
+    _, worker = await loop.connect_accepted_socket(lambda: Worker(hosts), connection)
+    overload = OverloadMonitor(loop.time, busy_process, on_span=worker.report_overload)
+    overload.begin()
     await asyncio.Event().wait()
 
 
@@ -222,10 +224,10 @@ def main() -> None:
     here = os.getcwd()
     # A socket address is limited to 107 bytes, so connect by a relative name.
     os.chdir(folder)
-    line = socket.socket(socket.AF_UNIX)
-    line.connect(name)
+    connection = socket.socket(socket.AF_UNIX)
+    connection.connect(name)
     os.chdir(here)
-    _, passed, _, _ = socket.recv_fds(line, 1, 1)
+    _, passed, _, _ = socket.recv_fds(connection, 1, 1)
     asyncio.run(
-        _serve(line, HostContexts(name.removesuffix(".sock"), passed[0] if passed else None))
+        _serve(connection, HostContexts(name.removesuffix(".sock"), passed[0] if passed else None))
     )

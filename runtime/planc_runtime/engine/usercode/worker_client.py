@@ -66,7 +66,7 @@ class HistorySync:
         self._open: list[int] = []
         self._last: Operation | None = None
 
-    def news(self) -> list[tuple[Any, ...]]:
+    def changes(self) -> list[tuple[Any, ...]]:
         """Return the fields of the operations that have started or completed since the last
         call.
         """
@@ -99,7 +99,7 @@ class WorkerClient(asyncio.Protocol):
     ) -> None:
         self._host = host
         self._log = log
-        self._told = HistorySync(history)
+        self._sync = HistorySync(history)
         self._names = {
             node_ref.__name__: node,
             operation_ref.__name__: history.operations.__getitem__,
@@ -107,9 +107,9 @@ class WorkerClient(asyncio.Protocol):
         }
         self._frames = serialization.Frames()
         self._numbers = itertools.count(1)
-        self._answers: dict[int, asyncio.Future[Any]] = {}
+        self._responses: dict[int, asyncio.Future[Any]] = {}
         self._doing: dict[int, str] = {}
-        self._spoken_of_history = False
+        self._references_history = False
         self._transport: asyncio.Transport | None = None
         self._process: WorkerProcess | None = None
         self._ended: asyncio.Task[None] | None = None
@@ -120,7 +120,7 @@ class WorkerClient(asyncio.Protocol):
         self._on_overload = on_overload
         """Receives the spans in which the worker was overloaded, on the event loop's clock."""
 
-    async def open(self, folder: Path, begin: StartProcess, seats: int | None) -> None:
+    async def open(self, folder: Path, begin: StartProcess, socket_channel: int | None) -> None:
         """Start the worker, which connects to a socket in `folder`. Raises CannotRun.
 
         `begin` starts the process with the socket's path as an argument. The optional descriptor is
@@ -136,13 +136,14 @@ class WorkerClient(asyncio.Protocol):
                 )
                 if not accepted.done():
                     raise CannotRun(
-                        "the worker process for the plan's Python did not start", help=self._words()
+                        "the worker process for the plan's Python did not start",
+                        help=self._describe_log(),
                     )
                 line, _ = accepted.result()
             finally:
                 accepted.cancel()
                 ended.cancel()
-        socket.send_fds(line, [b"!"], [] if seats is None else [seats])
+        socket.send_fds(line, [b"!"], [] if socket_channel is None else [socket_channel])
         await asyncio.get_running_loop().connect_accepted_socket(lambda: self, line)
         self._ended = asyncio.create_task(self._watch(self._process))
 
@@ -159,16 +160,16 @@ class WorkerClient(asyncio.Protocol):
             if not limit.expired():
                 raise
         if what == "find":
-            await self._give_up(f"the import of {doing} did not end within {_TIMEOUTS[what]:g} s")
+            await self._kill(f"the import of {doing} did not end within {_TIMEOUTS[what]:g} s")
         # A client object may block on the network while closing, which need not delay others.
-        return None if await self._answers_still() else await self._give_up(_STUCK)
+        return None if await self._is_responsive() else await self._kill(_STUCK)
 
     async def _ask(self, what: str, arguments: Sequence[Any], doing: str) -> Any:
         if self.lost is not None:
-            raise CannotRun(self.lost, help=self._words())
+            raise CannotRun(self.lost, help=self._describe_log())
         number = next(self._numbers)
         self._send(number, what, arguments)
-        answer = self._answers[number] = asyncio.get_running_loop().create_future()
+        answer = self._responses[number] = asyncio.get_running_loop().create_future()
         self._doing[number] = doing
         try:
             kind, value = await answer
@@ -177,10 +178,10 @@ class WorkerClient(asyncio.Protocol):
                 self._send(number, "cancel", ())
             raise
         finally:
-            del self._answers[number], self._doing[number]
+            del self._responses[number], self._doing[number]
         return value if kind == "done" else _raise(kind, value)
 
-    async def _answers_still(self) -> bool:
+    async def _is_responsive(self) -> bool:
         """Return whether the worker still responds, by looking up a standard library function."""
         try:
             async with asyncio.timeout(_TIMEOUTS["drop"]):
@@ -189,12 +190,12 @@ class WorkerClient(asyncio.Protocol):
             return False
         return True
 
-    async def _give_up(self, why: str) -> NoReturn:
+    async def _kill(self, why: str) -> NoReturn:
         """Kill the worker. The next request starts a new one."""
         assert self._process is not None
         self.lost = why
         await self._process.kill()
-        raise CannotRun(why, help=self._words())
+        raise CannotRun(why, help=self._describe_log())
 
     async def close(self) -> None:
         """Kill the worker, whatever it is doing."""
@@ -218,30 +219,30 @@ class WorkerClient(asyncio.Protocol):
                 self._on_error(value)
             elif kind == "overload":
                 self._on_overload(*value)
-            elif (answer := self._answers.get(number)) is not None and not answer.done():
+            elif (answer := self._responses.get(number)) is not None and not answer.done():
                 answer.set_result((kind, value))
 
     def _send(self, number: int, what: str, arguments: Sequence[Any]) -> None:
         assert self._transport is not None
-        self._spoken_of_history = False
+        self._references_history = False
         try:
             data = serialization.pack((number, what, *arguments), self._reduce)
-            if self._spoken_of_history:
+            if self._references_history:
                 self._transport.write(
-                    serialization.pack((0, "history", self._told.news()), self._reduce)
+                    serialization.pack((0, "history", self._sync.changes()), self._reduce)
                 )
-        except (pickle.PicklingError, TypeError, AttributeError) as trouble:
-            raise StepFailed(f"this cannot be passed to the plan's Python: {trouble}") from None
+        except (pickle.PicklingError, TypeError, AttributeError) as error:
+            raise StepFailed(f"this cannot be passed to the plan's Python: {error}") from None
         self._transport.write(data)
 
     def _reduce(self, thing: Any) -> Any:
         """Return how an object is pickled for the worker. See `Pickler.reducer_override`."""
-        history = self._told.history
+        history = self._sync.history
         if thing is history:
-            self._spoken_of_history = True
+            self._references_history = True
             return history_ref, ()
         if isinstance(thing, Operation) and _is_in(history, thing):
-            self._spoken_of_history = True
+            self._references_history = True
             return operation_ref, (thing.index,)
         if isinstance(thing, RemoteObject):
             return object_ref, (thing.number,)
@@ -263,11 +264,11 @@ class WorkerClient(asyncio.Protocol):
         self.lost = self.lost or f"the plan's Python ended its process with {how}" + (
             f" during {busy}" if busy else ""
         )
-        for answer in self._answers.values():
+        for answer in self._responses.values():
             if not answer.done():
-                answer.set_result(("cannot", (self.lost, self._words())))
+                answer.set_result(("cannot", (self.lost, self._describe_log())))
 
-    def _words(self) -> str:
+    def _describe_log(self) -> str:
         """Return the path of the worker's log, with its crash trace or its last lines."""
         try:
             lines = self._log.read_text(encoding="utf-8", errors="replace").splitlines()
@@ -275,8 +276,8 @@ class WorkerClient(asyncio.Protocol):
             lines = []
         # The innermost call comes first.
         crash = next((n for n, line in enumerate(lines) if line.startswith(_CRASH)), None)
-        told = lines[-_SHOWN:] if crash is None else lines[crash:][:_SHOWN]
-        shown = "".join(f"\n    {line}" for line in told)
+        selected = lines[-_SHOWN:] if crash is None else lines[crash:][:_SHOWN]
+        shown = "".join(f"\n    {line}" for line in selected)
         return f"its output is in {self._log}{':' if shown else ''}{shown}" if lines else ""
 
 

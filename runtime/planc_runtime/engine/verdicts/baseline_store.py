@@ -43,11 +43,11 @@ class Runs:
 class BaselineStore:
     """The baseline file of one expectation."""
 
-    def __init__(self, path: Path, machine: str, *, renew: bool, may_keep: bool) -> None:
+    def __init__(self, path: Path, machine: str, *, renew: bool, may_save: bool) -> None:
         self.path = path
         self._machine = machine
         self._renew = renew
-        self._not_kept = "" if may_keep else ", because a bug is planted or a control is applied"
+        self._not_saved = "" if may_save else ", because a bug is planted or a control is applied"
         """The reason why this run must not be stored. Empty if it may be."""
 
     def read(self) -> Runs:
@@ -62,15 +62,15 @@ class BaselineStore:
             values = tuple(tuple(float(each) for each in run) for run in data["values"])
             return Runs(float(data["length"]), values) if all(values) else Runs()
         except UnsupportedVersion as newer:
-            self._not_kept = f": {newer}"
+            self._not_saved = f": {newer}"
             return Runs()
         except (OSError, ValueError, KeyError, TypeError):
             return Runs()
 
-    def keep(self, runs: Runs) -> str:
+    def save(self, runs: Runs) -> str:
         """Write the runs atomically, and return a phrase that says whether this run was stored."""
-        if self._not_kept:
-            return f"not kept as a baseline{self._not_kept}"
+        if self._not_saved:
+            return f"not kept as a baseline{self._not_saved}"
         data = {
             "version": BASELINE,
             "machine": self._machine,
@@ -82,10 +82,10 @@ class BaselineStore:
             self.path.parent.mkdir(parents=True, exist_ok=True)
             aside.write_text(json.dumps(data), encoding="utf-8")
             aside.replace(self.path)
-        except OSError as trouble:
+        except OSError as error:
             with contextlib.suppress(OSError):
                 aside.unlink(missing_ok=True)
-            return f"not kept as a baseline: {trouble.strerror}"
+            return f"not kept as a baseline: {error.strerror}"
         return "kept as a baseline"
 
 
@@ -102,7 +102,7 @@ def store_for(config: ScenarioConfig, world: World, recorder: Recorder, text: st
         # Only the first of several repetitions resets the baseline.
         renew=options.new_baseline and summary.repeat == 0,
         # A deliberately broken system must not become the baseline.
-        may_keep=options.plant is None and options.control is None,
+        may_save=options.plant is None and options.control is None,
     )
 
 

@@ -96,65 +96,68 @@ class Baselines:
     phases: RunPhases
 
     def not_slower(
-        self, wanted: NotSlower, window: Window | None, lens: OverloadCorrection
+        self, wanted: NotSlower, window: Window | None, correction: OverloadCorrection
     ) -> Verdict:
         """Compare a part of the run with its baseline, block by block."""
         assert isinstance(wanted.measure, Measure)
         scope, measure = self.context.scope(), wanted.measure
         of = None if measure.of is None else str(value_of(measure.of, scope))
-        question = Comparison(measure, of, float(value_of(wanted.by, scope)))
+        comparison = Comparison(measure, of, float(value_of(wanted.by, scope)))
         if measure.name not in IN_BLOCKS:
             reason = (
                 f"a run has one {measure.name}: there is nothing to compare it with block by block"
             )
-            return Verdict(Result.INCONCLUSIVE, reason, question.wanted)
+            return Verdict(Result.INCONCLUSIVE, reason, comparison.wanted)
         history = self.phases.measured_history
         history = history if measure.on is None else history.of_workload(measure.on.name)
-        timeline = lens.timeline(
+        timeline = correction.timeline(
             timeline_of(None if measure.on is None else measure.on.name, self.phases)
         )
-        operations = counted(measure.name, with_absences(lens.history(history).operations), of)
+        operations = counted(
+            measure.name, with_absences(correction.history(history).operations), of
+        )
         window = measure.window or window or Window()
         try:
-            before, after = parts(question, operations, timeline, window)
+            before, after = parts(comparison, operations, timeline, window)
         except KeyError as missing:
-            return Verdict(Result.INCONCLUSIVE, no_mark(missing), question.wanted)
-        doubt = _inconclusive_reason(before, after, operations, timeline, window)
+            return Verdict(Result.INCONCLUSIVE, no_mark(missing), comparison.wanted)
+        caveat = _inconclusive_reason(before, after, operations, timeline, window)
         if before is None:
-            verdict = self._against_stored_runs(question, after, wanted.describe(), doubt)
+            verdict = self._against_stored_runs(comparison, after, wanted.describe(), caveat)
         else:
-            verdict = within_one_run(question, before, after)
-        if doubt and verdict.result is Result.PASSED:
-            text = f"{verdict.measured}, but {doubt}"
+            verdict = within_one_run(comparison, before, after)
+        if caveat and verdict.result is Result.PASSED:
+            text = f"{verdict.measured}, but {caveat}"
             return replace(verdict, result=Result.INCONCLUSIVE, measured=text)
         return verdict
 
     def _against_stored_runs(
-        self, question: Comparison, after: Part, text: str, doubt: str
+        self, comparison: Comparison, after: Part, text: str, caveat: str
     ) -> Verdict:
-        kept = store_for(self.config, self.world, self.recorder, text)
-        runs = kept.read()
-        cut = block_length([after.size], question.least)
+        store = store_for(self.config, self.world, self.recorder, text)
+        runs = store.read()
+        cut = block_length([after.size], comparison.least)
         length = runs.length if runs.values else cut.length
         if cut.reason or not fits(length, cut.length):
             reason = cut.reason or "the baseline's blocks hold too few operations for this measure"
-            return Verdict(Result.INCONCLUSIVE, f"inconclusive: {reason}", question.wanted)
-        now = question.blocks(after, length)
-        bounds = question.intervals(after, length)
+            return Verdict(Result.INCONCLUSIVE, f"inconclusive: {reason}", comparison.wanted)
+        now = comparison.blocks(after, length)
+        bounds = comparison.intervals(after, length)
         if not now:
-            return Verdict(Result.INCONCLUSIVE, "no block could be measured", question.wanted)
+            return Verdict(Result.INCONCLUSIVE, "no block could be measured", comparison.wanted)
         if not runs.enough:
-            if doubt or not all(each.is_exact for each in bounds):
-                why = doubt or question.whole(after).reason or "some requests were not served"
+            if caveat or not all(each.is_exact for each in bounds):
+                why = caveat or comparison.whole(after).reason or "some requests were not served"
                 reason = f"this run is not kept as a baseline, because {why}"
-                return Verdict(Result.INCONCLUSIVE, reason, question.wanted)
-            return _collect(question, after, kept, Runs(length, (*runs.values, tuple(now))))
+                return Verdict(Result.INCONCLUSIVE, reason, comparison.wanted)
+            return _collect(comparison, after, store, Runs(length, (*runs.values, tuple(now))))
         ratios = [
             widened(compare(then, now), [*map(Bounds.exactly, then)], bounds)
             for then in runs.values
         ]
         answers = {
-            each.answer(question.by, higher_is_better=question.higher_is_better) for each in ratios
+            each.answer(comparison.by, higher_is_better=comparison.higher_is_better)
+            for each in ratios
         }
         # Runs vary more than the blocks of one run do, so all stored runs must agree.
         if len(answers) == 1:
@@ -164,7 +167,7 @@ class Baselines:
             nearest = Ratio(sorted(each.value for each in ratios)[len(ratios) // 2], low, high)
         then = runs.values[ratios.index(nearest)] if nearest in ratios else runs.values[0]
         baseline = f"that of each of {len(runs.values)} runs stored on this host"
-        return _verdict(question, after, nearest, baseline, (then, now), length)
+        return _verdict(comparison, after, nearest, baseline, (then, now), length)
 
 
 def _inconclusive_reason(
@@ -183,13 +186,13 @@ def _inconclusive_reason(
 
 
 def parts(
-    question: Comparison, operations: list[Operation], timeline: Timeline, window: Window
+    comparison: Comparison, operations: list[Operation], timeline: Timeline, window: Window
 ) -> tuple[Part | None, Part]:
     """Return the baseline, or None if the run has none, and the part to compare with it.
 
     The two parts never share an operation. Raises KeyError for a mark that was never set.
     """
-    chosen, _ = sampled(question.measure.name, operations, timeline, window)
+    chosen, _ = sampled(comparison.measure.name, operations, timeline, window)
     spans = timeline.intervals(window)
     begins = min((fault.start for fault in timeline.faults), default=inf)
     if not timeline.faults and window.kind is WindowKind.BETWEEN:
@@ -206,40 +209,40 @@ def _ended(operation: Operation, timeline: Timeline) -> float:
     return timeline.end if operation.completed is None else operation.completed
 
 
-def within_one_run(question: Comparison, before: Part, after: Part) -> Verdict:
-    cut = block_length([before.size, after.size], question.least)
+def within_one_run(comparison: Comparison, before: Part, after: Part) -> Verdict:
+    cut = block_length([before.size, after.size], comparison.least)
     if cut.reason:
-        return Verdict(Result.INCONCLUSIVE, f"inconclusive: {cut.reason}", question.wanted)
-    then, now = question.blocks(before, cut.length), question.blocks(after, cut.length)
+        return Verdict(Result.INCONCLUSIVE, f"inconclusive: {cut.reason}", comparison.wanted)
+    then, now = comparison.blocks(before, cut.length), comparison.blocks(after, cut.length)
     if not then or not now:
         reason = "inconclusive: no block of one of the two parts could be measured"
-        return Verdict(Result.INCONCLUSIVE, reason, question.wanted)
-    baseline = f"the {question.whole(before).text} before"
-    bounds = (question.intervals(part, cut.length) for part in (before, after))
+        return Verdict(Result.INCONCLUSIVE, reason, comparison.wanted)
+    baseline = f"the {comparison.whole(before).text} before"
+    bounds = (comparison.intervals(part, cut.length) for part in (before, after))
     ratio = widened(compare(then, now), *bounds)
-    return _verdict(question, after, ratio, baseline, (then, now), cut.length)
+    return _verdict(comparison, after, ratio, baseline, (then, now), cut.length)
 
 
 def _verdict(
-    question: Comparison,
+    comparison: Comparison,
     after: Part,
     ratio: Ratio,
     baseline: str,
     blocks: tuple[Sequence[float], Sequence[float]],
     length: float,
 ) -> Verdict:
-    answer = ratio.answer(question.by, higher_is_better=question.higher_is_better)
-    whole = question.whole(after)
+    answer = ratio.answer(comparison.by, higher_is_better=comparison.higher_is_better)
+    whole = comparison.whole(after)
     then, now = blocks
     counts = f"{len(now)} and {len(then)} blocks of {length:.3g} s"
-    text = f"{question.measure.describe()} was {whole.text}, {ratio.text} {baseline}, by {counts}"
+    text = f"{comparison.measure.describe()} was {whole.text}, {ratio.text} {baseline}, by {counts}"
     if answer is Answer.UNKNOWN:
         text = "; ".join(filter(None, (f"inconclusive: {text}", whole.reason)))
     unit = whole.unit
     evidence = [f"{name}: {' '.join(show(value, unit) for value in sorted(series))}"
                 for name, series in (("baseline", then), ("now", now))]  # fmt: skip
     data = {
-        "better": "higher" if question.higher_is_better else "lower",
+        "better": "higher" if comparison.higher_is_better else "lower",
         "value": whole.value,
         "unit": unit,
         "samples": whole.samples,
@@ -248,18 +251,18 @@ def _verdict(
         "blocks": {"seconds": length, "baseline": list(then), "now": list(now)},
     }
     failed = answer is not Answer.NO_WORSE
-    return Verdict(RESULT[answer], text, question.wanted, evidence if failed else (), data)
+    return Verdict(RESULT[answer], text, comparison.wanted, evidence if failed else (), data)
 
 
 # --- comparison with stored runs
 
 
-def _collect(question: Comparison, after: Part, kept: BaselineStore, runs: Runs) -> Verdict:
-    whole = question.whole(after)
-    where = kept.keep(runs)
+def _collect(comparison: Comparison, after: Part, store: BaselineStore, runs: Runs) -> Verdict:
+    whole = comparison.whole(after)
+    where = store.save(runs)
     reason = (
-        f"the baseline is incomplete: {question.measure.describe()} was {whole.text}; this run is "
+        f"the baseline is incomplete: {comparison.measure.describe()} was {whole.text}; this run is "
         f"{where} (run {len(runs.values)} of {runs.needed})"
     )
     data = {"value": whole.value, "unit": whole.unit, "samples": whole.samples}
-    return Verdict(Result.INCONCLUSIVE, reason, question.wanted, (), data)
+    return Verdict(Result.INCONCLUSIVE, reason, comparison.wanted, (), data)

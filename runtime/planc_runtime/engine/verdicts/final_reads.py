@@ -86,7 +86,7 @@ class FinalReads:
             for node in [each.node for each in reader.endpoints] if each_node else [None]:
                 await reader.read(written, node)
 
-    async def read_survivors(self, patience: float) -> None:
+    async def read_survivors(self, retry_for: float) -> None:
         """Read the data that should have survived the faults: a load's reserved keys, or else all
         keys.
         """
@@ -95,8 +95,8 @@ class FinalReads:
                 continue
             written, first = self._written(workload), self.reserved_keys.first_reserved(workload)
             reserved = [args for args in written if args and is_reserved(args[0], first)]
-            found = await reader.read(reserved or written, patience=patience)
-            if reserved and not found and not (await reader.probe(patience)).read_back:
+            found = await reader.read(reserved or written, retry_for=retry_for)
+            if reserved and not found and not (await reader.probe(retry_for)).read_back:
                 self._excuse_reserved(workload)
 
     async def read_again(self, keys: Collection[Hashable] | None) -> None:
@@ -117,7 +117,7 @@ class FinalReads:
                     for key, args in written.items()
                     if (key, node) in asked and (keys is None or key is None or key in keys)
                 ]
-                await reader.read(wanted, node, patience=0.0)
+                await reader.read(wanted, node, retry_for=0.0)
 
     def _reader(self, workload: Workload) -> _Reader | None:
         client = self.reserved_keys.reader_of(workload)
@@ -214,14 +214,14 @@ class FinalReads:
             }
             # Members and users are added and deleted too, by clients that read nothing.
             data = readers.keys() | {canonical(o.key) for o in calls if o.f in _STORES}
-            judged = data - others
+            checked = data - others
             last = {
                 canonical(o.key): o
                 for o in calls
                 if o.outcome is Outcome.OK
                 and o.f in _VERIFIABLE - {"remove"}
                 and not changed_nothing(o)
-                and canonical(o.key) in judged
+                and canonical(o.key) in checked
             }
             # Another client may read another thing under the same key.
             history = History(
@@ -252,7 +252,7 @@ class FinalReads:
                         history,
                         stream,
                     ).beginning_at(write.node)
-                    await reader.read([(write.key,)], patience=deadline - self.phases.now())
+                    await reader.read([(write.key,)], retry_for=deadline - self.phases.now())
                     # A 404 shows a loss only if the read can find a key at all, which the probe tests.
                     unproven = (
                         history.operations[-1].error in NOT_FOUND and reader.client not in probed
@@ -260,7 +260,7 @@ class FinalReads:
                     if unproven:
                         probed.add(reader.client)
                         await reader.probe(_SILENCE)
-                        await reader.read([(write.key,)], patience=0.0)
+                        await reader.read([(write.key,)], retry_for=0.0)
             found += [history] if last else []
         return found
 
@@ -299,13 +299,13 @@ class _Reader:
         spec, rng = self.client_factory.client_spec(self.client), self.config.rng(*self.stream)
         return connect(spec, where, clock=self.world.now, rng=rng)
 
-    async def probe(self, patience: float = RECOVERY_TIMEOUT) -> _Probe:
+    async def probe(self, retry_for: float = RECOVERY_TIMEOUT) -> _Probe:
         """Wait until the cluster acknowledges a write and returns it."""
         write, read = operation_of(self.client, "write"), _keyed_read(self.client)
         if write is None or read is None or len(write.parameters) != 2:
             return _Probe()
         now, absences = self.world.now, self.absent_keys
-        deadline, number, error, node = now() + patience, 0, "", None
+        deadline, number, error, node = now() + retry_for, 0, "", None
         connection = self._connect()
         try:
             while now() < deadline:
@@ -321,7 +321,7 @@ class _Reader:
                         return _Probe(node=reply.node)
                 node = reply.node
                 ending = f"`{asked.name}` ended with {reply.error or 'a refusal'}"
-                error = "" if reply.succeeded else f"within {patience:g} s: {ending}"
+                error = "" if reply.succeeded else f"within {retry_for:g} s: {ending}"
                 await asyncio.sleep(PAUSE)
         finally:
             await connection.close()
@@ -331,7 +331,7 @@ class _Reader:
         self,
         keys: Sequence[_Arguments],
         node: str | None = None,
-        patience: float = RECOVERY_TIMEOUT,
+        retry_for: float = RECOVERY_TIMEOUT,
     ) -> bool:
         """Read keys from one node or from any, and return whether any key had a value.
 
@@ -340,16 +340,16 @@ class _Reader:
         """
         if not keys:
             return False
-        process, found, wait = next(self.oplog.processes), False, patience
+        process, found, wait = next(self.oplog.processes), False, retry_for
         connection, now = self._connect(node), self.world.now
         answered = now()
         try:
             for args in keys:
                 last = await self._read(connection, args, process, wait, node)
                 wait, answered = (
-                    (patience, now()) if last.outcome is Outcome.OK else (0.0, answered)
+                    (retry_for, now()) if last.outcome is Outcome.OK else (0.0, answered)
                 )
-                if now() - answered > patience + _SILENCE:
+                if now() - answered > retry_for + _SILENCE:
                     break
                 found = found or last.value is not None
         finally:

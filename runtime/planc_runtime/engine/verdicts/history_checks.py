@@ -141,7 +141,7 @@ class HistoryChecks:
             return run_checker(
                 prop, history, {} if model is None else {"model": model}, self.config
             )
-        verdict = await self.user_code.judge(prop, history, model, self.user_code.folders())
+        verdict = await self.user_code.check_history(prop, history, model, self.user_code.folders())
         if verdict is not None:
             return verdict
         return run_checker(
@@ -237,8 +237,8 @@ def _may_be_leased(wanted: HistoryIs) -> bool:
 
 
 def _is_unnamed(operation: Operation, verb: str, arguments: int) -> bool:
-    judged = normalize_operation(operation)
-    return judged.f == verb and len(judged.args) == arguments
+    normalized = normalize_operation(operation)
+    return normalized.f == verb and len(normalized.args) == arguments
 
 
 def _has_own_model(wanted: HistoryIs) -> bool:

@@ -59,7 +59,7 @@ class InconclusiveReasons:
         yield from self._ineffective_faults()
         yield from self._unreached()
         yield from self._misread()
-        yield from self.absent_keys.doubts()
+        yield from self.absent_keys.inconclusive_reasons()
         yield from undecodable_bodies(self.recorder, self.oplog, self.phases)
         yield from self.slow_generators(
             [block for block in self.phases.blocks if not block.lag_checked]
@@ -82,9 +82,9 @@ class InconclusiveReasons:
 
     def _missed_faults(self) -> Iterator[str]:
         """Yield a reason for each statement none of whose faults is known to have been applied."""
-        for troubles in self._by_statement():
-            if all(trouble.record.hold is not InjectionStatus.INSTALLED for trouble in troubles):
-                record = troubles[0].record
+        for faults in self._by_statement():
+            if all(fault.record.hold is not InjectionStatus.INSTALLED for fault in faults):
+                record = faults[0].record
                 yield f"{record.line}: `{record.name}` was {record.hold.value}: {record.proof}"
 
     def _ineffective_faults(self) -> Iterator[str]:
@@ -92,20 +92,20 @@ class InconclusiveReasons:
 
         One fault of the statement that had an effect, or whose effect is unknown, is enough.
         """
-        for troubles in self._by_statement():
-            held = [
-                each.record for each in troubles if each.record.hold is InjectionStatus.INSTALLED
+        for faults in self._by_statement():
+            applied = [
+                each.record for each in faults if each.record.hold is InjectionStatus.INSTALLED
             ]
-            if troubles[0].kind in CLOCKS:
+            if faults[0].kind in CLOCKS:
                 continue
-            if held and all(record.met == 0 for record in held):
-                yield f"{held[0].line}: `{held[0].name}` had no effect: {held[0].effect}"
+            if applied and all(record.met == 0 for record in applied):
+                yield f"{applied[0].line}: `{applied[0].name}` had no effect: {applied[0].effect}"
 
     def _by_statement(self) -> Iterable[list[ActiveFault]]:
         statements: dict[object, list[ActiveFault]] = {}
-        for trouble in self.faults.all:
-            key = (trouble.record.line, trouble.kind)
-            statements.setdefault(key, []).append(trouble)
+        for fault in self.faults.all:
+            key = (fault.record.line, fault.kind)
+            statements.setdefault(key, []).append(fault)
         return statements.values()
 
     def _unreached(self) -> Iterator[str]:
@@ -132,16 +132,16 @@ class InconclusiveReasons:
         served = any(e.concern is Concern.SERVICE for e in self.recorder.summary.expectations)
         for load in (load for block in blocks for load in block.loads):
             lag, short = lag_p99(load) or 0.0, rate_shortfall(load)
-            told = (
+            details = (
                 [f"it was {lag * 1000:.0f} ms late at the 99th percentile"] if lag > MAX_LAG else []
             )
-            told += [f"it {short}"] if short else []
-            out_of_breath = (
+            details += [f"it {short}"] if short else []
+            overloaded = (
                 bool(short) and self.overload_check.overloaded_share(load.name) > OVERLOAD_SHARE
             )
-            if lag > MAX_LAG_FOR_SAFETY or (served and (lag > MAX_LAG or out_of_breath)):
+            if lag > MAX_LAG_FOR_SAFETY or (served and (lag > MAX_LAG or overloaded)):
                 yield (
-                    f"the load generator of {load.name} could not keep up: {', and '.join(told)}; "
+                    f"the load generator of {load.name} could not keep up: {', and '.join(details)}; "
                     "lower the workload's `rate` or `clients`, run fewer scenarios at once (`-n`), "
                     "or use a less busy host"
                 )

@@ -69,7 +69,7 @@ class LogChecks:
 
     def _logs(self, nodes: Sequence[ClusterNode]) -> list[Log]:
         for node in nodes:
-            self.log_timestamps.look(node)
+            self.log_timestamps.record_size(node)
         noted = read_arrivals(self.config.folder / "arrivals.jsonl")
         return [
             Log(node.name, node.save_log(), noted.get(node.log_path.name, LogSizes()))

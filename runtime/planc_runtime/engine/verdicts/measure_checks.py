@@ -50,7 +50,7 @@ class MeasureChecks:
     overload_check: OverloadCheck
 
     def take_measurement(
-        self, wanted: Measure, window: Window | None, lens: OverloadCorrection = AS_RECORDED
+        self, wanted: Measure, window: Window | None, correction: OverloadCorrection = AS_RECORDED
     ) -> Measurement:
         """Compute a measure from the history. The measure's own window takes precedence."""
         if wanted.metric is not None:
@@ -63,13 +63,13 @@ class MeasureChecks:
         stale = wanted.name == "staleness"
         return measure(
             wanted.name,
-            lens.history(self._of(wanted.on)),
-            lens.timeline(served) if wanted.target is None else self.phases.timeline(),
+            correction.history(self._of(wanted.on)),
+            correction.timeline(served) if wanted.target is None else self.phases.timeline(),
             of=of,
             stat=wanted.stat,
             window=wanted.window or window,
             readings=self._readings(wanted),
-            shared=lens.history(shared_history(wanted.on, self.oplog, self.phases))
+            shared=correction.history(shared_history(wanted.on, self.oplog, self.phases))
             if stale
             else None,
         )
@@ -123,7 +123,7 @@ class MeasureChecks:
 
     async def _refresh_metrics(self, measure: Any) -> None:
         if isinstance(measure, Measure) and measure.metric is not None:
-            await self.scraper.look(self._nodes(measure))
+            await self.scraper.scrape(self._nodes(measure))
 
     async def check_comparison(self, wanted: Binary, window: Window | None) -> Verdict:
         """Check `MEASURE < value`, with the measure on either side."""
@@ -152,19 +152,21 @@ class MeasureChecks:
         left: Measure,
         right: Any,
         window: Window | None,
-        lens: OverloadCorrection,
+        correction: OverloadCorrection,
     ) -> Verdict:
-        found = self.take_measurement(left, window, lens)
-        limit = self._limit(right, window, lens)
+        found = self.take_measurement(left, window, correction)
+        limit = self._limit(right, window, correction)
         if limit.value is None:
             return _unmeasured(right, limit)
         words = f"{wanted.symbol} {replace(limit, unit=found.unit).text}"
         compare = partial(decide, symbol=wanted.symbol, right=limit.interval)
         return _verdict(left, found, words, compare, limit.reason)
 
-    def _limit(self, thing: Any, window: Window | None, lens: OverloadCorrection) -> Measurement:
+    def _limit(
+        self, thing: Any, window: Window | None, correction: OverloadCorrection
+    ) -> Measurement:
         if isinstance(thing, Measure):
-            return self.take_measurement(thing, window, lens)
+            return self.take_measurement(thing, window, correction)
         return Measurement(float(value_of(thing, self.context.scope())), "", 1)
 
     async def check_near(self, wanted: Near, window: Window | None) -> Verdict:
@@ -178,10 +180,10 @@ class MeasureChecks:
             return Verdict(Result.INCONCLUSIVE, no_mark(missing), wanted.describe())
 
     def _about(
-        self, wanted: Near, left: Measure, window: Window | None, lens: OverloadCorrection
+        self, wanted: Near, left: Measure, window: Window | None, correction: OverloadCorrection
     ) -> Verdict:
-        found = self.take_measurement(left, window, lens)
-        target = self._limit(wanted.target, window, lens)
+        found = self.take_measurement(left, window, correction)
+        target = self._limit(wanted.target, window, correction)
         if target.value is None:
             return _unmeasured(wanted.target, target)
         share = float(value_of(wanted.share, self.context.scope()))

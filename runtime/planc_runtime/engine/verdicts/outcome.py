@@ -108,13 +108,13 @@ def initial_summary(
     return summary
 
 
-def is_scenario_error(trouble: BaseException) -> bool:
+def is_scenario_error(error: BaseException) -> bool:
     """Return whether an exception maps to a verdict, rather than being a bug or an interrupt."""
-    return isinstance(trouble, PlancError)
+    return isinstance(error, PlancError)
 
 
 def record_error(
-    summary: ScenarioSummary, trouble: BaseException, declaration: ScenarioDeclaration
+    summary: ScenarioSummary, error: BaseException, declaration: ScenarioDeclaration
 ) -> None:
     """Record the error that ended a scenario early. Only the first error counts.
 
@@ -122,28 +122,28 @@ def record_error(
     """
     if summary.verdict not in (ScenarioVerdict.INTERRUPTED, ScenarioVerdict.PASSED):
         return
-    location = _body_spot(trouble, declaration)
+    location = _body_spot(error, declaration)
     # A block executes when the body leaves it, so the error's own location is more precise.
-    own = trouble.location if isinstance(trouble, PlancError) else None
+    own = error.location if isinstance(error, PlancError) else None
     own = own if isinstance(own, SourceLocation) else location
     where = None if own is None else locate(own, declaration.plan.source)
-    match trouble:
+    match error:
         case NotInstalled():
-            _skip(summary, trouble, _refusal(trouble))
+            _skip(summary, error, _refusal(error))
         case NotSupported():
-            _skip(summary, trouble, trouble.message)
+            _skip(summary, error, error.message)
         case Inconclusive() | StepFailed() | Missing():
-            _ended_step(summary, trouble, where or locate_scenario(declaration))
+            _ended_step(summary, error, where or locate_scenario(declaration))
         case CannotRun() | PlancError():
             summary.verdict = ScenarioVerdict.ERROR
-            said = trouble.message if where is None else f"{where}: {trouble.message}"
-            summary.because = "\n".join(part for part in (said, trouble.help) if part)
+            message = error.message if where is None else f"{where}: {error.message}"
+            summary.because = "\n".join(part for part in (message, error.help) if part)
         case Exception():
             summary.verdict = ScenarioVerdict.ERROR
-            said = "".join(traceback.format_exception_only(trouble)).strip()
-            summary.because = f"planc itself failed: {said}"
+            message = "".join(traceback.format_exception_only(error)).strip()
+            summary.because = f"planc itself failed: {message}"
         case _:
-            summary.because = f"the run was interrupted ({type(trouble).__name__})"
+            summary.because = f"the run was interrupted ({type(error).__name__})"
     if location is not None:
         summary.not_reached = [
             StatementSummary(line=str(line), text=line.text)
@@ -165,31 +165,31 @@ def locate_scenario(declaration: ScenarioDeclaration) -> PlanLine:
     )
 
 
-def _ended_step(summary: ScenarioSummary, trouble: PlancError, line: PlanLine) -> None:
+def _ended_step(summary: ScenarioSummary, error: PlancError, line: PlanLine) -> None:
     """Record the step that ended the scenario like an expectation, with its line and its error."""
-    unproven = isinstance(trouble, Inconclusive)
+    unproven = isinstance(error, Inconclusive)
     summary.verdict = ScenarioVerdict.INCONCLUSIVE if unproven else ScenarioVerdict.FAILED
-    summary.because = f"{line}: {trouble.message}"
+    summary.because = f"{line}: {error.message}"
     summary.expectations.append(
         ExpectationSummary(
             line=str(line),
             text=line.text,
             result=Result.INCONCLUSIVE if unproven else Result.FAILED,
-            concern=Concern.LIVENESS if isinstance(trouble, WaitTimedOut) else Concern.STEP,
-            measured=trouble.message,
-            evidence=[trouble.help] if trouble.help else [],
+            concern=Concern.LIVENESS if isinstance(error, WaitTimedOut) else Concern.STEP,
+            measured=error.message,
+            evidence=[error.help] if error.help else [],
         )
     )
 
 
-def _body_spot(trouble: BaseException, declaration: ScenarioDeclaration) -> SourceLocation | None:
+def _body_spot(error: BaseException, declaration: ScenarioDeclaration) -> SourceLocation | None:
     """Return the line of the scenario body that an exception passed through."""
     code = declaration.body.__code__
-    for frame, line in traceback.walk_tb(trouble.__traceback__):
+    for frame, line in traceback.walk_tb(error.__traceback__):
         if frame.f_code is code:
             return SourceLocation(code.co_filename, line)
     # Before Python 3.11.4, a timeout has the cancellation as its context rather than its cause.
-    behind = trouble.__cause__ or trouble.__context__
+    behind = error.__cause__ or error.__context__
     return None if behind is None else _body_spot(behind, declaration)
 
 
@@ -218,14 +218,14 @@ class ScenarioOutcome:
             # The backend refused a feature, so the nodes' behaviour afterwards is not representative.
             _skip(summary, world.refused[0], _refusal(world.refused[0]))
             return
-        self.observer.notice_deaths()
+        self.observer.check_exits()
         broken = any(each.result is Result.FAILED for each in summary.expectations)
         if summary.verdict is ScenarioVerdict.SKIPPED and broken:
             # A later step that this backend cannot execute does not undo a failure.
             summary.remarks.append(f"the rest was skipped: {summary.because}")
             summary.verdict, summary.skip = ScenarioVerdict.INTERRUPTED, None
-        judged = summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE)
-        if interrupted or not (judged or summary.verdict is ScenarioVerdict.INTERRUPTED):
+        decided = summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE)
+        if interrupted or not (decided or summary.verdict is ScenarioVerdict.INTERRUPTED):
             return
         self._fail_unexpected_exits()
         failed = [e for e in summary.expectations if e.result is Result.FAILED]
@@ -234,7 +234,7 @@ class ScenarioOutcome:
         if failed and summary.verdict is not ScenarioVerdict.FAILED:
             summary.verdict = ScenarioVerdict.FAILED
             summary.because = _because(failed)
-        elif judged:
+        elif decided:
             pass  # A step has ended the scenario and set the reason.
         elif unknown or found:
             summary.verdict = ScenarioVerdict.INCONCLUSIVE
@@ -256,29 +256,29 @@ class ScenarioOutcome:
                 line=line,
                 text=NO_UNEXPECTED_EXIT,
                 result=Result.FAILED,
-                measured=f"{death.node} {death.said}",
+                measured=f"{exited.node} {exited.description}",
                 wanted="no node exits, unless the scenario or the service is `mortal`",
-                evidence=[f"the last lines of {death.log}:", *death.last]
-                if death.last
-                else [f"{death.log} is empty"],
+                evidence=[f"the last lines of {exited.log}:", *exited.last]
+                if exited.last
+                else [f"{exited.log} is empty"],
             )
-            for death in self.exits.all
-            if not death.meant
+            for exited in self.exits.all
+            if not exited.cause
         ]
         self.recorder.summary.expectations[:0] = blamed
 
     def _mention_expected_exits(self) -> None:
         """List the exits that the plan caused or allowed, if the scenario did not pass."""
         if self.recorder.summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
-            for death in self.exits.all:
-                if death.meant:
-                    self.recorder.summary.because += f"\n{death}"
+            for exited in self.exits.all:
+                if exited.cause:
+                    self.recorder.summary.because += f"\n{exited}"
 
     def fill_in(self) -> None:
         """Complete the summary with the run's duration, faults, workloads and nodes."""
         summary = self.recorder.summary
         summary.duration = self.phases.now()
-        summary.faults = [trouble.record for trouble in self.faults.all]
+        summary.faults = [error.record for error in self.faults.all]
         for workload in dict.fromkeys(self.phases.workloads):
             summary.remarks += status_remarks(workload, self.oplog.history.operations)
         if isinstance(self.topology.world, HasRemarks):
@@ -302,9 +302,9 @@ class ScenarioOutcome:
         ]
 
 
-def _refusal(trouble: NotSupported) -> str:
-    said = trouble.message
-    return said if trouble.help in said else f"{said}; {trouble.help}"
+def _refusal(error: NotSupported) -> str:
+    message = error.message
+    return message if error.help in message else f"{message}; {error.help}"
 
 
 def _because(expectations: list[ExpectationSummary]) -> str:

@@ -41,59 +41,63 @@ CATCH_UP = 0.01
 class OverloadCorrection:
     """A view of a run with some time spans discounted. Without spans it is the run as recorded."""
 
-    def __init__(self, breathless: Iterable[tuple[float, float]] = ()) -> None:
-        self.breathless = Intervals.union(breathless)
-        self._starts = [start for start, _ in self.breathless.spans]
-        lengths = (end - start for start, end in self.breathless.spans)
+    def __init__(self, discounted: Iterable[tuple[float, float]] = ()) -> None:
+        self.discounted = Intervals.union(discounted)
+        self._starts = [start for start, _ in self.discounted.spans]
+        lengths = (end - start for start, end in self.discounted.spans)
         self._lost = list(itertools.accumulate(lengths, initial=0.0))
 
     def history(self, history: History) -> History:
         if not self._starts:
             return history
-        return History([self._seen(each) for each in history if not self.is_ours(each)])
+        return History(
+            [self._correct(each) for each in history if not self.timed_out_in_overload(each)]
+        )
 
     def timeline(self, timeline: Timeline) -> Timeline:
         if not self._starts:
             return timeline
         return replace(
             timeline,
-            start=self._moment(timeline.start),
-            end=self._moment(timeline.end),
+            start=self._corrected(timeline.start),
+            end=self._corrected(timeline.end),
             faults=[
-                replace(each, start=self._moment(each.start), end=self._end(each.end))
+                replace(each, start=self._corrected(each.start), end=self._end(each.end))
                 for each in timeline.faults
             ],
-            marks={name: self._moment(at) for name, at in timeline.marks.items()},
+            marks={name: self._corrected(at) for name, at in timeline.marks.items()},
             loads=None if timeline.loads is None else self._spans(timeline.loads),
         )
 
     def _spans(self, intervals: Intervals) -> Intervals:
-        return Intervals(tuple((self._moment(a), self._moment(b)) for a, b in intervals.spans))
+        return Intervals(
+            tuple((self._corrected(a), self._corrected(b)) for a, b in intervals.spans)
+        )
 
-    def _moment(self, at: float) -> float:
+    def _corrected(self, at: float) -> float:
         """Convert a recorded time to the corrected clock."""
         place = bisect_right(self._starts, at) - 1
         if place < 0:
             return at
-        start, end = self.breathless.spans[place]
+        start, end = self.discounted.spans[place]
         return at - DISCOUNT * (self._lost[place] + min(at, end) - start)
 
     def _end(self, at: float | None) -> float | None:
-        return None if at is None else self._moment(at)
+        return None if at is None else self._corrected(at)
 
-    def _seen(self, operation: Operation) -> Operation:
+    def _correct(self, operation: Operation) -> Operation:
         return replace(
             operation,
-            intended=self._moment(operation.intended),
-            invoked=self._moment(operation.invoked),
+            intended=self._corrected(operation.intended),
+            invoked=self._corrected(operation.invoked),
             completed=self._end(operation.completed),
         )
 
-    def is_ours(self, operation: Operation) -> bool:
+    def timed_out_in_overload(self, operation: Operation) -> bool:
         """Return whether an operation timed out while planc was overloaded."""
         if operation.completed is None or not (operation.error or "").startswith(TIMEOUT_ERRORS):
             return False
-        return self.breathless.touches(operation.completed - CATCH_UP, operation.completed)
+        return self.discounted.touches(operation.completed - CATCH_UP, operation.completed)
 
 
 class _ContentionCorrection(OverloadCorrection):
@@ -103,13 +107,13 @@ class _ContentionCorrection(OverloadCorrection):
         self._overloaded = OverloadCorrection(discounted)
         self._waits = waits
         lost = ((end - waited, end) for _, end, waited in waits.periods)
-        super().__init__([*self._overloaded.breathless.spans, *lost])
+        super().__init__([*self._overloaded.discounted.spans, *lost])
 
-    def is_ours(self, operation: Operation) -> bool:
-        return self._overloaded.is_ours(operation)
+    def timed_out_in_overload(self, operation: Operation) -> bool:
+        return self._overloaded.timed_out_in_overload(operation)
 
-    def _seen(self, operation: Operation) -> Operation:
-        seen = super()._seen(operation)
+    def _correct(self, operation: Operation) -> Operation:
+        seen = super()._correct(operation)
         if operation.completed is not None and seen.completed is not None:
             # The timing of waits within a period is unknown, so all of them may have delayed this
             # request.
@@ -128,54 +132,54 @@ class OverloadCheck:
     phases: RunPhases
     overload: OverloadMonitor
 
-    def check_with_correction(self, judge: Callable[[OverloadCorrection], Verdict]) -> Verdict:
+    def check_with_correction(self, check: Callable[[OverloadCorrection], Verdict]) -> Verdict:
         """Return the verdict on a measure, or inconclusive if overload or CPU contention may explain
         it.
         """
-        verdict, waits = self._unless_overloaded(judge), self.overload.nodes
+        verdict, waits = self._unless_overloaded(check), self.overload.nodes
         if verdict.result is not Result.FAILED or not waits.periods:
             return verdict
         load = timeline_of(None, self.phases)
         ends = (o.completed for o in self.phases.measured_history if o.workload and o.completed)
         starved = waits.starved(load.start, max(load.end, max(ends, default=0.0)))
         if (
-            judge(_ContentionCorrection([*self.overload.spans, *starved], waits)).result
+            check(_ContentionCorrection([*self.overload.spans, *starved], waits)).result
             is Result.FAILED
         ):
             return verdict
         measured = f"{verdict.measured}, but {waits.report(load.start, load.end)}"
         return replace(verdict, result=Result.INCONCLUSIVE, measured=measured)
 
-    def _unless_overloaded(self, judge: Callable[[OverloadCorrection], Verdict]) -> Verdict:
+    def _unless_overloaded(self, check: Callable[[OverloadCorrection], Verdict]) -> Verdict:
         """Return the verdict, unless it changes without the time in which planc was overloaded."""
-        first = judge(AS_RECORDED)
+        first = check(AS_RECORDED)
         if first.result is Result.INCONCLUSIVE or not self.overload.spans:
             return first
-        lens = OverloadCorrection(self.overload.spans)
+        correction = OverloadCorrection(self.overload.spans)
         is_rate = str(first.data.get("unit")).endswith("/s")
-        if first.result is Result.PASSED and is_rate and self._kept_their_schedule(lens):
+        if first.result is Result.PASSED and is_rate and self._kept_their_schedule(correction):
             return first
-        second = judge(lens).result
+        second = check(correction).result
         if second is first.result or (first.result, second) == (Result.PASSED, Result.INCONCLUSIVE):
             return first
-        told = f"inconclusive: {first.measured}, but {self._describe_overload()}"
-        return replace(first, result=Result.INCONCLUSIVE, measured=told)
+        message = f"inconclusive: {first.measured}, but {self._describe_overload()}"
+        return replace(first, result=Result.INCONCLUSIVE, measured=message)
 
-    def _kept_their_schedule(self, lens: OverloadCorrection) -> bool:
+    def _kept_their_schedule(self, correction: OverloadCorrection) -> bool:
         """Return whether all loads sent every operation on time, so that overload cost no requests."""
         loads = [load for block in self.phases.measured_blocks for load in block.loads]
         return (
             all(load.open_loop and not load.given_up and not rate_shortfall(load) for load in loads)
             and self.overloaded_share(None) <= OVERLOAD_SHARE
-            and not any(map(lens.is_ours, self.phases.measured_history))
+            and not any(map(correction.timed_out_in_overload, self.phases.measured_history))
         )
 
     def _describe_overload(self) -> str:
         """Describe for how much of the load planc was overloaded, and the rates that it reached."""
-        told = f"{self.overload.whose} was overloaded for {self.overloaded_share(None):.0%} of that time"
+        message = f"{self.overload.subject} was overloaded for {self.overloaded_share(None):.0%} of that time"
         loads = [load for block in self.phases.measured_blocks for load in block.loads]
         return "; ".join(
-            (told, *(f"{each.name} {rate}" for each in loads if (rate := rate_shortfall(each))))
+            (message, *(f"{each.name} {rate}" for each in loads if (rate := rate_shortfall(each))))
         )
 
     def overloaded_share(self, workload: str | None) -> float:
@@ -190,5 +194,5 @@ def rate_shortfall(load: LoadStats) -> str:
     """
     if not load.open_loop or load.sent >= REACHED * load.offered or not load.seconds:
         return ""
-    asked, reached = load.offered / load.seconds, load.sent / load.seconds
-    return f"reached {reached:,.0f}/s of the requested {asked:,.0f}/s"
+    requested, reached = load.offered / load.seconds, load.sent / load.seconds
+    return f"reached {reached:,.0f}/s of the requested {requested:,.0f}/s"
