@@ -125,7 +125,7 @@ class ActiveFaults:
         injected.record.healed = "; ".join(dict.fromkeys(proofs))
         _update_evidence(injected)
         if (effect := sum_effects(effects)) is not None:
-            injected.record.met, injected.record.effect = effect.count, effect.told
+            injected.record.met, injected.record.effect = effect.count, effect.summary
         if injected.record.hold is InjectionStatus.INSTALLED and set(statuses) == {
             InjectionStatus.INDETERMINATE
         }:

@@ -80,7 +80,7 @@ def test_a_history_is_told_once_and_what_ended_since() -> None:
 
     def seen(thing: Any) -> Any:
         data = serialization.pack(thing, door._reduce)
-        news = serialization.pack(door._sync.news(), door._reduce)
+        news = serialization.pack(door._sync.changes(), door._reduce)
         shelf.learn(serialization.unpack(news[4:], shelf.names))
         return serialization.unpack(data[4:], shelf.names), len(news)
 

@@ -136,7 +136,7 @@ class _ProbeExchange(TcpConnection):
 
     def connection_lost(self, error: Exception | None) -> None:
         if isinstance(error, UncleanClose):
-            self._end(self._cut_answer() or EOFError())
+            self._end(self._truncated_response() or EOFError())
         else:
             self._end(error or EOFError())
 

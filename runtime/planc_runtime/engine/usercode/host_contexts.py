@@ -42,7 +42,7 @@ class HostContexts:
     def of(self, host: str) -> HostContext:
         if self._netns is None or host in ("", self._own):
             return HostContext(host)
-        seat = socket_factory.NetnsSocketFactory(self._netns, host)
-        place = HostContext(host, seat.lead_thread)
-        place.context.run(socket_factory.use_factory, seat)
+        factory = socket_factory.NetnsSocketFactory(self._netns, host)
+        place = HostContext(host, factory.redirect_thread)
+        place.context.run(socket_factory.use_factory, factory)
         return place
