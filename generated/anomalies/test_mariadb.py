@@ -4,19 +4,19 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "MariaDB's isolation levels let happen what they say, and nothing else",
     source="plans/anomalies/mariadb.plan",
     tags=["mariadb", "isolation"],
     severity="medium",
     about="Repeatable read reads a snapshot there, but writes to the newest rows: updates are lost.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 mariadb = planc.library("../mariadb/systems/mariadb.py")
 anomalies = planc.library("systems/anomalies.py")
 
-dirty_reads = planc.let(
+dirty_reads = planc.let(  # :9
     "dirty_reads",
     [
         "aborted read",
@@ -35,9 +35,9 @@ dirty_reads = planc.let(
         "read-only anomaly",
         "control",
     ],
-)  # :9
+)
 
-fresh_reads = planc.let(
+fresh_reads = planc.let(  # :13
     "fresh_reads",
     [
         "phantom",
@@ -53,9 +53,9 @@ fresh_reads = planc.let(
         "read-only anomaly",
         "control",
     ],
-)  # :13
+)
 
-fresh_writes = planc.let(
+fresh_writes = planc.let(  # :16
     "fresh_writes",
     [
         "phantom at a delete",
@@ -67,19 +67,19 @@ fresh_writes = planc.let(
         "read-only anomaly",
         "control",
     ],
-)  # :16
+)
 
 db = planc.cluster("db", planc.nodes(1, mariadb.mariadb))  # :19
 
 
-@planc.scenario(
+@planc.scenario(  # :23
     PLAN,
     planc.text(planc.var("level")),
     clusters=[db],
     timeout=90.0,
-    python=[mariadb.sessions],
-)  # :23
-@planc.cases(
+    user_code=[mariadb.sessions],
+)
+@planc.cases(  # :23
     ["level", "happens"],
     [
         ("read uncommitted", dirty_reads),
@@ -87,15 +87,15 @@ db = planc.cluster("db", planc.nodes(1, mariadb.mariadb))  # :19
         ("repeatable read", fresh_writes),
         ("serializable", ["control"]),
     ],
-)  # :23
+)
 async def test_scenario(
     s: planc.Scenario,
     level: planc.Expr,
     happens: planc.Expr,
 ) -> None:
-    await s.play(
+    await s.play(  # :33
         anomalies.anomalies,
         mariadb.sessions,
         at=level,
         showing=happens,
-    )  # :33
+    )

@@ -4,18 +4,18 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "PostgreSQL's isolation levels let happen what they say, and nothing else",
     source="plans/anomalies/postgres.plan",
     tags=["postgres", "isolation"],
     severity="medium",
-    version=2,
-)  # :1
+    version=3,
+)
 
 postgres = planc.library("../postgres/systems/postgres.py")
 anomalies = planc.library("systems/anomalies.py")
 
-snapshots = planc.let(
+snapshots = planc.let(  # :8
     "snapshots",
     [
         "write skew",
@@ -24,9 +24,9 @@ snapshots = planc.let(
         "read-only anomaly",
         "control",
     ],
-)  # :8
+)
 
-fresh_reads = planc.let(
+fresh_reads = planc.let(  # :9
     "fresh_reads",
     [
         "phantom",
@@ -42,24 +42,29 @@ fresh_reads = planc.let(
         "read-only anomaly",
         "control",
     ],
-)  # :9
+)
 
-cursors = planc.let(
+cursors = planc.let(  # :12
     "cursors",
     ["lost update through a cursor", "lost update through a cursor that waits"],
-)  # :12
+)
 
 db = planc.cluster("db", planc.nodes(1, postgres.postgres))  # :14
 
 
-@planc.scenario(
+@planc.scenario(  # :18
     PLAN,
     planc.text(planc.var("level")),
     clusters=[db],
     timeout=90.0,
-    python=[postgres.sessions, postgres.registers, postgres.lists, postgres.counters],
-)  # :18
-@planc.cases(
+    user_code=[
+        postgres.counters,
+        postgres.lists,
+        postgres.registers,
+        postgres.sessions,
+    ],
+)
+@planc.cases(  # :18
     ["level", "happens", "with_locks"],
     [
         ("read uncommitted", fresh_reads, cursors),
@@ -67,22 +72,22 @@ db = planc.cluster("db", planc.nodes(1, postgres.postgres))  # :14
         ("repeatable read", snapshots, []),
         ("serializable", ["control"], []),
     ],
-)  # :18
+)
 async def test_scenario(
     s: planc.Scenario,
     level: planc.Expr,
     happens: planc.Expr,
     with_locks: planc.Expr,
 ) -> None:
-    await s.play(
+    await s.play(  # :28
         anomalies.anomalies,
         postgres.sessions,
         at=level,
         showing=happens,
-    )  # :28
-    await s.play(
+    )
+    await s.play(  # :29
         anomalies.locks,
         postgres.sessions,
         at=level,
         showing=with_locks,
-    )  # :29
+    )

@@ -4,43 +4,43 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Jobs that beanstalkd has taken in are done",
     source="plans/beanstalkd/jobs.plan",
     owner="jobs team",
     tags=["queue", "disk"],
     severity="high",
     about="With -f 0 its log is synced before it answers; with what it does by itself the last jobs go with the power.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 beanstalkd = planc.library("systems/beanstalkd.py")
 
-work = planc.cluster(
+work = planc.cluster(  # :10
     "work",
     planc.nodes(1, beanstalkd.beanstalkd),
     set={"segment": 4096},
-)  # :10
+)
 
-producers = planc.workload(
+producers = planc.workload(  # :15
     "producers",
     on=work,
     client=beanstalkd.jobs,
     clients=4,
-    think=0.05,
+    think=planc.quantity("50ms"),
     mix={"enqueue": 1.0},
-)  # :15
+)
 
-workers = planc.workload(
+workers = planc.workload(  # :22
     "workers",
     on=work,
     client=beanstalkd.jobs,
     clients=4,
     mix={"dequeue": 1.0},
-)  # :22
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :28
     PLAN,
     "jobs outlive the server, and the power",
     clusters=[work],
@@ -49,11 +49,14 @@ workers = planc.workload(
     timeout=40.0,
     only_on=["local", "docker"],
     needs=["crash", "lose_unsynced", "start"],
-    python=[beanstalkd.jobs],
-)  # :28
+    user_code=[beanstalkd.jobs],
+)
 async def test_jobs_outlive_the_server_and_the_power(s: planc.Scenario) -> None:
     async with s.run(producers, seconds=4.0) as run:  # :34
-        run.at(1.0, planc.crash(planc.node(work, "n1"), seconds=0.5))  # :35
+        run.at(  # :35
+            1.0,
+            planc.crash(planc.node(work, "n1"), seconds=planc.quantity("500ms")),
+        )
     await s.do(planc.lose_unsynced(planc.node(work, "n1")))  # :37
     await s.do(planc.start(planc.node(work, "n1")))  # :38
     async with s.run(workers, seconds=4.0):  # :39
@@ -62,7 +65,7 @@ async def test_jobs_outlive_the_server_and_the_power(s: planc.Scenario) -> None:
     await s.expect(planc.history().is_("exactly-once"))  # :42
 
 
-@planc.scenario(
+@planc.scenario(  # :45
     PLAN,
     "a server without room refuses jobs, and takes them again when there is some",
     clusters=[work],
@@ -71,8 +74,8 @@ async def test_jobs_outlive_the_server_and_the_power(s: planc.Scenario) -> None:
     timeout=40.0,
     only_on=["local", "docker"],
     needs=["fill_disk", "lose_unsynced", "start"],
-    python=[beanstalkd.jobs],
-)  # :45
+    user_code=[beanstalkd.jobs],
+)
 async def test_a_server_without_room_refuses_jobs_and_takes_them_again(
     s: planc.Scenario,
 ) -> None:

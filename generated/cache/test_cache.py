@@ -4,20 +4,20 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "The cache is quick, and it can count",
     source="plans/cache/cache.plan",
     owner="cache team",
     tags=["cache", "measures"],
     severity="low",
-    version=2,
-)  # :1
+    version=3,
+)
 
 cache = planc.library("systems/cache.py")
 
 caches = planc.cluster("caches", planc.nodes(1, cache.cache))  # :11
 
-steady = planc.workload(
+steady = planc.workload(  # :15
     "steady",
     on=caches,
     client=cache.cached,
@@ -25,31 +25,31 @@ steady = planc.workload(
     rate=100.0,
     mix={"read": 0.7, "write": 0.3},
     keys=planc.keys(50, "latest"),
-    values=planc.sized(100, 1024),
-)  # :15
+    values=planc.sized(100, planc.quantity("1KiB")),
+)
 
-patient = planc.workload(
+patient = planc.workload(  # :25
     "patient",
     on=caches,
     client=cache.cached,
     clients=6,
-    think=0.03,
+    think=planc.quantity("30ms"),
     mix={"read": 0.7, "write": 0.3},
     keys=planc.keys(50, "latest"),
-)  # :25
+)
 
-closed = planc.workload(
+closed = planc.workload(  # :33
     "closed",
     on=caches,
     client=cache.cached,
     clients=4,
-    think=0.01,
+    think=planc.quantity("10ms"),
     mix={"write": 0.5, "read": 0.5},
     keys=planc.keys(40, "sequential"),
     operations=400,
-)  # :33
+)
 
-counters = planc.workload(
+counters = planc.workload(  # :42
     "counters",
     on=caches,
     client=cache.cached,
@@ -57,10 +57,10 @@ counters = planc.workload(
     rate=50.0,
     mix={"increment": 1.0},
     keys=planc.keys(3, "uniform"),
-)  # :42
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :50
     PLAN,
     "answers are quick, steady and complete",
     clusters=[caches],
@@ -70,82 +70,122 @@ counters = planc.workload(
         "docker": "its limits are milliseconds: time is exact on sim, real processes share theirs",
     },
     needs=["slow"],
-    python=["checks:every_read_was_written"],
-)  # :50
+    user_code=["checks:every_read_was_written"],
+)
 async def test_answers_are_quick_steady_and_complete(s: planc.Scenario) -> None:
     async with s.run(steady, seconds=16.0) as run:  # :55
         run.at(3.0, planc.do_mark("quiet"))  # :56
-        run.at(
+        run.at(  # :57
             4.0,
-            planc.slow(planc.links_of(planc.node(caches, "n1")), 0.02, seconds=2.0),
-        )  # :57
+            planc.slow(
+                planc.links_of(planc.node(caches, "n1")),
+                planc.quantity("20ms"),
+                seconds=2.0,
+            ),
+        )
         run.at(15.0, planc.do_mark("end"))  # :58
-    await s.expect(planc.latency("p50") < 0.01)  # :61
-    await s.expect(planc.latency("p99", window=planc.before_faults()) < 0.01)  # :62
+    await s.expect(planc.latency("p50") < planc.quantity("10ms"))  # :61
+    await s.expect(  # :62
+        planc.latency("p99", window=planc.before_faults()) < planc.quantity("10ms"),
+    )
     await s.expect(planc.latency("p99.9", of="read", on=steady) <= 1.0)  # :63
-    await s.expect(planc.latency("mean", window=planc.outside_faults()) < 0.01)  # :64
-    await s.expect(planc.latency("max", window=planc.during_faults()) >= 0.02)  # :65
+    await s.expect(  # :64
+        planc.latency("mean", window=planc.outside_faults()) < planc.quantity("10ms"),
+    )
+    await s.expect(  # :65
+        planc.latency("max", window=planc.during_faults()) >= planc.quantity("20ms"),
+    )
     await s.expect(planc.throughput() >= 90.0)  # :66
-    await s.expect(
-        planc.near(planc.goodput(window=planc.before_faults()), 100.0, 0.2),
-    )  # :67
-    await s.expect(planc.error_rate() < 0.01)  # :68
-    await s.expect(
-        planc.availability(window=planc.between_marks("quiet", "end")) >= 0.99,
-    )  # :69
+    await s.expect(  # :67
+        planc.near(
+            planc.goodput(window=planc.before_faults()),
+            100.0,
+            planc.quantity("20%"),
+        ),
+    )
+    await s.expect(planc.error_rate() < planc.quantity("1%"))  # :68
+    await s.expect(  # :69
+        planc.availability(
+            window=planc.between_marks("quiet", "end"),
+        )
+        >= planc.quantity("99%"),
+    )
     await s.expect(planc.downtime() == 0.0)  # :70
-    await s.expect(planc.send_lag() < 0.005)  # :71
-    await s.expect(planc.near(planc.share_of_requests(), 1.0, 0.01))  # :72
+    await s.expect(planc.send_lag() < planc.quantity("5ms"))  # :71
+    await s.expect(  # :72
+        planc.near(
+            planc.share_of_requests(),
+            planc.quantity("100%"),
+            planc.quantity("1%"),
+        ),
+    )
     await s.expect(planc.history(steady).is_("linearizable", model="key-value"))  # :73
     await s.expect(planc.history().is_("sequential"))  # :74
     await s.expect(planc.history().is_("read-your-writes"))  # :75
     await s.expect(planc.history().is_("monotonic-reads"))  # :76
     await s.expect(planc.history().is_("monotonic-writes"))  # :77
     await s.expect(planc.history().is_("writes-follow-reads"))  # :78
-    await s.expect(planc.not_slower_than_baseline(planc.latency("p50"), by=0.5))  # :79
-    await s.expect(
+    await s.expect(  # :79
+        planc.not_slower_than_baseline(planc.latency("p50"), by=planc.quantity("50%")),
+    )
+    await s.expect(  # :80
         planc.python("checks:every_read_was_written", planc.history()),
-    )  # :80
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :83
     PLAN,
     "answers are right and complete, however busy the machine is",
     clusters=[caches],
     timeout=60.0,
     needs=["slow"],
-    python=["checks:every_read_was_written"],
-)  # :83
+    user_code=["checks:every_read_was_written"],
+)
 async def test_answers_are_right_and_complete_however_busy_the_machine_is(
     s: planc.Scenario,
 ) -> None:
     async with s.run(patient, seconds=10.0) as run:  # :86
-        run.at(
+        run.at(  # :87
             3.0,
-            planc.slow(planc.links_of(planc.node(caches, "n1")), 0.02, seconds=3.0),
-        )  # :87
+            planc.slow(
+                planc.links_of(planc.node(caches, "n1")),
+                planc.quantity("20ms"),
+                seconds=3.0,
+            ),
+        )
         run.at(3.0, planc.do_mark("slow"))  # :88
         run.at(6.0, planc.do_mark("free"))  # :89
-    await s.expect(planc.latency("p50", window=planc.during_faults()) >= 0.02)  # :92
-    await s.expect(planc.error_rate() < 0.01)  # :93
-    await s.expect(
-        planc.availability(window=planc.between_marks("slow", "free")) >= 0.99,
-    )  # :94
-    await s.expect(planc.near(planc.share_of_requests(), 1.0, 0.01))  # :95
+    await s.expect(  # :92
+        planc.latency("p50", window=planc.during_faults()) >= planc.quantity("20ms"),
+    )
+    await s.expect(planc.error_rate() < planc.quantity("1%"))  # :93
+    await s.expect(  # :94
+        planc.availability(
+            window=planc.between_marks("slow", "free"),
+        )
+        >= planc.quantity("99%"),
+    )
+    await s.expect(  # :95
+        planc.near(
+            planc.share_of_requests(),
+            planc.quantity("100%"),
+            planc.quantity("1%"),
+        ),
+    )
     await s.expect(planc.history().is_("linearizable", model="key-value"))  # :96
     await s.expect(planc.history().is_("read-your-writes"))  # :97
     await s.expect(planc.history().is_("monotonic-reads"))  # :98
-    await s.expect(
+    await s.expect(  # :99
         planc.python("checks:every_read_was_written", planc.history()),
-    )  # :99
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :102
     PLAN,
     "a closed loop ends by itself",
     clusters=[caches],
     timeout=60.0,
-)  # :102
+)
 async def test_a_closed_loop_ends_by_itself(s: planc.Scenario) -> None:
     async with s.run(closed):  # :105
         pass
@@ -153,14 +193,14 @@ async def test_a_closed_loop_ends_by_itself(s: planc.Scenario) -> None:
     await s.expect(planc.history().is_("linearizable"))  # :107
 
 
-@planc.scenario(
+@planc.scenario(  # :110
     PLAN,
     "what is counted adds up",
     clusters=[caches],
     catches=["forgets_the_sum"],
     timeout=60.0,
-    python=["checks:twice", cache.pinger],
-)  # :110
+    user_code=["checks:twice", cache.pinger],
+)
 async def test_what_is_counted_adds_up(s: planc.Scenario) -> None:
     async with s.run(counters, seconds=5.0):  # :114
         pass
@@ -171,29 +211,29 @@ async def test_what_is_counted_adds_up(s: planc.Scenario) -> None:
     await s.expect(pong == "+PONG")  # :119
 
 
-@planc.scenario(
+@planc.scenario(  # :122
     PLAN,
     "a cache that was killed is empty",
     clusters=[caches],
     timeout=60.0,
     needs=["restart"],
-)  # :122
+)
 async def test_a_cache_that_was_killed_is_empty(s: planc.Scenario) -> None:
     await s.call(cache.cached, "write", "colour", "green", on=caches)  # :125
     before = await s.call(cache.cached, "read", "colour", on=caches)  # :126
     await s.expect(before == "green")  # :127
     await s.do(planc.restart(planc.node(caches, "n1")))  # :128
-    await s.wait_until(
+    await s.wait_until(  # :129
         planc.matches(
             planc.log_of(planc.node(caches, "n1")),
             "(?s)n1 serves.*n1 serves",
         ),
         within=10.0,
-    )  # :129
-    after = await s.call(
+    )
+    after = await s.call(  # :130
         cache.cached,
         "read",
         "colour",
         on=planc.node(caches, "n1"),
-    )  # :130
+    )
     await s.expect(after == None)  # :131

@@ -6,61 +6,61 @@ import planc_runtime.api as planc
 
 
 def rolling_chaos(target: planc.Expr) -> planc.Action:  # :5
-    return planc.fault(
+    return planc.fault(  # :5
         "rolling_chaos",
-        planc.repeat_every(
+        planc.repeat_every(  # :6
             planc.between(2.0, 4.0),
-            planc.pick(
+            planc.pick(  # :7
                 1,
-                planc.weight(
+                planc.weight(  # :8
                     3,
                     planc.crash(planc.any_of(1, target), seconds=2.0),
-                ),  # :8
-                planc.weight(
+                ),
+                planc.weight(  # :9
                     4,
                     planc.partition(planc.leader(target), planc.others(), seconds=2.0),
-                ),  # :9
-                planc.weight(
+                ),
+                planc.weight(  # :10
                     2,
                     planc.partition(
                         planc.minority(target),
                         planc.others(),
                         seconds=2.0,
                     ),
-                ),  # :10
-                planc.weight(
+                ),
+                planc.weight(  # :11
                     2,
                     planc.isolate(planc.any_of(1, target), seconds=2.0),
-                ),  # :11
-                planc.weight(
+                ),
+                planc.weight(  # :12
                     1,
                     planc.crash(planc.minority(target), seconds=1.0),
-                ),  # :12
-                planc.weight(
+                ),
+                planc.weight(  # :13
                     1,
                     planc.pause(planc.any_of(1, target), seconds=1.0),
-                ),  # :13
-                planc.weight(
+                ),
+                planc.weight(  # :14
                     1,
                     planc.slow(
                         planc.links_of(planc.any_of(2, target)),
-                        0.06,
-                        jitter=0.02,
+                        planc.quantity("60ms"),
+                        jitter=planc.quantity("20ms"),
                         seconds=2.0,
                     ),
-                ),  # :14
-                planc.weight(
+                ),
+                planc.weight(  # :15
                     1,
                     planc.skew(planc.any_of(1, target), 10.0, seconds=3.0),
-                ),  # :15
-                planc.weight(
+                ),
+                planc.weight(  # :16
                     1,
                     planc.drop(
                         planc.links_of(planc.any_of(2, target)),
-                        0.1,
+                        planc.quantity("10%"),
                         seconds=2.0,
                     ),
-                ),  # :16
-            ),  # :7
-        ),  # :6
-    )  # :5
+                ),
+            ),
+        ),
+    )

@@ -4,26 +4,26 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Nodes that were away catch up",
     source="plans/consensus/catching_up.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 raft = planc.library("systems/raft.py")
 
 store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :9
 
-compacting = planc.cluster(
+compacting = planc.cluster(  # :13
     "compacting",
     planc.nodes(5, raft.raft_kv),
     set={"snapshot_every": 50},
-)  # :13
+)
 
-registers = planc.workload(
+registers = planc.workload(  # :18
     "registers",
     on=store,
     client=raft.kv,
@@ -31,9 +31,9 @@ registers = planc.workload(
     rate=40.0,
     mix={"read": 0.4, "write": 0.5, "cas": 0.1},
     keys=planc.keys(10, "uniform"),
-)  # :18
+)
 
-updates = planc.workload(
+updates = planc.workload(  # :26
     "updates",
     on=compacting,
     client=raft.kv,
@@ -41,10 +41,10 @@ updates = planc.workload(
     rate=50.0,
     mix={"read": 0.3, "write": 0.7},
     keys=planc.keys(10, "uniform"),
-)  # :26
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :34
     PLAN,
     "a follower that was down catches up from the log",
     clusters=[store],
@@ -52,35 +52,35 @@ updates = planc.workload(
     catches=["no_log_check_on_append"],
     timeout=60.0,
     needs=["crash"],
-)  # :34
+)
 async def test_a_follower_that_was_down_catches_up_from_the_log(
     s: planc.Scenario,
 ) -> None:
-    s.never(
+    s.never(  # :40
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
         ),
-    )  # :40
+    )
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :41
     away = s.let("away", planc.any_of(1, planc.followers(store)))  # :42
     async with s.run(registers, seconds=12.0) as run:  # :43
         run.at(2.0, planc.crash(away, seconds=5.0))  # :44
         run.at(4.0, planc.crash(planc.leader(store), seconds=1.0))  # :45
-    await s.expect(
+    await s.expect(  # :48
         planc.max_(planc.status_of(planc.nodes_of(store))["snapshot_index"]) == 0,
-    )  # :48
-    await s.eventually(
+    )
+    await s.eventually(  # :49
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
         ),
         within=5.0,
-    )  # :49
+    )
     await s.expect(planc.history().is_("linearizable"))  # :50
 
 
-@planc.scenario(
+@planc.scenario(  # :53
     PLAN,
     "a follower that was down catches up from a snapshot",
     clusters=[compacting],
@@ -88,18 +88,18 @@ async def test_a_follower_that_was_down_catches_up_from_the_log(
     catches=["snapshot_at_last_index"],
     timeout=60.0,
     needs=["crash", "start"],
-)  # :53
+)
 async def test_a_follower_that_was_down_catches_up_from_a_snapshot(
     s: planc.Scenario,
 ) -> None:
-    s.never(
+    s.never(  # :58
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(compacting))["applied"]),
             planc.negate(
                 planc.same(planc.status_of(planc.nodes_of(compacting))["digest"]),
             ),
         ),
-    )  # :58
+    )
     await s.wait_until(planc.count(planc.leaders(compacting)) == 1, within=5.0)  # :59
     away = s.let("away", planc.any_of(1, planc.followers(compacting)))  # :60
     await s.do(planc.crash(away))  # :61
@@ -109,12 +109,12 @@ async def test_a_follower_that_was_down_catches_up_from_a_snapshot(
     async with s.run(updates, seconds=6.0):  # :64
         pass
     await s.expect(planc.status_of(away)["snapshot_index"] > 50)  # :66
-    await s.eventually(
+    await s.eventually(  # :67
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(compacting))["applied"]),
             planc.same(planc.status_of(planc.nodes_of(compacting))["digest"]),
         ),
         within=5.0,
-    )  # :67
+    )
     await s.expect(planc.history().is_("linearizable"))  # :68
     await s.expect(planc.no_acknowledged_write_is_lost())  # :69

@@ -4,20 +4,20 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Clocks that go wrong break no guarantee",
     source="plans/consensus/clocks.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 raft = planc.library("systems/raft.py")
 
 store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :9
 
-registers = planc.workload(
+registers = planc.workload(  # :13
     "registers",
     on=store,
     client=raft.roaming_kv,
@@ -25,10 +25,10 @@ registers = planc.workload(
     rate=50.0,
     mix={"read": 0.6, "write": 0.3, "cas": 0.1},
     keys=planc.keys(10, "uniform"),
-)  # :13
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :21
     PLAN,
     "clocks that jump and run fast break no guarantee",
     clusters=[store],
@@ -36,7 +36,7 @@ registers = planc.workload(
     catches=["clock_lease"],
     timeout=90.0,
     needs=["drift", "jump", "partition", "skew"],
-)  # :21
+)
 async def test_clocks_that_jump_and_run_fast_break_no_guarantee(
     s: planc.Scenario,
 ) -> None:
@@ -44,11 +44,14 @@ async def test_clocks_that_jump_and_run_fast_break_no_guarantee(
     async with s.run(registers, seconds=30.0) as run:  # :27
         run.at(3.0, planc.skew(planc.any_of(2, store), 5.0, seconds=5.0))  # :28
         run.at(10.0, planc.jump(planc.leader(store), -10.0, seconds=6.0))  # :29
-        run.at(
+        run.at(  # :30
             11.0,
             planc.partition(planc.leader(store), planc.others(), seconds=4.0),
-        )  # :30
-        run.at(20.0, planc.drift(planc.any_of(2, store), 0.02, seconds=5.0))  # :31
+        )
+        run.at(  # :31
+            20.0,
+            planc.drift(planc.any_of(2, store), planc.quantity("2%"), seconds=5.0),
+        )
         run.at(21.0, planc.skew(planc.leader(store), -5.0, seconds=5.0))  # :32
         run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :33
     await s.expect(planc.history().is_("linearizable"))  # :36

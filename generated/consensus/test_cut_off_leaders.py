@@ -4,20 +4,20 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "A leader that is cut off, wholly or one way, does no harm",
     source="plans/consensus/cut_off_leaders.plan",
     owner="consensus team",
     tags=["consensus", "partitions"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 raft = planc.library("systems/raft.py")
 
 store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :9
 
-registers = planc.workload(
+registers = planc.workload(  # :13
     "registers",
     on=store,
     client=raft.roaming_kv,
@@ -25,10 +25,10 @@ registers = planc.workload(
     rate=40.0,
     mix={"read": 0.5, "write": 0.4, "cas": 0.1},
     keys=planc.keys(10, "uniform"),
-)  # :13
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :21
     PLAN,
     "a leader alone acknowledges nothing and answers no read",
     clusters=[store],
@@ -36,27 +36,27 @@ registers = planc.workload(
     catches=["stale_read", "ack_before_quorum"],
     timeout=60.0,
     needs=["partition"],
-)  # :21
+)
 async def test_a_leader_alone_acknowledges_nothing_and_answers_no_read(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :26
     async with s.run(registers, seconds=15.0) as run:  # :27
-        run.at(
+        run.at(  # :28
             4.0,
             planc.partition(planc.leader(store), planc.others(), seconds=3.0),
-        )  # :28
-        run.at(
+        )
+        run.at(  # :29
             10.0,
             planc.partition(planc.leader(store), planc.others(), seconds=3.0),
-        )  # :29
+        )
         run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :30
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :33
     await s.expect(planc.history().is_("linearizable"))  # :34
     await s.expect(planc.no_acknowledged_write_is_lost())  # :35
 
 
-@planc.scenario(
+@planc.scenario(  # :38
     PLAN,
     "one-way and partial cuts neither stop nor split the store",
     clusters=[store],
@@ -64,27 +64,27 @@ async def test_a_leader_alone_acknowledges_nothing_and_answers_no_read(
     catches=["no_step_down"],
     timeout=90.0,
     needs=["bridge", "partition_one_way"],
-)  # :38
+)
 async def test_one_way_and_partial_cuts_neither_stop_nor_split_the_store(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :43
     async with s.run(registers, seconds=30.0) as run:  # :44
-        run.at(
+        run.at(  # :45
             3.0,
             planc.partition_one_way(planc.leader(store), planc.others(), seconds=4.0),
-        )  # :45
-        run.at(
+        )
+        run.at(  # :46
             11.0,
             planc.partition_one_way(planc.others(), planc.leader(store), seconds=4.0),
-        )  # :46
-        run.at(
+        )
+        run.at(  # :47
             19.0,
             planc.bridge(planc.any_of(1, planc.followers(store)), seconds=5.0),
-        )  # :47
+        )
         run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :48
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=3.0)  # :51
     await s.expect(planc.history().is_("linearizable"))  # :52
     await s.expect(planc.no_acknowledged_write_is_lost())  # :53
-    await s.expect(planc.availability() >= 0.6)  # :54
+    await s.expect(planc.availability() >= planc.quantity("60%"))  # :54
     await s.expect(planc.recovery() < 5.0)  # :55

@@ -4,24 +4,24 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "What was acknowledged survives the loss of power",
     source="plans/consensus/durability.plan",
     owner="consensus team",
     tags=["consensus", "disk"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster(
+store = planc.cluster(  # :9
     "store",
     planc.nodes(3, raft.raft_kv),
     set={"snapshot_every": 60},
-)  # :9
+)
 
-writers = planc.workload(
+writers = planc.workload(  # :14
     "writers",
     on=store,
     client=raft.kv,
@@ -29,10 +29,10 @@ writers = planc.workload(
     rate=60.0,
     mix={"read": 0.3, "write": 0.7},
     keys=planc.keys(10, "uniform"),
-)  # :14
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :22
     PLAN,
     "the power fails in the whole room",
     clusters=[store],
@@ -40,7 +40,7 @@ writers = planc.workload(
     catches=["skip_fsync", "snapshot_unsynced"],
     timeout=90.0,
     needs=["lose_unsynced", "start"],
-)  # :22
+)
 async def test_the_power_fails_in_the_whole_room(s: planc.Scenario) -> None:
     async with s.run(writers, seconds=4.0):  # :27
         pass
@@ -54,7 +54,7 @@ async def test_the_power_fails_in_the_whole_room(s: planc.Scenario) -> None:
     await s.expect(planc.history().is_("linearizable"))  # :36
 
 
-@planc.scenario(
+@planc.scenario(  # :39
     PLAN,
     "a node whose disk fails stops, and the others go on",
     clusters=[store],
@@ -62,7 +62,7 @@ async def test_the_power_fails_in_the_whole_room(s: planc.Scenario) -> None:
     catches=["skip_fsync"],
     timeout=60.0,
     needs=["fail_fsync", "start"],
-)  # :39
+)
 async def test_a_node_whose_disk_fails_stops_and_the_others_go_on(
     s: planc.Scenario,
 ) -> None:
@@ -74,4 +74,4 @@ async def test_a_node_whose_disk_fails_stops_and_the_others_go_on(
         run.at(7.0, planc.start(bad))  # :49
     await s.expect(planc.no_acknowledged_write_is_lost())  # :52
     await s.expect(planc.history().is_("linearizable"))  # :53
-    await s.expect(planc.availability() >= 0.9)  # :54
+    await s.expect(planc.availability() >= planc.quantity("90%"))  # :54

@@ -4,20 +4,20 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "No term has two leaders",
     source="plans/consensus/elections.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 raft = planc.library("systems/raft.py")
 
 store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :9
 
-registers = planc.workload(
+registers = planc.workload(  # :13
     "registers",
     on=store,
     client=raft.kv,
@@ -25,33 +25,40 @@ registers = planc.workload(
     rate=40.0,
     mix={"read": 0.5, "write": 0.4, "cas": 0.1},
     keys=planc.keys(10, "uniform"),
-)  # :13
+)
 
 
 def restless_elections(target: planc.Expr) -> planc.Action:  # :22
-    return planc.fault(
+    return planc.fault(  # :22
         "restless_elections",
-        planc.slow(planc.links_of(planc.all_of(target)), 0.07, jitter=0.05),  # :23
-        planc.repeat_every(
-            planc.between(0.7, 1.2),
-            planc.pick(
+        planc.slow(  # :23
+            planc.links_of(planc.all_of(target)),
+            planc.quantity("70ms"),
+            jitter=planc.quantity("50ms"),
+        ),
+        planc.repeat_every(  # :24
+            planc.between(planc.quantity("700ms"), planc.quantity("1200ms")),
+            planc.pick(  # :25
                 1,
-                planc.weight(3, planc.crash(planc.leader(store), seconds=0.1)),  # :26
+                planc.weight(  # :26
+                    3,
+                    planc.crash(planc.leader(store), seconds=planc.quantity("100ms")),
+                ),
                 planc.weight(2, planc.restart(planc.any_of(2, target))),  # :27
-                planc.weight(
+                planc.weight(  # :28
                     1,
                     planc.partition(
                         planc.minority(target),
                         planc.others(),
-                        seconds=0.6,
+                        seconds=planc.quantity("600ms"),
                     ),
-                ),  # :28
-            ),  # :25
-        ),  # :24
-    )  # :22
+                ),
+            ),
+        ),
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :33
     PLAN,
     "no term has two leaders, whatever happens",
     clusters=[store],
@@ -59,7 +66,7 @@ def restless_elections(target: planc.Expr) -> planc.Action:  # :22
     catches=["two_votes_per_term"],
     timeout=120.0,
     needs=["crash", "partition", "restart", "slow"],
-)  # :33
+)
 async def test_no_term_has_two_leaders_whatever_happens(s: planc.Scenario) -> None:
     async with s.run(registers, seconds=24.0) as run:  # :38
         run.do(restless_elections(store))  # :39

@@ -4,20 +4,20 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "A leader that is gone is soon replaced",
     source="plans/consensus/failover.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 raft = planc.library("systems/raft.py")
 
 store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :9
 
-registers = planc.workload(
+registers = planc.workload(  # :13
     "registers",
     on=store,
     client=raft.kv,
@@ -25,28 +25,32 @@ registers = planc.workload(
     rate=40.0,
     mix={"read": 0.5, "write": 0.4, "cas": 0.1},
     keys=planc.keys(10, "uniform"),
-)  # :13
+)
 
 
 def late_crash(target: planc.Expr) -> planc.Action:  # :29
-    return planc.fault(
+    return planc.fault(  # :29
         "late_crash",
-        planc.do_wait(0.2),  # :30
+        planc.do_wait(planc.quantity("200ms")),  # :30
         planc.crash(target, seconds=1.0),  # :31
-    )  # :29
+    )
 
 
 def cut_off_in_mid_sentence(target: planc.Expr) -> planc.Action:  # :22
-    return planc.fault(
+    return planc.fault(  # :22
         "cut_off_in_mid_sentence",
-        planc.together(
-            planc.partition_one_way(target, planc.others(), seconds=0.3),  # :24
+        planc.together(  # :23
+            planc.partition_one_way(  # :24
+                target,
+                planc.others(),
+                seconds=planc.quantity("300ms"),
+            ),
             late_crash(target),  # :25
-        ),  # :23
-    )  # :22
+        ),
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :34
     PLAN,
     "a killed leader is replaced, and writes succeed again, within 5 s",
     clusters=[store],
@@ -54,7 +58,7 @@ def cut_off_in_mid_sentence(target: planc.Expr) -> planc.Action:  # :22
     catches=["ack_before_quorum"],
     timeout=60.0,
     needs=["crash", "partition_one_way"],
-)  # :34
+)
 async def test_a_killed_leader_is_replaced_and_writes_succeed_again_within(
     s: planc.Scenario,
 ) -> None:
@@ -69,7 +73,7 @@ async def test_a_killed_leader_is_replaced_and_writes_succeed_again_within(
     await s.expect(planc.recovery() < 5.0)  # :49
 
 
-@planc.scenario(
+@planc.scenario(  # :52
     PLAN,
     "leaders are killed again and again under load",
     clusters=[store],
@@ -77,23 +81,23 @@ async def test_a_killed_leader_is_replaced_and_writes_succeed_again_within(
     catches=["ack_before_quorum"],
     timeout=120.0,
     needs=["crash", "partition_one_way"],
-)  # :52
+)
 async def test_leaders_are_killed_again_and_again_under_load(s: planc.Scenario) -> None:
-    async with s.run(registers, seconds=23.9) as run:  # :57
-        run.do(
+    async with s.run(registers, seconds=planc.quantity("23900ms")) as run:  # :57
+        run.do(  # :58
             planc.repeat_every(
                 3.0,
                 cut_off_in_mid_sentence(planc.leader(store)),  # :59
             ),
-        )  # :58
+        )
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :63
     await s.expect(planc.history().is_("linearizable"))  # :64
-    await s.expect(planc.error_rate() < 0.1)  # :65
+    await s.expect(planc.error_rate() < planc.quantity("10%"))  # :65
     await s.expect(planc.recovery() < 3.0)  # :66
-    await s.expect(planc.availability() >= 0.8)  # :67
+    await s.expect(planc.availability() >= planc.quantity("80%"))  # :67
 
 
-@planc.scenario(
+@planc.scenario(  # :70
     PLAN,
     "a new leader answers no read before it knows what is committed",
     clusters=[store],
@@ -101,19 +105,19 @@ async def test_leaders_are_killed_again_and_again_under_load(s: planc.Scenario) 
     catches=["read_before_first_commit"],
     timeout=120.0,
     needs=["crash", "start"],
-)  # :70
+)
 async def test_a_new_leader_answers_no_read_before_it_knows_what_is(
     s: planc.Scenario,
 ) -> None:
     for round_ in await s.each([1, 2, 3]):  # :75
         await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :76
-        await s.call(
+        await s.call(  # :77
             raft.kv,
             "write",
             "colour",
             planc.text("shade ", round_),
             on=planc.leader(store),
-        )  # :77
+        )
         await s.do(planc.crash(planc.leader(store)))  # :79
         await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :80
         seen = await s.call(raft.kv, "read", "colour", on=planc.leader(store))  # :81

@@ -4,25 +4,25 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :2
     "Entries of earlier terms are not committed by counting them",
     source="plans/consensus/figure8.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=2,
-)  # :2
+    version=3,
+)
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster(
+store = planc.cluster(  # :10
     "store",
     planc.nodes(5, raft.raft_kv),
     set={"batch": 1, "election_timeout": 3.0, "heartbeat": 1.0},
-)  # :10
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :17
     PLAN,
     "an old entry on a majority may still be replaced",
     clusters=[store],
@@ -31,36 +31,36 @@ store = planc.cluster(
     timeout=300.0,
     seed=1,
     needs=["crash", "isolate", "partition", "slow", "start"],
-)  # :17
+)
 async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     s: planc.Scenario,
 ) -> None:
-    s.never(
+    s.never(  # :25
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
         ),
-    )  # :25
-    await s.do(
+    )
+    await s.do(  # :28
         planc.partition(
             planc.node(store, "n2"),
             planc.node(store, "n3"),
             planc.node(store, "n4"),
             planc.node(store, "n5"),
         ),
-    )  # :28
+    )
     await s.wait_until(planc.node(store, "n1")["role"] == "leader", within=60.0)  # :29
     await s.do(planc.heal())  # :30
     await s.call(raft.kv, "write", "colour", "green", on=planc.node(store, "n1"))  # :31
-    await s.wait_until(
+    await s.wait_until(  # :32
         planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
         within=4.0,
-    )  # :32
-    before = s.let(
+    )
+    before = s.let(  # :33
         "before",
         planc.status_of(planc.node(store, "n1"))["last_index"],
-    )  # :33
-    await s.do(
+    )
+    await s.do(  # :36
         planc.partition(
             planc.group(planc.node(store, "n1"), planc.node(store, "n2")),
             planc.group(
@@ -69,59 +69,59 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
                 planc.node(store, "n5"),
             ),
         ),
-    )  # :36
-    refused = await s.http(
+    )
+    refused = await s.http(  # :37
         "PUT",
         planc.text(planc.url(planc.node(store, "n1"), "http"), "/kv/colour"),
         json={"value": "red"},
         timeout=3.0,
-    )  # :37
+    )
     await s.expect(refused["status"] == 503)  # :38
-    await s.expect(
+    await s.expect(  # :39
         planc.status_of(planc.node(store, "n2"))["last_index"] > before,
-    )  # :39
+    )
     await s.do(planc.crash(planc.node(store, "n1")))  # :40
     await s.do(planc.partition(planc.node(store, "n3"), planc.node(store, "n4")))  # :43
-    await s.do(
+    await s.do(  # :44
         planc.slow(
             planc.links_to(planc.node(store, "n5"), planc.node(store, "n3")),
-            0.2,
+            planc.quantity("200ms"),
         ),
-    )  # :44
-    await s.do(
+    )
+    await s.do(  # :45
         planc.slow(
             planc.links_to(planc.node(store, "n5"), planc.node(store, "n4")),
-            0.2,
+            planc.quantity("200ms"),
         ),
-    )  # :45
+    )
     await s.wait_until(planc.node(store, "n5")["role"] == "leader", within=60.0)  # :46
     await s.do(planc.isolate(planc.node(store, "n5")))  # :47
     await s.do(planc.crash(planc.node(store, "n5")))  # :48
     await s.do(planc.heal(planc.node(store, "n2")))  # :51
-    await s.do(
+    await s.do(  # :52
         planc.partition(
             planc.node(store, "n2"),
             planc.group(planc.node(store, "n3"), planc.node(store, "n4")),
         ),
-    )  # :52
+    )
     await s.do(planc.partition(planc.node(store, "n1"), planc.node(store, "n4")))  # :53
-    await s.do(
+    await s.do(  # :54
         planc.slow(
             planc.links_to(planc.node(store, "n1"), planc.node(store, "n3")),
-            0.45,
+            planc.quantity("450ms"),
         ),
-    )  # :54
+    )
     await s.do(planc.start(planc.node(store, "n1")))  # :55
     await s.wait_until(planc.node(store, "n1")["role"] == "leader", within=60.0)  # :56
-    await s.wait_until(
+    await s.wait_until(  # :57
         planc.status_of(planc.node(store, "n3"))["last_index"] > before,
         within=5.0,
-    )  # :57
-    await s.wait(0.2)  # :58
+    )
+    await s.wait(planc.quantity("200ms"))  # :58
     await s.do(planc.isolate(planc.node(store, "n1")))  # :59
     await s.do(planc.crash(planc.node(store, "n1")))  # :60
     await s.do(planc.heal(planc.node(store, "n5")))  # :63
-    await s.do(
+    await s.do(  # :64
         planc.partition(
             planc.node(store, "n2"),
             planc.group(
@@ -130,13 +130,13 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
                 planc.node(store, "n5"),
             ),
         ),
-    )  # :64
+    )
     await s.wait_until(planc.node(store, "n5")["role"] == "leader", within=60.0)  # :65
     await s.do(planc.heal())  # :66
-    await s.eventually(
+    await s.eventually(  # :67
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
         ),
         within=20.0,
-    )  # :67
+    )

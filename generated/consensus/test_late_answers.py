@@ -4,25 +4,29 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :2
     "Answers count in the term of their question only",
     source="plans/consensus/late_answers.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=2,
-)  # :2
+    version=3,
+)
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster(
+store = planc.cluster(  # :11
     "store",
     planc.nodes(5, raft.raft_kv),
-    set={"election_timeout": 3.0, "heartbeat": 0.25, "request_timeout": 0.3},
-)  # :11
+    set={
+        "election_timeout": 3.0,
+        "heartbeat": planc.quantity("250ms"),
+        "request_timeout": planc.quantity("300ms"),
+    },
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :18
     PLAN,
     "a leader that is elected again does not count what was stored for it before",
     clusters=[store],
@@ -30,32 +34,32 @@ store = planc.cluster(
     catches=["delayed_reply_accepted"],
     timeout=300.0,
     needs=["crash", "isolate", "partition", "partition_one_way", "slow", "start"],
-)  # :18
+)
 async def test_a_leader_that_is_elected_again_does_not_count_what_was(
     s: planc.Scenario,
 ) -> None:
-    s.never(
+    s.never(  # :23
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
         ),
-    )  # :23
-    await s.do(
+    )
+    await s.do(  # :26
         planc.partition(
             planc.node(store, "n2"),
             planc.node(store, "n3"),
             planc.node(store, "n4"),
             planc.node(store, "n5"),
         ),
-    )  # :26
+    )
     await s.wait_until(planc.node(store, "n1")["role"] == "leader", within=60.0)  # :27
     await s.do(planc.heal())  # :28
     await s.call(raft.kv, "write", "colour", "green", on=planc.node(store, "n1"))  # :29
-    await s.wait_until(
+    await s.wait_until(  # :30
         planc.min_(planc.status_of(planc.nodes_of(store))["applied"]) == 2,
         within=4.0,
-    )  # :30
-    await s.do(
+    )
+    await s.do(  # :33
         planc.partition(
             planc.group(planc.node(store, "n1"), planc.node(store, "n2")),
             planc.group(
@@ -64,31 +68,31 @@ async def test_a_leader_that_is_elected_again_does_not_count_what_was(
                 planc.node(store, "n5"),
             ),
         ),
-    )  # :33
-    await s.do(
+    )
+    await s.do(  # :34
         planc.slow(
             planc.links_to(planc.node(store, "n2"), planc.node(store, "n1")),
-            0.5,
+            planc.quantity("500ms"),
         ),
-    )  # :34
+    )
     for entry in await s.each([1, 2, 3]):  # :35
-        unanswered = await s.http(
+        unanswered = await s.http(  # :36
             "PUT",
             planc.text(planc.url(planc.node(store, "n1"), "http"), "/kv/colour"),
             json=planc.record({"value": planc.text("red ", entry)}),
             timeout=3.0,
-        )  # :36
+        )
         await s.expect(unanswered["status"] == 503)  # :37
-    await s.wait_until(
+    await s.wait_until(  # :39
         planc.status_of(planc.node(store, "n2"))["last_index"] == 5,
         within=3.0,
-    )  # :39
-    await s.do(
+    )
+    await s.do(  # :40
         planc.partition_one_way(planc.node(store, "n2"), planc.node(store, "n1")),
-    )  # :40
+    )
     await s.do(planc.partition(planc.node(store, "n4"), planc.node(store, "n5")))  # :43
     await s.wait_until(planc.node(store, "n3")["role"] == "leader", within=20.0)  # :44
-    await s.do(
+    await s.do(  # :45
         planc.partition(
             planc.node(store, "n2"),
             planc.group(
@@ -97,27 +101,27 @@ async def test_a_leader_that_is_elected_again_does_not_count_what_was(
                 planc.node(store, "n5"),
             ),
         ),
-    )  # :45
+    )
     await s.do(planc.heal(planc.node(store, "n1")))  # :46
-    await s.wait_until(
+    await s.wait_until(  # :47
         planc.status_of(planc.node(store, "n1"))["last_index"] == 3,
         within=3.0,
-    )  # :47
+    )
     await s.do(planc.crash(planc.node(store, "n3")))  # :48
     await s.wait_until(planc.node(store, "n1")["role"] == "leader", within=20.0)  # :51
-    await s.wait_until(
+    await s.wait_until(  # :52
         planc.both(
             planc.status_of(planc.node(store, "n4"))["last_index"] == 4,
             planc.status_of(planc.node(store, "n5"))["last_index"] == 4,
         ),
         within=3.0,
-    )  # :52
+    )
     await s.do(planc.partition(planc.node(store, "n1"), planc.node(store, "n5")))  # :53
-    await s.do(
+    await s.do(  # :56
         planc.partition_one_way(planc.node(store, "n1"), planc.node(store, "n2")),
-    )  # :56
+    )
     await s.do(planc.heal(planc.node(store, "n2")))  # :57
-    await s.do(
+    await s.do(  # :58
         planc.partition(
             planc.node(store, "n2"),
             planc.group(
@@ -126,14 +130,14 @@ async def test_a_leader_that_is_elected_again_does_not_count_what_was(
                 planc.node(store, "n5"),
             ),
         ),
-    )  # :58
-    await s.wait(1.5)  # :59
-    refused = await s.http(
+    )
+    await s.wait(planc.quantity("1500ms"))  # :59
+    refused = await s.http(  # :60
         "PUT",
         planc.text(planc.url(planc.node(store, "n1"), "http"), "/kv/colour"),
         json={"value": "blue"},
         timeout=3.0,
-    )  # :60
+    )
     await s.expect(refused["status"] == 503)  # :61
     await s.do(planc.isolate(planc.node(store, "n1")))  # :64
     await s.do(planc.isolate(planc.node(store, "n4")))  # :65
@@ -142,10 +146,10 @@ async def test_a_leader_that_is_elected_again_does_not_count_what_was(
     await s.wait_until(planc.node(store, "n5")["role"] == "leader", within=20.0)  # :68
     await s.call(raft.kv, "write", "colour", "black", on=planc.node(store, "n5"))  # :69
     await s.do(planc.heal())  # :70
-    await s.eventually(
+    await s.eventually(  # :71
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
         ),
         within=20.0,
-    )  # :71
+    )

@@ -4,14 +4,14 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "The store starts, serves and stops",
     source="plans/consensus/lifecycle.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="high",
-    version=2,
-)  # :1
+    version=3,
+)
 
 raft = planc.library("systems/raft.py")
 
@@ -19,7 +19,7 @@ store = planc.cluster("store", planc.nodes(3, raft.raft_kv))  # :9
 
 alone = planc.cluster("alone", planc.nodes(1, raft.raft_kv))  # :13
 
-light = planc.workload(
+light = planc.workload(  # :17
     "light",
     on=store,
     client=raft.kv,
@@ -27,20 +27,20 @@ light = planc.workload(
     rate=30.0,
     mix={"read": 0.5, "write": 0.4, "cas": 0.1},
     keys=planc.keys(5, "uniform"),
-)  # :17
+)
 
-contended = planc.workload(
+contended = planc.workload(  # :25
     "contended",
     on=alone,
     client=raft.kv,
     clients=6,
-    think=0.005,
+    think=planc.quantity("5ms"),
     mix={"read": 0.4, "write": 0.2, "cas": 0.4},
     keys=planc.keys(1, "uniform"),
-)  # :25
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :33
     PLAN,
     "nodes stop gracefully, leave nothing behind, and start where they were",
     clusters=[store],
@@ -48,40 +48,40 @@ contended = planc.workload(
     catches=["forget_term"],
     timeout=60.0,
     needs=["start", "stop"],
-)  # :33
+)
 async def test_nodes_stop_gracefully_leave_nothing_behind_and_start_where(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :38
     async with s.run(light, seconds=3.0):  # :39
         pass
-    term = s.let(
+    term = s.let(  # :40
         "term",
         planc.max_(planc.status_of(planc.nodes_of(store))["term"]),
-    )  # :40
+    )
     await s.do(planc.stop(planc.all_of(store)))  # :42
     await s.expect(planc.negate(planc.any_(planc.nodes_of(store)["running"])))  # :43
     for n in await s.each(planc.nodes_of(store)):  # :44
         await s.expect(planc.files(n, "*.new") == [])  # :45
     await s.do(planc.start(planc.all_of(store)))  # :48
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :49
-    await s.expect(
+    await s.expect(  # :50
         planc.max_(planc.status_of(planc.nodes_of(store))["term"]) > term,
-    )  # :50
+    )
     async with s.run(light, seconds=3.0):  # :51
         pass
     await s.expect(planc.history().is_("linearizable"))  # :53
     await s.expect(planc.no_acknowledged_write_is_lost())  # :54
 
 
-@planc.scenario(
+@planc.scenario(  # :57
     PLAN,
     "a single node elects itself and serves reads and writes",
     clusters=[alone],
     covers=["con-single"],
     catches=["cas_ignores_old"],
     timeout=30.0,
-)  # :57
+)
 async def test_a_single_node_elects_itself_and_serves_reads_and_writes(
     s: planc.Scenario,
 ) -> None:
@@ -89,10 +89,10 @@ async def test_a_single_node_elects_itself_and_serves_reads_and_writes(
     async with s.run(contended, seconds=5.0):  # :63
         pass
     await s.expect(planc.history().is_("linearizable"))  # :65
-    await s.expect(planc.availability() >= 0.99)  # :66
+    await s.expect(planc.availability() >= planc.quantity("99%"))  # :66
 
 
-@planc.scenario(
+@planc.scenario(  # :69
     PLAN,
     planc.text(
         planc.var("size"),
@@ -102,7 +102,7 @@ async def test_a_single_node_elects_itself_and_serves_reads_and_writes(
     catches=["ack_before_quorum"],
     timeout=60.0,
     needs=["crash", "partition", "start"],
-)  # :69
+)
 @planc.for_values("size", [3, 5, 7])  # :69
 async def test_nodes_elect_one_leader_and_a_majority_of_them_is_needed_and(
     s: planc.Scenario,
@@ -111,9 +111,9 @@ async def test_nodes_elect_one_leader_and_a_majority_of_them_is_needed_and(
     sized = await s.cluster("sized", planc.nodes(size, raft.raft_kv))  # :74
     await s.wait_until(planc.count(planc.leaders(sized)) == 1, within=5.0)  # :78
     s.always(planc.count(planc.leaders(sized), by="term") <= 1)  # :79
-    await s.expect(
+    await s.expect(  # :80
         planc.len_(planc.status_of(planc.leader(sized))["members"]) == size,
-    )  # :80
+    )
     await s.call(raft.kv, "write", "colour", "green", on=planc.leader(sized))  # :81
     await s.do(planc.crash(planc.minority(sized)))  # :84
     await s.wait_until(planc.count(planc.leaders(sized)) == 1, within=5.0)  # :85
@@ -123,12 +123,12 @@ async def test_nodes_elect_one_leader_and_a_majority_of_them_is_needed_and(
     await s.wait_until(planc.count(planc.leaders(sized)) == 1, within=5.0)  # :89
     old = s.let("old", planc.leader(sized))  # :92
     await s.do(planc.partition(old, planc.others()))  # :93
-    refused = await s.http(
+    refused = await s.http(  # :94
         "PUT",
         planc.text(planc.url(old, "http"), "/kv/colour"),
         json={"value": "red"},
         timeout=3.0,
-    )  # :94
+    )
     await s.expect(refused["status"] != 200)  # :95
     await s.do(planc.heal())  # :96
     await s.eventually(planc.count(planc.leaders(sized)) == 1, within=5.0)  # :98

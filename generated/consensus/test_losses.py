@@ -4,20 +4,20 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Nodes are lost, and a majority is enough",
     source="plans/consensus/losses.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 raft = planc.library("systems/raft.py")
 
 store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :9
 
-registers = planc.workload(
+registers = planc.workload(  # :13
     "registers",
     on=store,
     client=raft.kv,
@@ -25,9 +25,9 @@ registers = planc.workload(
     rate=40.0,
     mix={"read": 0.4, "write": 0.5, "cas": 0.1},
     keys=planc.keys(10, "uniform"),
-)  # :13
+)
 
-roaming = planc.workload(
+roaming = planc.workload(  # :21
     "roaming",
     on=store,
     client=raft.roaming_kv,
@@ -35,10 +35,10 @@ roaming = planc.workload(
     rate=40.0,
     mix={"read": 0.6, "write": 0.4},
     keys=planc.keys(5, "uniform"),
-)  # :21
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :29
     PLAN,
     "with a minority killed, writes continue",
     clusters=[store],
@@ -46,46 +46,55 @@ roaming = planc.workload(
     catches=["vote_for_outdated_log"],
     timeout=90.0,
     needs=["crash", "partition"],
-)  # :29
+)
 async def test_with_a_minority_killed_writes_continue(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :34
     async with s.run(registers, seconds=28.0) as run:  # :35
         run.at(2.0, planc.crash(planc.minority(store), seconds=2.0))  # :36
-        run.at(
+        run.at(  # :38
             6.0,
             planc.partition(
                 planc.any_of(2, planc.followers(store)),
                 planc.others(),
                 seconds=2.0,
             ),
-        )  # :38
-        run.at(7.5, planc.crash(planc.leader(store), seconds=3.0))  # :39
-        run.at(
+        )
+        run.at(  # :39
+            planc.quantity("7500ms"),
+            planc.crash(planc.leader(store), seconds=3.0),
+        )
+        run.at(  # :40
             13.0,
             planc.partition(
                 planc.any_of(2, planc.followers(store)),
                 planc.others(),
                 seconds=2.0,
             ),
-        )  # :40
-        run.at(14.5, planc.crash(planc.leader(store), seconds=3.0))  # :41
-        run.at(
+        )
+        run.at(  # :41
+            planc.quantity("14500ms"),
+            planc.crash(planc.leader(store), seconds=3.0),
+        )
+        run.at(  # :42
             20.0,
             planc.partition(
                 planc.any_of(2, planc.followers(store)),
                 planc.others(),
                 seconds=2.0,
             ),
-        )  # :42
-        run.at(21.5, planc.crash(planc.leader(store), seconds=3.0))  # :43
+        )
+        run.at(  # :43
+            planc.quantity("21500ms"),
+            planc.crash(planc.leader(store), seconds=3.0),
+        )
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :46
     await s.expect(planc.no_acknowledged_write_is_lost())  # :47
     await s.expect(planc.history().is_("linearizable"))  # :48
-    await s.expect(planc.availability() >= 0.6)  # :49
+    await s.expect(planc.availability() >= planc.quantity("60%"))  # :49
     await s.expect(planc.recovery() < 5.0)  # :50
 
 
-@planc.scenario(
+@planc.scenario(  # :53
     PLAN,
     "with a majority killed nothing is acknowledged, and service returns with it",
     clusters=[store],
@@ -93,21 +102,21 @@ async def test_with_a_minority_killed_writes_continue(s: planc.Scenario) -> None
     catches=["ack_before_quorum"],
     timeout=90.0,
     needs=["crash"],
-)  # :53
+)
 async def test_with_a_majority_killed_nothing_is_acknowledged_and_service(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :58
     async with s.run(roaming, seconds=18.0) as run:  # :59
-        run.at(
+        run.at(  # :60
             5.0,
             planc.crash(planc.any_of(3, planc.followers(store)), seconds=6.0),
-        )  # :60
-        run.at(5.05, planc.do_mark("lost"))  # :61
+        )
+        run.at(planc.quantity("5050ms"), planc.do_mark("lost"))  # :61
         run.at(11.0, planc.do_mark("back"))  # :62
-    await s.expect(
+    await s.expect(  # :65
         planc.goodput(of="write", window=planc.between_marks("lost", "back")) == 0.0,
-    )  # :65
+    )
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :66
     await s.expect(planc.history().is_("linearizable"))  # :67
     await s.expect(planc.no_acknowledged_write_is_lost())  # :68

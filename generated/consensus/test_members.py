@@ -4,25 +4,25 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Members come and go under load",
     source="plans/consensus/members.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster(
+store = planc.cluster(  # :9
     "store",
     planc.nodes(3, raft.raft_kv),
     planc.nodes(2, raft.raft_kv, name="extra", spare=True),
     set={"members": 3, "snapshot_every": 100},
-)  # :9
+)
 
-registers = planc.workload(
+registers = planc.workload(  # :16
     "registers",
     on=store,
     client=raft.kv,
@@ -30,10 +30,10 @@ registers = planc.workload(
     rate=40.0,
     mix={"read": 0.5, "write": 0.4, "cas": 0.1},
     keys=planc.keys(10, "uniform"),
-)  # :16
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :24
     PLAN,
     "two members are added and one is removed without losing a write",
     clusters=[store],
@@ -41,22 +41,22 @@ registers = planc.workload(
     catches=["membership_old_majority"],
     timeout=90.0,
     needs=["partition", "start"],
-)  # :24
+)
 async def test_two_members_are_added_and_one_is_removed_without_losing_a(
     s: planc.Scenario,
 ) -> None:
     await s.do(planc.start(planc.spares(store)))  # :29
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :30
     async with s.run(registers, seconds=25.0) as run:  # :31
-        run.at(
+        run.at(  # :32
             3.0,
             planc.do_call(raft.admin, "add", "extra1", on=planc.leader(store)),
-        )  # :32
-        run.at(
+        )
+        run.at(  # :33
             5.0,
             planc.do_call(raft.admin, "add", "extra2", on=planc.leader(store)),
-        )  # :33
-        run.at(
+        )
+        run.at(  # :34
             8.0,
             planc.partition(
                 planc.group(
@@ -66,18 +66,18 @@ async def test_two_members_are_added_and_one_is_removed_without_losing_a(
                 planc.others(),
                 seconds=4.0,
             ),
-        )  # :34
-        run.at(
+        )
+        run.at(  # :35
             16.0,
             planc.do_call(raft.admin, "remove", "n1", on=planc.leader(store)),
-        )  # :35
+        )
         run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :36
-    await s.expect(
+    await s.expect(  # :39
         planc.status_of(
             planc.leader(store),
         )["members"]
         == ["extra1", "extra2", "n2", "n3"],
-    )  # :39
+    )
     await s.expect(planc.history().is_("linearizable"))  # :40
     await s.expect(planc.no_acknowledged_write_is_lost())  # :41
-    await s.expect(planc.availability() >= 0.7)  # :42
+    await s.expect(planc.availability() >= planc.quantity("70%"))  # :42

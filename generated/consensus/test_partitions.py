@@ -4,14 +4,14 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Cut networks neither split the store nor stop it",
     source="plans/consensus/partitions.plan",
     owner="consensus team",
     tags=["consensus", "partitions"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 raft = planc.library("systems/raft.py")
 
@@ -19,7 +19,7 @@ store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :9
 
 even = planc.cluster("even", planc.nodes(4, raft.raft_kv))  # :13
 
-registers = planc.workload(
+registers = planc.workload(  # :17
     "registers",
     on=store,
     client=raft.roaming_kv,
@@ -27,9 +27,9 @@ registers = planc.workload(
     rate=40.0,
     mix={"read": 0.5, "write": 0.4, "cas": 0.1},
     keys=planc.keys(10, "uniform"),
-)  # :17
+)
 
-registers_of_four = planc.workload(
+registers_of_four = planc.workload(  # :25
     "registers_of_four",
     on=even,
     client=raft.roaming_kv,
@@ -37,10 +37,10 @@ registers_of_four = planc.workload(
     rate=30.0,
     mix={"read": 0.5, "write": 0.5},
     keys=planc.keys(5, "uniform"),
-)  # :25
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :33
     PLAN,
     "two halves: neither acknowledges a write",
     clusters=[even],
@@ -48,29 +48,29 @@ registers_of_four = planc.workload(
     catches=["ack_before_quorum"],
     timeout=60.0,
     needs=["partition"],
-)  # :33
+)
 async def test_two_halves_neither_acknowledges_a_write(s: planc.Scenario) -> None:
     async with s.run(registers_of_four, seconds=15.0) as run:  # :38
-        run.at(
+        run.at(  # :39
             4.0,
             planc.partition(
                 planc.group(planc.node(even, "n1"), planc.node(even, "n2")),
                 planc.group(planc.node(even, "n3"), planc.node(even, "n4")),
                 seconds=5.0,
             ),
-        )  # :39
-        run.at(4.05, planc.do_mark("cut"))  # :40
+        )
+        run.at(planc.quantity("4050ms"), planc.do_mark("cut"))  # :40
         run.at(9.0, planc.do_mark("mended"))  # :41
         run.always(planc.count(planc.leaders(even), by="term") <= 1)  # :42
-    await s.expect(
+    await s.expect(  # :45
         planc.goodput(of="write", window=planc.between_marks("cut", "mended")) == 0.0,
-    )  # :45
+    )
     await s.expect(planc.history().is_("linearizable"))  # :46
     await s.expect(planc.no_acknowledged_write_is_lost())  # :47
     await s.expect(planc.recovery() < 7.0)  # :48
 
 
-@planc.scenario(
+@planc.scenario(  # :51
     PLAN,
     "the majority goes on, the minority refuses, nothing is lost after the heal",
     clusters=[store],
@@ -78,31 +78,33 @@ async def test_two_halves_neither_acknowledges_a_write(s: planc.Scenario) -> Non
     catches=["ack_before_quorum"],
     timeout=60.0,
     needs=["partition"],
-)  # :51
+)
 async def test_the_majority_goes_on_the_minority_refuses_nothing_is_lost(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :56
-    cut_off = s.let(
+    cut_off = s.let(  # :57
         "cut_off",
         planc.items([planc.leader(store), planc.any_of(1, planc.followers(store))]),
-    )  # :57
+    )
     async with s.run(registers, seconds=20.0) as run:  # :58
         run.at(4.0, planc.partition(cut_off, planc.others(), seconds=6.0))  # :59
-        run.at(
+        run.at(  # :60
             14.0,
             planc.partition(planc.any_of(2, store), planc.others(), seconds=4.0),
-        )  # :60
+        )
     await s.expect(planc.history().is_("linearizable"))  # :63
     await s.expect(planc.no_acknowledged_write_is_lost())  # :64
-    await s.expect(planc.availability(window=planc.during_faults()) >= 0.5)  # :65
-    await s.eventually(
+    await s.expect(  # :65
+        planc.availability(window=planc.during_faults()) >= planc.quantity("50%"),
+    )
+    await s.eventually(  # :66
         planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
         within=5.0,
-    )  # :66
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :69
     PLAN,
     "an old leader comes back as a follower and drops what was never committed",
     clusters=[store],
@@ -110,7 +112,7 @@ async def test_the_majority_goes_on_the_minority_refuses_nothing_is_lost(
     catches=["no_step_down"],
     timeout=60.0,
     needs=["partition"],
-)  # :69
+)
 async def test_an_old_leader_comes_back_as_a_follower_and_drops_what_was(
     s: planc.Scenario,
 ) -> None:
@@ -118,22 +120,22 @@ async def test_an_old_leader_comes_back_as_a_follower_and_drops_what_was(
     await s.call(raft.kv, "write", "colour", "green", on=planc.leader(store))  # :75
     old = s.let("old", planc.leader(store))  # :76
     await s.do(planc.partition(old, planc.others()))  # :77
-    refused = await s.http(
+    refused = await s.http(  # :78
         "PUT",
         planc.text(planc.url(old, "http"), "/kv/colour"),
         json={"value": "red"},
         timeout=3.0,
-    )  # :78
-    await s.expect(
+    )
+    await s.expect(  # :79
         planc.either(refused["status"] == 503, refused["status"] == 421),
-    )  # :79
+    )
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :80
     await s.call(raft.kv, "write", "shape", "round", on=planc.leader(store))  # :81
     await s.do(planc.heal())  # :82
     await s.eventually(planc.role(old) == "follower", within=3.0)  # :84
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=3.0)  # :85
     await s.call(raft.kv, "write", "size", "small", on=planc.leader(store))  # :86
-    await s.wait(0.3)  # :87
+    await s.wait(planc.quantity("300ms"))  # :87
     for n in await s.each(planc.nodes_of(store)):  # :88
         colour = await s.call(raft.admin, "peek", "colour", on=n)  # :89
         shape = await s.call(raft.admin, "peek", "shape", on=n)  # :90

@@ -4,32 +4,32 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "The store survives what can happen to a process",
     source="plans/consensus/processes.plan",
     owner="consensus team",
     tags=["consensus", "quickstart"],
     severity="critical",
     about="Kills, pauses and restarts only, so that simulated nodes and real processes run it alike.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 raft = planc.library("systems/raft.py")
 
 store = planc.cluster("store", planc.nodes(3, raft.raft_kv))  # :10
 
-registers = planc.workload(
+registers = planc.workload(  # :14
     "registers",
     on=store,
     client=raft.kv,
     clients=6,
-    think=0.12,
+    think=planc.quantity("120ms"),
     mix={"read": 0.4, "write": 0.3, "cas": 0.3},
     keys=planc.keys(2, "uniform"),
-)  # :14
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :22
     PLAN,
     "the leader is killed, then paused; every node is restarted",
     clusters=[store],
@@ -37,20 +37,26 @@ registers = planc.workload(
     catches=["cas_ignores_old"],
     timeout=60.0,
     needs=["crash", "pause", "restart"],
-)  # :22
+)
 async def test_the_leader_is_killed_then_paused_every_node_is_restarted(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :27
     async with s.run(registers, seconds=12.0) as run:  # :28
         run.at(1.0, planc.crash(planc.leader(store), seconds=1.0))  # :29
-        run.at(4.0, planc.pause(planc.leader(store), seconds=1.5))  # :30
-        run.at(7.0, planc.restart(planc.each(store), every=1.5))  # :31
+        run.at(  # :30
+            4.0,
+            planc.pause(planc.leader(store), seconds=planc.quantity("1500ms")),
+        )
+        run.at(  # :31
+            7.0,
+            planc.restart(planc.each(store), every=planc.quantity("1500ms")),
+        )
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :34
-    await s.eventually(
+    await s.eventually(  # :35
         planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
         within=5.0,
-    )  # :35
+    )
     await s.expect(planc.history().is_("linearizable"))  # :36
     await s.expect(planc.no_acknowledged_write_is_lost())  # :37
     await s.expect(planc.recovery() < 4.0)  # :38

@@ -4,20 +4,20 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Messages that overtake each other do no harm",
     source="plans/consensus/rare.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="high",
-    version=2,
-)  # :1
+    version=3,
+)
 
 raft = planc.library("systems/raft.py")
 
 store = planc.cluster("store", planc.nodes(5, raft.raft_kv), set={"batch": 4})  # :9
 
-registers = planc.workload(
+registers = planc.workload(  # :14
     "registers",
     on=store,
     client=raft.roaming_kv,
@@ -25,10 +25,10 @@ registers = planc.workload(
     rate=50.0,
     mix={"read": 0.5, "write": 0.5},
     keys=planc.keys(6, "uniform"),
-)  # :14
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :22
     PLAN,
     "old messages arrive after new ones",
     clusters=[store],
@@ -36,36 +36,40 @@ registers = planc.workload(
     catches=["truncate_without_conflict", "commit_past_match"],
     timeout=120.0,
     needs=["partition", "slow"],
-)  # :22
+)
 async def test_old_messages_arrive_after_new_ones(s: planc.Scenario) -> None:
-    s.never(
+    s.never(  # :27
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
         ),
-    )  # :27
+    )
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :28
     async with s.run(registers, seconds=25.0) as run:  # :29
-        run.do(
-            planc.slow(planc.links_of(planc.all_of(store)), 0.025, jitter=0.024),
-        )  # :30
-        run.at(
+        run.do(  # :30
+            planc.slow(
+                planc.links_of(planc.all_of(store)),
+                planc.quantity("25ms"),
+                jitter=planc.quantity("24ms"),
+            ),
+        )
+        run.at(  # :32
             2.0,
-            planc.repeat_every(
+            planc.repeat_every(  # :33
                 2.0,
-                planc.partition(
+                planc.partition(  # :34
                     planc.leader(store),
                     planc.others(),
-                    seconds=0.8,
-                ),  # :34
-            ),  # :33
-        )  # :32
+                    seconds=planc.quantity("800ms"),
+                ),
+            ),
+        )
         run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :37
-    await s.eventually(
+    await s.eventually(  # :40
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
         ),
         within=5.0,
-    )  # :40
+    )
     await s.expect(planc.history().is_("linearizable"))  # :41

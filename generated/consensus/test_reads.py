@@ -4,20 +4,20 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Reads are as fresh as they claim to be",
     source="plans/consensus/reads.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 raft = planc.library("systems/raft.py")
 
 store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :9
 
-registers = planc.workload(
+registers = planc.workload(  # :13
     "registers",
     on=store,
     client=raft.roaming_kv,
@@ -25,9 +25,9 @@ registers = planc.workload(
     rate=50.0,
     mix={"read": 0.6, "write": 0.3, "cas": 0.1},
     keys=planc.keys(10, "uniform"),
-)  # :13
+)
 
-weak_reads = planc.workload(
+weak_reads = planc.workload(  # :21
     "weak_reads",
     on=store,
     client=raft.weak_kv,
@@ -35,9 +35,9 @@ weak_reads = planc.workload(
     rate=80.0,
     mix={"read": 0.6, "write": 0.4},
     keys=planc.keys(80, "uniform"),
-)  # :21
+)
 
-busy = planc.workload(
+busy = planc.workload(  # :29
     "busy",
     on=store,
     client=raft.roaming_kv,
@@ -45,11 +45,11 @@ busy = planc.workload(
     rate=60.0,
     mix={"read": 0.7, "write": 0.3},
     keys=planc.keys(2, "uniform"),
-    timeout=0.5,
-)  # :29
+    timeout=planc.quantity("500ms"),
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :38
     PLAN,
     "reads of a node's own state are found to be stale",
     clusters=[store],
@@ -57,29 +57,33 @@ busy = planc.workload(
     catches=["ack_before_quorum"],
     timeout=60.0,
     needs=["partition"],
-)  # :38
+)
 async def test_reads_of_a_node_s_own_state_are_found_to_be_stale(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :43
     async with s.run(weak_reads, seconds=10.0) as run:  # :44
-        run.at(
+        run.at(  # :45
             2.0,
             planc.partition(planc.leader(store), planc.others(), seconds=3.0),
-        )  # :45
-        run.at(
+        )
+        run.at(  # :46
             6.0,
             planc.partition(planc.leader(store), planc.others(), seconds=2.0),
-        )  # :46
-        run.at(
+        )
+        run.at(  # :47
             9.0,
-            planc.partition(planc.leader(store), planc.others(), seconds=0.8),
-        )  # :47
+            planc.partition(
+                planc.leader(store),
+                planc.others(),
+                seconds=planc.quantity("800ms"),
+            ),
+        )
     await s.expect(planc.history().is_not("linearizable"))  # :50
     await s.expect(planc.no_acknowledged_write_is_lost())  # :51
 
 
-@planc.scenario(
+@planc.scenario(  # :54
     PLAN,
     "confirmed reads of the same schedule are not",
     clusters=[store],
@@ -87,18 +91,18 @@ async def test_reads_of_a_node_s_own_state_are_found_to_be_stale(
     catches=["stale_read"],
     timeout=60.0,
     needs=["partition"],
-)  # :54
+)
 async def test_confirmed_reads_of_the_same_schedule_are_not(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :59
     async with s.run(registers, seconds=10.0) as run:  # :60
-        run.at(
+        run.at(  # :61
             3.0,
             planc.partition(planc.leader(store), planc.others(), seconds=4.0),
-        )  # :61
+        )
     await s.expect(planc.history().is_("linearizable"))  # :64
 
 
-@planc.scenario(
+@planc.scenario(  # :67
     PLAN,
     "a leader paused past the election timeout says nothing stale on resume",
     clusters=[store],
@@ -106,7 +110,7 @@ async def test_confirmed_reads_of_the_same_schedule_are_not(s: planc.Scenario) -
     catches=["resume_serves_reads"],
     timeout=120.0,
     needs=["partition", "pause", "slow"],
-)  # :67
+)
 async def test_a_leader_paused_past_the_election_timeout_says_nothing(
     s: planc.Scenario,
 ) -> None:
@@ -114,10 +118,22 @@ async def test_a_leader_paused_past_the_election_timeout_says_nothing(
         await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :73
         old = s.let("old", planc.leader(store))  # :74
         async with s.run(busy, seconds=9.0) as run:  # :75
-            run.do(planc.slow(planc.links_of(old), 0.015, jitter=0.005))  # :76
+            run.do(  # :76
+                planc.slow(
+                    planc.links_of(old),
+                    planc.quantity("15ms"),
+                    jitter=planc.quantity("5ms"),
+                ),
+            )
             run.at(1.0, planc.pause(old, seconds=2.0))  # :77
-            run.at(1.1, planc.partition(old, planc.others(), seconds=4.0))  # :78
-            run.at(6.5, planc.pause(planc.leader(store), seconds=1.0))  # :79
+            run.at(  # :78
+                planc.quantity("1100ms"),
+                planc.partition(old, planc.others(), seconds=4.0),
+            )
+            run.at(  # :79
+                planc.quantity("6500ms"),
+                planc.pause(planc.leader(store), seconds=1.0),
+            )
             run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :80
     await s.expect(planc.history().is_("linearizable"))  # :84
     await s.expect(planc.no_acknowledged_write_is_lost())  # :85

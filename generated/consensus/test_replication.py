@@ -4,20 +4,20 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "What is written reaches every node",
     source="plans/consensus/replication.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 raft = planc.library("systems/raft.py")
 
 store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :9
 
-writers = planc.workload(
+writers = planc.workload(  # :13
     "writers",
     on=store,
     client=raft.kv,
@@ -25,10 +25,10 @@ writers = planc.workload(
     rate=40.0,
     mix={"read": 0.2, "write": 0.8},
     keys=planc.keys(10, "uniform"),
-)  # :13
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :21
     PLAN,
     "an acknowledged write is readable on every node within 200 ms",
     clusters=[store],
@@ -36,13 +36,13 @@ writers = planc.workload(
     catches=["no_log_check_on_append"],
     timeout=60.0,
     needs=["partition", "restart"],
-)  # :21
+)
 async def test_an_acknowledged_write_is_readable_on_every_node_within_200(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :26
     await s.call(raft.kv, "write", "first", "one", on=planc.leader(store))  # :27
-    await s.wait(0.2)  # :28
+    await s.wait(planc.quantity("200ms"))  # :28
     for n in await s.each(planc.nodes_of(store)):  # :29
         seen = await s.call(raft.admin, "peek", "first", on=n)  # :30
         await s.expect(seen == "one")  # :31
@@ -53,15 +53,15 @@ async def test_an_acknowledged_write_is_readable_on_every_node_within_200(
     await s.do(planc.restart(planc.leader(store)))  # :39
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :40
     await s.do(planc.heal())  # :41
-    await s.wait_until(
+    await s.wait_until(  # :42
         planc.both(
             planc.count(planc.leaders(store)) == 1,
             planc.count(planc.followers(store)) == 4,
         ),
         within=20.0,
-    )  # :42
+    )
     await s.call(raft.kv, "write", "third", "three", on=planc.leader(store))  # :43
-    await s.wait(0.2)  # :44
+    await s.wait(planc.quantity("200ms"))  # :44
     for n in await s.each(planc.nodes_of(store)):  # :45
         first = await s.call(raft.admin, "peek", "first", on=n)  # :46
         second = await s.call(raft.admin, "peek", "second", on=n)  # :47
@@ -71,7 +71,7 @@ async def test_an_acknowledged_write_is_readable_on_every_node_within_200(
         await s.expect(third == "three")  # :51
 
 
-@planc.scenario(
+@planc.scenario(  # :55
     PLAN,
     "all nodes converge to one state after concurrent writes",
     clusters=[store],
@@ -79,29 +79,29 @@ async def test_an_acknowledged_write_is_readable_on_every_node_within_200(
     catches=["applies_uncommitted"],
     timeout=60.0,
     needs=["isolate", "partition"],
-)  # :55
+)
 async def test_all_nodes_converge_to_one_state_after_concurrent_writes(
     s: planc.Scenario,
 ) -> None:
-    s.never(
+    s.never(  # :60
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
         ),
-    )  # :60
+    )
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :61
-    cut_off = s.let(
+    cut_off = s.let(  # :62
         "cut_off",
         planc.items([planc.leader(store), planc.any_of(1, planc.followers(store))]),
-    )  # :62
+    )
     async with s.run(writers, seconds=12.0) as run:  # :63
         run.at(2.0, planc.partition(cut_off, planc.others(), seconds=3.0))  # :64
         run.at(8.0, planc.isolate(planc.any_of(1, store), seconds=2.0))  # :65
-    await s.eventually(
+    await s.eventually(  # :68
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
         ),
         within=5.0,
-    )  # :68
+    )
     await s.expect(planc.no_acknowledged_write_is_lost())  # :69

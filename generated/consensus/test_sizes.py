@@ -4,26 +4,26 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "The store keeps its pace as it grows",
     source="plans/consensus/sizes.plan",
     owner="consensus team",
     tags=["consensus", "exclusive"],
     severity="medium",
     about="What a cluster serves at several sizes, while some of its members are far away.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster(
+store = planc.cluster(  # :10
     "store",
     planc.nodes(3, raft.raft_kv, zone="home"),
     planc.nodes(6, raft.raft_kv, name="far", zone="abroad", spare=True),
     set={"members": 3},
-)  # :10
+)
 
-registers = planc.workload(
+registers = planc.workload(  # :16
     "registers",
     on=store,
     client=raft.kv,
@@ -32,10 +32,10 @@ registers = planc.workload(
     mix={"read": 0.5, "write": 0.5},
     keys=planc.keys(20, "uniform"),
     nodes=planc.leader(store),
-)  # :16
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :25
     PLAN,
     planc.text(
         planc.var("size"),
@@ -49,7 +49,7 @@ registers = planc.workload(
         "docker": "its bounds are for a machine of its own",
     },
     needs=["slow"],
-)  # :25
+)
 @planc.for_values("size", [3, 5, 7])  # :25
 async def test_members_one_of_them_slow_serve_100_operations_a_second(
     s: planc.Scenario,
@@ -57,16 +57,19 @@ async def test_members_one_of_them_slow_serve_100_operations_a_second(
 ) -> None:
     store = await s.cluster("store", planc.nodes(size, raft.raft_kv))  # :30
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :34
-    await s.do(
-        planc.slow(planc.links_of(planc.any_of(1, planc.followers(store))), 0.06),
-    )  # :35
+    await s.do(  # :35
+        planc.slow(
+            planc.links_of(planc.any_of(1, planc.followers(store))),
+            planc.quantity("60ms"),
+        ),
+    )
     async with s.run(registers, seconds=2.0):  # :36
         pass
     await s.expect(planc.throughput() > 100.0)  # :37
-    await s.expect(planc.latency("p95") < 0.05)  # :38
+    await s.expect(planc.latency("p95") < planc.quantity("50ms"))  # :38
 
 
-@planc.scenario(
+@planc.scenario(  # :42
     PLAN,
     "the largest cluster that answers within 50 ms has two members abroad, or more",
     clusters=[store],
@@ -78,34 +81,36 @@ async def test_members_one_of_them_slow_serve_100_operations_a_second(
         "docker": "its bounds are for a machine of its own",
     },
     needs=["slow", "start"],
-)  # :42
+)
 async def test_the_largest_cluster_that_answers_within_50_ms_has_two(
     s: planc.Scenario,
 ) -> None:
-    await s.do(planc.slow(planc.links_of(planc.zone("abroad", store)), 0.06))  # :48
+    await s.do(  # :48
+        planc.slow(planc.links_of(planc.zone("abroad", store)), planc.quantity("60ms")),
+    )
     await s.do(planc.start(planc.spares(store)))  # :49
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :50
     async for size in s.find_largest("size", [5, 6, 7, 8, 9]):  # :51
         for n in await s.each(planc.spares(store)):  # :52
             if await s.when(n["index"] <= size):  # :53
-                await s.call(
+                await s.call(  # :54
                     raft.admin,
                     "add",
                     n["name"],
                     on=planc.leader(store),
-                )  # :54
+                )
             else:
-                await s.call(
+                await s.call(  # :56
                     raft.admin,
                     "remove",
                     n["name"],
                     on=planc.leader(store),
-                )  # :56
-        await s.wait_until(
+                )
+        await s.wait_until(  # :59
             planc.count(planc.status_of(planc.leader(store))["members"]) == size,
             within=5.0,
-        )  # :59
+        )
         async with s.run(registers, seconds=2.0):  # :60
             pass
         await s.expect(planc.throughput() > 100.0)  # :61
-        await s.expect(planc.latency("p95") < 0.05)  # :62
+        await s.expect(planc.latency("p95") < planc.quantity("50ms"))  # :62

@@ -4,24 +4,24 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Snapshots replace the log and change nothing",
     source="plans/consensus/snapshots.plan",
     owner="consensus team",
     tags=["consensus", "snapshots"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster(
+store = planc.cluster(  # :9
     "store",
     planc.nodes(3, raft.raft_kv),
     set={"snapshot_every": 40},
-)  # :9
+)
 
-registers = planc.workload(
+registers = planc.workload(  # :14
     "registers",
     on=store,
     client=raft.kv,
@@ -29,9 +29,9 @@ registers = planc.workload(
     rate=50.0,
     mix={"read": 0.3, "write": 0.6, "cas": 0.1},
     keys=planc.keys(10, "uniform"),
-)  # :14
+)
 
-patient = planc.workload(
+patient = planc.workload(  # :22
     "patient",
     on=store,
     client=raft.forwarding_kv,
@@ -39,10 +39,10 @@ patient = planc.workload(
     rate=40.0,
     mix={"read": 0.3, "write": 0.4, "cas": 0.3},
     keys=planc.keys(3, "uniform"),
-)  # :22
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :30
     PLAN,
     "the log is compacted under load, and restored from after a restart",
     clusters=[store],
@@ -50,40 +50,40 @@ patient = planc.workload(
     catches=["snapshot_drops_tail", "snapshot_at_last_index"],
     timeout=90.0,
     needs=["crash", "restart"],
-)  # :30
+)
 async def test_the_log_is_compacted_under_load_and_restored_from_after_a(
     s: planc.Scenario,
 ) -> None:
-    s.never(
+    s.never(  # :35
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
         ),
-    )  # :35
+    )
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :36
     async with s.run(registers, seconds=20.0) as run:  # :37
         run.at(4.0, planc.restart(planc.leader(store)))  # :38
         run.at(9.0, planc.crash(planc.all_of(store), seconds=1.0))  # :39
         run.at(14.0, planc.restart(planc.each(store), every=1.0))  # :40
-    await s.eventually(
+    await s.eventually(  # :43
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
         ),
         within=5.0,
-    )  # :43
-    await s.expect(
+    )
+    await s.expect(  # :44
         planc.min_(planc.status_of(planc.nodes_of(store))["snapshot_index"]) > 200,
-    )  # :44
+    )
     for n in await s.each(planc.nodes_of(store)):  # :45
-        await s.expect(
+        await s.expect(  # :46
             planc.status_of(n)["last_index"] - planc.status_of(n)["snapshot_index"] <= 80,
-        )  # :46  # fmt: skip
+        )  # fmt: skip
     await s.expect(planc.history().is_("linearizable"))  # :48
     await s.expect(planc.no_acknowledged_write_is_lost())  # :49
 
 
-@planc.scenario(
+@planc.scenario(  # :52
     PLAN,
     "an operator compacts, and the state survives a restart of all",
     clusters=[store],
@@ -91,7 +91,7 @@ async def test_the_log_is_compacted_under_load_and_restored_from_after_a(
     catches=["snapshot_without_members"],
     timeout=60.0,
     needs=["crash", "start"],
-)  # :52
+)
 async def test_an_operator_compacts_and_the_state_survives_a_restart_of_all(
     s: planc.Scenario,
 ) -> None:
@@ -99,27 +99,27 @@ async def test_an_operator_compacts_and_the_state_survives_a_restart_of_all(
     await s.call(raft.kv, "write", "colour", "green", on=planc.leader(store))  # :58
     third = s.let("third", planc.first(planc.followers(store)))  # :59
     await s.call(raft.admin, "remove", third["name"], on=planc.leader(store))  # :60
-    await s.wait(0.2)  # :61
+    await s.wait(planc.quantity("200ms"))  # :61
     for n in await s.each(planc.nodes_of(store)):  # :62
         await s.call(raft.admin, "compact", on=n)  # :63
-    await s.eventually(
+    await s.eventually(  # :65
         planc.status_of(
             planc.leader(store),
         )["snapshot_index"]
         == planc.status_of(planc.leader(store))["last_index"],
         within=1.0,
-    )  # :65
+    )
     await s.do(planc.crash(planc.all_of(store)))  # :67
     await s.do(planc.start(planc.all_of(store)))  # :68
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :69
-    await s.expect(
+    await s.expect(  # :70
         planc.len_(planc.status_of(planc.leader(store))["members"]) == 2,
-    )  # :70
+    )
     seen = await s.call(raft.kv, "read", "colour", on=planc.leader(store))  # :71
     await s.expect(seen == "green")  # :72
 
 
-@planc.scenario(
+@planc.scenario(  # :75
     PLAN,
     "requests that are sent again count once, snapshots or not",
     clusters=[store],
@@ -127,33 +127,33 @@ async def test_an_operator_compacts_and_the_state_survives_a_restart_of_all(
     catches=["lost_snapshot_dedup", "no_dedup"],
     timeout=120.0,
     needs=["partition_one_way", "restart"],
-)  # :75
+)
 async def test_requests_that_are_sent_again_count_once_snapshots_or_not(
     s: planc.Scenario,
 ) -> None:
-    s.never(
+    s.never(  # :80
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
         ),
-    )  # :80
+    )
     async with s.run(patient, seconds=23.0) as run:  # :82
-        run.do(
+        run.do(  # :83
             planc.repeat_every(
-                1.5,
-                planc.partition_one_way(
+                planc.quantity("1500ms"),
+                planc.partition_one_way(  # :84
                     planc.leader(store),
                     planc.any_of(1, planc.followers(store)),
-                    seconds=0.8,
-                ),  # :84
+                    seconds=planc.quantity("800ms"),
+                ),
             ),
-        )  # :83
+        )
         run.at(5.0, planc.restart(planc.each(store), every=5.0))  # :86
     await s.expect(planc.history().is_("linearizable"))  # :89
-    await s.eventually(
+    await s.eventually(  # :90
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
         ),
         within=5.0,
-    )  # :90
+    )

@@ -4,21 +4,21 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "One trouble after the other, drawn by chance",
     source="plans/consensus/storm.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 raft = planc.library("systems/raft.py")
 chaos = planc.library("chaos.py")
 
 store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :10
 
-registers = planc.workload(
+registers = planc.workload(  # :14
     "registers",
     on=store,
     client=raft.roaming_kv,
@@ -26,10 +26,10 @@ registers = planc.workload(
     rate=50.0,
     mix={"read": 0.6, "write": 0.3, "cas": 0.1},
     keys=planc.keys(10, "uniform"),
-)  # :14
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :22
     PLAN,
     "the history is linearizable under a random schedule of faults",
     clusters=[store],
@@ -37,7 +37,7 @@ registers = planc.workload(
     catches=["stale_read", "ack_before_quorum"],
     timeout=120.0,
     needs=["crash", "drop", "isolate", "partition", "pause", "skew", "slow"],
-)  # :22
+)
 async def test_the_history_is_linearizable_under_a_random_schedule_of(
     s: planc.Scenario,
 ) -> None:

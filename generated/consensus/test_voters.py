@@ -4,25 +4,25 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Voters that restart in the middle of elections keep their word",
     source="plans/consensus/voters.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 raft = planc.library("systems/raft.py")
 
-trio = planc.cluster(
+trio = planc.cluster(  # :10
     "trio",
     planc.nodes(3, raft.raft_kv),
-    set={"election_timeout": 5.0, "heartbeat": 0.2},
-)  # :10
+    set={"election_timeout": 5.0, "heartbeat": planc.quantity("200ms")},
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :16
     PLAN,
     "a voter that restarts in the middle of an election keeps its word",
     clusters=[trio],
@@ -40,7 +40,7 @@ trio = planc.cluster(
         "slow",
         "start",
     ],
-)  # :16
+)
 async def test_a_voter_that_restarts_in_the_middle_of_an_election_keeps(
     s: planc.Scenario,
 ) -> None:
@@ -48,30 +48,30 @@ async def test_a_voter_that_restarts_in_the_middle_of_an_election_keeps(
     await s.wait_until(planc.count(planc.leaders(trio)) == 1, within=30.0)  # :24
     late = s.let("late", planc.leader(trio))  # :25
     await s.do(planc.pause(late))  # :26
-    await s.wait_until(
+    await s.wait_until(  # :27
         planc.both(planc.count(planc.leaders(trio)) == 1, planc.leader(trio) != late),
         within=60.0,
-    )  # :27
+    )
     early = s.let("early", planc.leader(trio))  # :28
     voter = s.let("voter", planc.first(planc.followers(trio)))  # :29
     await s.do(planc.resume(late))  # :30
-    await s.wait_until(
+    await s.wait_until(  # :31
         planc.both(
             planc.status_of(late)["applied"] == planc.status_of(early)["applied"],
             planc.same(planc.status_of(planc.nodes_of(trio))["term"]),
         ),
         within=10.0,
-    )  # :31
+    )
     term = s.let("term", planc.status_of(early)["term"])  # :32
     await s.do(planc.partition(early, late))  # :35
     await s.do(planc.refuse(voter, early))  # :36
     await s.do(planc.cut(early))  # :37
-    unanswered = await s.http(
+    unanswered = await s.http(  # :38
         "PUT",
         planc.text(planc.url(early, "http"), "/kv/colour"),
         json={"value": "red"},
         timeout=3.0,
-    )  # :38
+    )
     await s.expect(unanswered["status"] == 503)  # :39
     await s.do(planc.partition_one_way(voter, late))  # :42
     await s.wait_until(late["role"] == "candidate", within=30.0)  # :43
@@ -82,13 +82,13 @@ async def test_a_voter_that_restarts_in_the_middle_of_an_election_keeps(
     await s.do(planc.partition(early, voter))  # :50
     await s.do(planc.heal(late))  # :53
     await s.do(planc.partition_one_way(late, voter))  # :54
-    await s.wait_until(
+    await s.wait_until(  # :55
         planc.either(
             planc.status_of(late)["term"] == term + 1,
             early["role"] == "follower",
         ),
         within=60.0,
-    )  # :55
+    )
     await s.do(planc.crash(voter))  # :56
     await s.do(planc.start(voter))  # :57
     await s.do(planc.heal(late))  # :58

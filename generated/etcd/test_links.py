@@ -4,32 +4,32 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Three etcd members on slow and lossy links",
     source="plans/etcd/links.plan",
     owner="storage team",
     tags=["consensus", "etcd", "network"],
     severity="critical",
     about="Every member has an address and a network of its own; no root and no container is needed.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 etcd = planc.library("systems/etcd.py")
 
 store = planc.cluster("store", planc.nodes(3, etcd.etcd))  # :10
 
-registers = planc.workload(
+registers = planc.workload(  # :14
     "registers",
     on=store,
     client=etcd.kv,
     clients=6,
-    think=0.1,
+    think=planc.quantity("100ms"),
     mix={"read": 0.6, "write": 0.3, "cas": 0.1},
     keys=planc.keys(10, "uniform"),
-)  # :14
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :22
     PLAN,
     "every link takes 20 ms",
     clusters=[store],
@@ -38,21 +38,25 @@ registers = planc.workload(
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["slow"],
-)  # :22
+)
 async def test_every_link_takes_20_ms(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :28
     async with s.run(registers, seconds=10.0) as run:  # :29
-        run.at(
+        run.at(  # :30
             1.0,
-            planc.slow(planc.links_of(planc.all_of(store)), 0.02, seconds=8.0),
-        )  # :30
+            planc.slow(
+                planc.links_of(planc.all_of(store)),
+                planc.quantity("20ms"),
+                seconds=8.0,
+            ),
+        )
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :33
     await s.expect(planc.history().is_("linearizable"))  # :34
     await s.expect(planc.no_acknowledged_write_is_lost())  # :35
-    await s.expect(planc.availability() >= 0.9)  # :36
+    await s.expect(planc.availability() >= planc.quantity("90%"))  # :36
 
 
-@planc.scenario(
+@planc.scenario(  # :39
     PLAN,
     "one packet in twenty is lost",
     clusters=[store],
@@ -61,15 +65,19 @@ async def test_every_link_takes_20_ms(s: planc.Scenario) -> None:
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["drop"],
-)  # :39
+)
 async def test_one_packet_in_twenty_is_lost(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :45
     async with s.run(registers, seconds=10.0) as run:  # :46
-        run.at(
+        run.at(  # :47
             1.0,
-            planc.drop(planc.links_of(planc.all_of(store)), 0.05, seconds=8.0),
-        )  # :47
+            planc.drop(
+                planc.links_of(planc.all_of(store)),
+                planc.quantity("5%"),
+                seconds=8.0,
+            ),
+        )
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :50
     await s.expect(planc.history().is_("linearizable"))  # :51
     await s.expect(planc.no_acknowledged_write_is_lost())  # :52
-    await s.expect(planc.availability() >= 0.6)  # :53
+    await s.expect(planc.availability() >= planc.quantity("60%"))  # :53

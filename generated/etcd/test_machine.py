@@ -4,32 +4,32 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Three etcd members and one bad machine",
     source="plans/etcd/machine.plan",
     owner="storage team",
     tags=["consensus", "etcd", "machine"],
     severity="high",
     about="Wrong clocks, slow and failing disks, exhausted descriptors: laid on real, unmodified processes.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 etcd = planc.library("systems/etcd.py")
 
 store = planc.cluster("store", planc.nodes(3, etcd.etcd))  # :10
 
-registers = planc.workload(
+registers = planc.workload(  # :14
     "registers",
     on=store,
     client=etcd.kv,
     clients=8,
-    think=0.13,
+    think=planc.quantity("130ms"),
     mix={"read": 0.6, "write": 0.3, "cas": 0.1},
     keys=planc.keys(10, "uniform"),
-)  # :14
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :22
     PLAN,
     "the leader's clock is an hour ahead",
     clusters=[store],
@@ -38,17 +38,20 @@ registers = planc.workload(
     timeout=30.0,
     only_on=["local", "docker"],
     needs=["skew"],
-)  # :22
+)
 async def test_the_leader_s_clock_is_an_hour_ahead(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :28
     async with s.run(registers, seconds=7.0) as run:  # :29
-        run.at(2.0, planc.skew(planc.leader(store), 3600.0, seconds=3.0))  # :30
+        run.at(  # :30
+            2.0,
+            planc.skew(planc.leader(store), planc.quantity("1h"), seconds=3.0),
+        )
     await s.expect(planc.history().is_("linearizable"))  # :33
     await s.expect(planc.no_acknowledged_write_is_lost())  # :34
-    await s.expect(planc.availability() >= 0.9)  # :35
+    await s.expect(planc.availability() >= planc.quantity("90%"))  # :35
 
 
-@planc.scenario(
+@planc.scenario(  # :38
     PLAN,
     "every disk takes 100 ms longer to sync",
     clusters=[store],
@@ -56,22 +59,32 @@ async def test_the_leader_s_clock_is_an_hour_ahead(s: planc.Scenario) -> None:
     timeout=30.0,
     only_on=["local", "docker"],
     needs=["slow_disk"],
-)  # :38
+)
 async def test_every_disk_takes_100_ms_longer_to_sync(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :43
     async with s.run(registers, seconds=8.0) as run:  # :44
-        run.at(2.0, planc.slow_disk(store, 0.1, seconds=3.0))  # :45
-    await s.expect(
-        planc.latency("p50", of="write", window=planc.during_faults()) >= 0.1,
-    )  # :48
-    await s.expect(
-        planc.latency("p50", of="write", window=planc.outside_faults()) < 0.1,
-    )  # :49
+        run.at(2.0, planc.slow_disk(store, planc.quantity("100ms"), seconds=3.0))  # :45
+    await s.expect(  # :48
+        planc.latency(
+            "p50",
+            of="write",
+            window=planc.during_faults(),
+        )
+        >= planc.quantity("100ms"),
+    )
+    await s.expect(  # :49
+        planc.latency(
+            "p50",
+            of="write",
+            window=planc.outside_faults(),
+        )
+        < planc.quantity("100ms"),
+    )
     await s.expect(planc.history().is_("linearizable"))  # :50
     await s.expect(planc.no_acknowledged_write_is_lost())  # :51
 
 
-@planc.scenario(
+@planc.scenario(  # :54
     PLAN,
     "a member that cannot sync stops, and the others go on",
     clusters=[store],
@@ -80,7 +93,7 @@ async def test_every_disk_takes_100_ms_longer_to_sync(s: planc.Scenario) -> None
     timeout=30.0,
     only_on=["local", "docker"],
     needs=["fail_fsync", "start"],
-)  # :54
+)
 async def test_a_member_that_cannot_sync_stops_and_the_others_go_on(
     s: planc.Scenario,
 ) -> None:
@@ -94,7 +107,7 @@ async def test_a_member_that_cannot_sync_stops_and_the_others_go_on(
     await s.expect(planc.no_acknowledged_write_is_lost())  # :69
 
 
-@planc.scenario(
+@planc.scenario(  # :72
     PLAN,
     "a leader without a free descriptor serves whom it knows",
     clusters=[store],
@@ -103,7 +116,7 @@ async def test_a_member_that_cannot_sync_stops_and_the_others_go_on(
     timeout=30.0,
     only_on=["local", "docker"],
     needs=["exhaust_files"],
-)  # :72
+)
 async def test_a_leader_without_a_free_descriptor_serves_whom_it_knows(
     s: planc.Scenario,
 ) -> None:

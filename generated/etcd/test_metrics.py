@@ -4,32 +4,32 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "What etcd says of itself while its leader is killed",
     source="plans/etcd/metrics.plan",
     owner="storage team",
     tags=["etcd", "metrics"],
     severity="medium",
     about="Its Prometheus metrics, read twice a second, and its log.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 etcd = planc.library("systems/etcd.py")
 
 store = planc.cluster("store", planc.nodes(3, etcd.etcd))  # :9
 
-registers = planc.workload(
+registers = planc.workload(  # :13
     "registers",
     on=store,
     client=etcd.kv,
     clients=4,
-    think=0.05,
+    think=planc.quantity("50ms"),
     mix={"read": 0.6, "write": 0.4},
     keys=planc.keys(10, "uniform"),
-)  # :13
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :21
     PLAN,
     "members count on, and none dies of itself",
     clusters=[store],
@@ -38,13 +38,13 @@ registers = planc.workload(
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["crash", "of_metric"],
-)  # :21
+)
 async def test_members_count_on_and_none_dies_of_itself(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :27
     async with s.run(registers, seconds=8.0) as run:  # :28
         run.at(2.0, planc.crash(planc.leader(store), seconds=2.0))  # :29
-    await s.expect(planc.availability_over_time() >= 0.4)  # :32
-    await s.expect(
+    await s.expect(planc.availability_over_time() >= planc.quantity("40%"))  # :32
+    await s.expect(  # :33
         planc.of_metric(
             "rate",
             "etcd_server_proposals_applied_total",
@@ -52,24 +52,24 @@ async def test_members_count_on_and_none_dies_of_itself(s: planc.Scenario) -> No
             window=planc.before_faults(),
         )
         > 1.0,
-    )  # :33
-    await s.expect(
+    )
+    await s.expect(  # :34
         planc.of_metric(
             "increase",
             "etcd_server_proposals_committed_total",
             store,
         )
         > 10,
-    )  # :34
-    await s.expect(
+    )
+    await s.expect(  # :35
         planc.of_metric(
             "increase",
             "etcd_server_leader_changes_seen_total",
             store,
         )
         <= 20,
-    )  # :35
-    await s.expect(
+    )
+    await s.expect(  # :36
         planc.of_metric(
             "increase",
             "grpc_server_handled_total",
@@ -77,11 +77,11 @@ async def test_members_count_on_and_none_dies_of_itself(s: planc.Scenario) -> No
             labels=planc.record({"grpc_code": "Internal"}),
         )
         == 0,
-    )  # :36
+    )
     await s.expect(planc.of_metric("max", "process_open_fds", store) < 200)  # :37
-    await s.expect(
+    await s.expect(  # :38
         planc.no_log_line_matches("^panic:|^fatal error:|WARNING: DATA RACE"),
-    )  # :38
-    await s.expect(
+    )
+    await s.expect(  # :39
         planc.no_log_line_matches('"level":"(fatal|panic)"', ignoring_case=True),
-    )  # :39
+    )

@@ -4,42 +4,42 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Three etcd members on a network that is not to be relied on",
     source="plans/etcd/network.plan",
     owner="storage team",
     tags=["consensus", "etcd", "network"],
     severity="critical",
     about="Every member has an address and a network of its own; no root and no container is needed.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 etcd = planc.library("systems/etcd.py")
 
 store = planc.cluster("store", planc.nodes(3, etcd.etcd))  # :10
 
-registers = planc.workload(
+registers = planc.workload(  # :14
     "registers",
     on=store,
     client=etcd.kv,
     clients=6,
-    think=0.1,
+    think=planc.quantity("100ms"),
     mix={"read": 0.6, "write": 0.3, "cas": 0.1},
     keys=planc.keys(10, "uniform"),
-)  # :14
+)
 
-hearsay = planc.workload(
+hearsay = planc.workload(  # :23
     "hearsay",
     on=store,
     client=etcd.weak_kv,
     clients=6,
-    think=0.07,
+    think=planc.quantity("70ms"),
     mix={"read": 0.7, "write": 0.3},
     keys=planc.keys(4, "uniform"),
-)  # :23
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :31
     PLAN,
     "the leader is cut off",
     clusters=[store],
@@ -48,27 +48,27 @@ hearsay = planc.workload(
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["partition"],
-)  # :31
+)
 async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :37
-    term = s.let(
+    term = s.let(  # :38
         "term",
         planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]),
-    )  # :38
+    )
     async with s.run(registers, seconds=12.0) as run:  # :39
-        run.at(
+        run.at(  # :40
             2.0,
             planc.partition(planc.leader(store), planc.others(), seconds=4.0),
-        )  # :40
+        )
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :43
-    await s.expect(
+    await s.expect(  # :44
         planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]) > term,
-    )  # :44
+    )
     await s.expect(planc.history().is_("linearizable"))  # :45
     await s.expect(planc.no_acknowledged_write_is_lost())  # :46
 
 
-@planc.scenario(
+@planc.scenario(  # :49
     PLAN,
     "the leader hears its followers, and they do not hear it",
     clusters=[store],
@@ -77,29 +77,29 @@ async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["partition_one_way"],
-)  # :49
+)
 async def test_the_leader_hears_its_followers_and_they_do_not_hear_it(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :55
-    term = s.let(
+    term = s.let(  # :56
         "term",
         planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]),
-    )  # :56
+    )
     async with s.run(registers, seconds=12.0) as run:  # :57
-        run.at(
+        run.at(  # :58
             2.0,
             planc.partition_one_way(planc.leader(store), planc.others(), seconds=4.0),
-        )  # :58
+        )
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :61
-    await s.expect(
+    await s.expect(  # :62
         planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]) > term,
-    )  # :62
+    )
     await s.expect(planc.history().is_("linearizable"))  # :63
     await s.expect(planc.no_acknowledged_write_is_lost())  # :64
 
 
-@planc.scenario(
+@planc.scenario(  # :67
     PLAN,
     "two members see each other only through the third",
     clusters=[store],
@@ -108,7 +108,7 @@ async def test_the_leader_hears_its_followers_and_they_do_not_hear_it(
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["bridge"],
-)  # :67
+)
 async def test_two_members_see_each_other_only_through_the_third(
     s: planc.Scenario,
 ) -> None:
@@ -118,10 +118,10 @@ async def test_two_members_see_each_other_only_through_the_third(
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :78
     await s.expect(planc.history().is_("linearizable"))  # :79
     await s.expect(planc.no_acknowledged_write_is_lost())  # :80
-    await s.expect(planc.availability() >= 0.3)  # :81
+    await s.expect(planc.availability() >= planc.quantity("30%"))  # :81
 
 
-@planc.scenario(
+@planc.scenario(  # :84
     PLAN,
     "a member that is cut off tells what it last heard, and is found out",
     clusters=[store],
@@ -129,20 +129,20 @@ async def test_two_members_see_each_other_only_through_the_third(
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["partition"],
-)  # :84
+)
 async def test_a_member_that_is_cut_off_tells_what_it_last_heard_and_is(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :89
     async with s.run(hearsay, seconds=9.0) as run:  # :90
-        run.at(
+        run.at(  # :91
             2.0,
             planc.partition(
                 planc.any_of(1, planc.followers(store)),
                 planc.others(),
                 seconds=4.0,
             ),
-        )  # :91
+        )
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :94
     await s.expect(planc.history().is_not("linearizable"))  # :95
     await s.expect(planc.no_acknowledged_write_is_lost())  # :96

@@ -4,32 +4,32 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "etcd and disks that are full or lose their power",
     source="plans/etcd/power.plan",
     owner="storage team",
     tags=["consensus", "etcd", "machine"],
     severity="critical",
     about="What was acknowledged is on disk, and a member that cannot write does no harm.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 etcd = planc.library("systems/etcd.py")
 
 store = planc.cluster("store", planc.nodes(3, etcd.etcd))  # :10
 
-registers = planc.workload(
+registers = planc.workload(  # :14
     "registers",
     on=store,
     client=etcd.kv,
     clients=6,
-    think=0.1,
+    think=planc.quantity("100ms"),
     mix={"read": 0.4, "write": 0.6},
     keys=planc.keys(10, "uniform"),
-)  # :14
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :22
     PLAN,
     "the power fails in the whole room",
     clusters=[store],
@@ -38,7 +38,7 @@ registers = planc.workload(
     timeout=40.0,
     only_on=["local", "docker"],
     needs=["lose_unsynced", "start"],
-)  # :22
+)
 async def test_the_power_fails_in_the_whole_room(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :28
     async with s.run(registers, seconds=3.0):  # :29
@@ -52,7 +52,7 @@ async def test_the_power_fails_in_the_whole_room(s: planc.Scenario) -> None:
     await s.expect(planc.no_acknowledged_write_is_lost())  # :36
 
 
-@planc.scenario(
+@planc.scenario(  # :39
     PLAN,
     "the leader's disk is full",
     clusters=[store],
@@ -61,7 +61,7 @@ async def test_the_power_fails_in_the_whole_room(s: planc.Scenario) -> None:
     timeout=40.0,
     only_on=["local", "docker"],
     needs=["fill_disk"],
-)  # :39
+)
 async def test_the_leader_s_disk_is_full(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :45
     bad = s.let("bad", planc.leader(store))  # :46

@@ -4,47 +4,47 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "An etcd database that has outgrown its quota",
     source="plans/etcd/quota.plan",
     owner="storage team",
     tags=["consensus", "etcd", "machine"],
     severity="high",
     about="The NOSPACE alarm: writes are refused, reads are served, and an operator can bring it back.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 etcd = planc.library("systems/etcd.py")
 
-store = planc.cluster(
+store = planc.cluster(  # :10
     "store",
     planc.nodes(3, etcd.etcd),
     set={"quota_bytes": 500000},
-)  # :10
+)
 
-bulk = planc.workload(
+bulk = planc.workload(  # :15
     "bulk",
     on=store,
     client=etcd.kv,
     clients=4,
-    think=0.05,
+    think=planc.quantity("50ms"),
     mix={"write": 1.0},
     keys=planc.keys(10, "uniform"),
-    values=planc.sized(8192),
-)  # :15
+    values=planc.sized(planc.quantity("8KiB")),
+)
 
-registers = planc.workload(
+registers = planc.workload(  # :24
     "registers",
     on=store,
     client=etcd.kv,
     clients=4,
-    think=0.1,
+    think=planc.quantity("100ms"),
     mix={"read": 0.5, "write": 0.5},
     keys=planc.keys(10, "uniform"),
-)  # :24
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :32
     PLAN,
     "writes are refused until somebody has made room",
     clusters=[store],
@@ -52,7 +52,7 @@ registers = planc.workload(
     catches=["boundless"],
     timeout=40.0,
     only_on=["local", "docker"],
-)  # :32
+)
 async def test_writes_are_refused_until_somebody_has_made_room(
     s: planc.Scenario,
 ) -> None:
@@ -60,15 +60,15 @@ async def test_writes_are_refused_until_somebody_has_made_room(
     async with s.run(bulk, seconds=3.0):  # :39
         pass
     for n in await s.each(planc.nodes_of(store)):  # :40
-        await s.eventually(
+        await s.eventually(  # :41
             planc.len_(planc.status_of(n)["errors"]) > 0,
             within=2.0,
-        )  # :41
-    refused = await s.http(
+        )
+    refused = await s.http(  # :43
         "POST",
         planc.text(planc.url(planc.node(store, "n1"), "client"), "/v3/kv/put"),
         json=planc.record({"key": planc.base64("k"), "value": planc.base64("v")}),
-    )  # :43
+    )
     await s.expect(refused["status"] != 200)  # :44
     await s.expect(planc.contains(refused["text"], "database space exceeded"))  # :45
     await s.call(etcd.kv, "read", "k", on=planc.node(store, "n1"))  # :46
@@ -77,19 +77,19 @@ async def test_writes_are_refused_until_somebody_has_made_room(
     for n in await s.each(planc.nodes_of(store)):  # :50
         await s.call(etcd.operator, "defragment", on=n)  # :51
     for n in await s.each(planc.nodes_of(store)):  # :53
-        await s.call(
+        await s.call(  # :54
             etcd.operator,
             "disarm",
             planc.status_of(n)["member"],
             on=planc.node(store, "n1"),
-        )  # :54
+        )
     for n in await s.each(planc.nodes_of(store)):  # :56
-        await s.eventually(
+        await s.eventually(  # :57
             planc.len_(planc.status_of(n)["errors"]) == 0,
             within=2.0,
-        )  # :57
+        )
     async with s.run(registers, seconds=2.0):  # :59
         pass
-    await s.expect(planc.availability(of="read") >= 0.99)  # :61
+    await s.expect(planc.availability(of="read") >= planc.quantity("99%"))  # :61
     await s.expect(planc.history().is_("linearizable"))  # :62
     await s.expect(planc.no_acknowledged_write_is_lost())  # :63

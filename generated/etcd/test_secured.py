@@ -4,32 +4,32 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "etcd with certificates and passwords",
     source="plans/etcd/secured.plan",
     owner="storage team",
     tags=["consensus", "etcd", "security"],
     severity="high",
     about="TLS between members and to clients, with an authority of the run's own; a token for each client.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 secured_etcd = planc.library("systems/secured_etcd.py")
 
 store = planc.cluster("store", planc.nodes(3, secured_etcd.secured_etcd))  # :10
 
-registers = planc.workload(
+registers = planc.workload(  # :14
     "registers",
     on=store,
     client=secured_etcd.kv,
     clients=6,
-    think=0.05,
+    think=planc.quantity("50ms"),
     mix={"read": 0.6, "write": 0.3, "cas": 0.1},
     keys=planc.keys(10, "uniform"),
-)  # :14
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :22
     PLAN,
     "the leader is killed, and only who is known is served",
     clusters=[store],
@@ -38,7 +38,7 @@ registers = planc.workload(
     timeout=40.0,
     only_on=["local", "docker"],
     needs=["crash"],
-)  # :22
+)
 async def test_the_leader_is_killed_and_only_who_is_known_is_served(
     s: planc.Scenario,
 ) -> None:
@@ -57,29 +57,29 @@ async def test_the_leader_is_killed_and_only_who_is_known_is_served(
     elsewhere = await s.call(secured_etcd.kv, "read", "zoo")  # :45
     await s.expect(elsewhere["error"] == "403")  # :46
     old = await s.call(secured_etcd.latecomer, "read", "k1")  # :47
-    await s.expect(
+    await s.expect(  # :48
         planc.contains(old["error"], "does not speak this version of TLS"),
-    )  # :48
+    )
     await s.expect(planc.history().is_("linearizable"))  # :49
     await s.expect(planc.no_acknowledged_write_is_lost())  # :50
 
 
-@planc.scenario(
+@planc.scenario(  # :53
     PLAN,
     "only who shows a certificate is served",
     catches=["trusting"],
     timeout=20.0,
     only_on=["local", "docker"],
-)  # :53
+)
 async def test_only_who_shows_a_certificate_is_served(s: planc.Scenario) -> None:
-    strict = await s.cluster(
+    strict = await s.cluster(  # :57
         "strict",
         planc.nodes(1, secured_etcd.secured_etcd),
         set={"knows_clients": True},
-    )  # :57
+    )
     known = await s.call(secured_etcd.member, "read", "k1", on=strict)  # :62
     await s.expect(known["outcome"] == "ok")  # :63
     nobody = await s.call(secured_etcd.stranger, "read", "k1")  # :64
-    await s.expect(
+    await s.expect(  # :65
         planc.contains(nobody["error"], "the server wants a certificate"),
-    )  # :65
+    )

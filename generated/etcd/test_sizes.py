@@ -4,26 +4,26 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "etcd keeps its pace as it grows",
     source="plans/etcd/sizes.plan",
     owner="storage team",
     tags=["consensus", "etcd", "exclusive"],
     severity="medium",
     about="What etcd serves at several sizes, on disks that take 3 ms to sync, and with members that are far away.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 growing_etcd = planc.library("systems/growing_etcd.py")
 etcd = planc.library("systems/etcd.py")
 
-store = planc.cluster(
+store = planc.cluster(  # :11
     "store",
     planc.nodes(3, growing_etcd.member, zone="home"),
     planc.nodes(4, growing_etcd.member, name="far", zone="abroad", spare=True),
-)  # :11
+)
 
-registers = planc.workload(
+registers = planc.workload(  # :16
     "registers",
     on=store,
     client=etcd.kv,
@@ -32,10 +32,10 @@ registers = planc.workload(
     mix={"read": 0.1, "write": 0.9},
     keys=planc.keys(20, "uniform"),
     nodes=planc.leader(store),
-)  # :16
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :25
     PLAN,
     planc.text(
         planc.var("size"),
@@ -46,26 +46,26 @@ registers = planc.workload(
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["slow_disk"],
-)  # :25
+)
 @planc.for_values("size", [3, 5, 7])  # :25
 async def test_members_serve_100_operations_a_second_within_50_ms(
     s: planc.Scenario,
     size: planc.Expr,
 ) -> None:
-    store = await s.cluster(
+    store = await s.cluster(  # :30
         "store",
         planc.nodes(size, growing_etcd.member),
         set={"founders": size},
-    )  # :30
+    )
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :35
-    await s.do(planc.slow_disk(store, 0.003))  # :36
+    await s.do(planc.slow_disk(store, planc.quantity("3ms")))  # :36
     async with s.run(registers, seconds=4.0):  # :37
         pass
     await s.expect(planc.throughput() > 100.0)  # :38
-    await s.expect(planc.latency("p95") < 0.05)  # :39
+    await s.expect(planc.latency("p95") < planc.quantity("50ms"))  # :39
 
 
-@planc.scenario(
+@planc.scenario(  # :43
     PLAN,
     "the largest cluster that answers within 50 ms has a member abroad, or more",
     clusters=[store],
@@ -74,37 +74,39 @@ async def test_members_serve_100_operations_a_second_within_50_ms(
     timeout=120.0,
     only_on=["local", "docker"],
     needs=["crash", "slow", "slow_disk", "start"],
-)  # :43
+)
 async def test_the_largest_cluster_that_answers_within_50_ms_has_a_member(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :49
-    await s.do(planc.slow_disk(planc.zone("home", store), 0.003))  # :50
-    await s.do(planc.slow(planc.links_of(planc.zone("abroad", store)), 0.04))  # :51
+    await s.do(planc.slow_disk(planc.zone("home", store), planc.quantity("3ms")))  # :50
+    await s.do(  # :51
+        planc.slow(planc.links_of(planc.zone("abroad", store)), planc.quantity("40ms")),
+    )
     async for size in s.find_largest("size", [4, 5, 6, 7]):  # :52
         for n in await s.each(planc.spares(store)):  # :53
-            if await s.when(
+            if await s.when(  # :54
                 planc.both(n["index"] <= size, planc.negate(n["running"])),
-            ):  # :54
+            ):
                 await s.do(planc.start(n))  # :55
                 await s.wait_until(planc.is_ready(n), within=15.0)  # :56
             if await s.when(planc.both(n["index"] > size, n["running"])):  # :58
                 leaving = s.let("leaving", planc.status_of(n)["member"])  # :59
                 await s.do(planc.crash(n))  # :60
-                await s.call(
+                await s.call(  # :61
                     growing_etcd.membership,
                     "remove",
                     leaving,
                     on=planc.leader(store),
-                )  # :61
-        await s.wait_until(
+                )
+        await s.wait_until(  # :64
             planc.answers(
                 planc.do_call(growing_etcd.membership, "size", on=planc.leader(store)),
                 planc.var("value") == size,
             ),
             within=5.0,
-        )  # :64
+        )
         async with s.run(registers, seconds=3.0):  # :65
             pass
         await s.expect(planc.throughput() > 100.0)  # :66
-        await s.expect(planc.latency("p95") < 0.05)  # :67
+        await s.expect(planc.latency("p95") < planc.quantity("50ms"))  # :67

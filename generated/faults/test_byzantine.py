@@ -4,87 +4,87 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "One dishonest juror in four decides nothing",
     source="plans/faults/byzantine.plan",
     owner="trust team",
     tags=["byzantine"],
     severity="medium",
-    version=2,
-)  # :1
+    version=3,
+)
 
 jury_2 = planc.library("systems/jury.py")
 
-jury = planc.cluster(
+jury = planc.cluster(  # :9
     "jury",
     planc.nodes(2, jury_2.juror, name="east", zone="east"),
     planc.nodes(2, jury_2.juror, name="west", zone="west"),
-)  # :9
+)
 
 
 def one_is_dishonest(who: planc.Expr) -> planc.Action:  # :14
-    return planc.fault(
+    return planc.fault(  # :14
         "one_is_dishonest",
-        planc.pick(
+        planc.pick(  # :15
             1,
             planc.weight(1, planc.lie(who, seconds=2.0)),  # :16
             planc.weight(1, planc.equivocate(who, seconds=2.0)),  # :17
             planc.weight(1, planc.replay(who, seconds=2.0)),  # :18
-        ),  # :15
-    )  # :14
+        ),
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :22
     PLAN,
     "a juror who lies, contradicts himself or repeats himself is outvoted",
     clusters=[jury],
     catches=["believes_the_last"],
     timeout=60.0,
     needs=["equivocate", "lie", "replay"],
-)  # :22
+)
 async def test_a_juror_who_lies_contradicts_himself_or_repeats_himself_is(
     s: planc.Scenario,
 ) -> None:
     await s.do(planc.lie(planc.node(jury, "west2")))  # :26
-    first_verdict = await s.call(
+    first_verdict = await s.call(  # :27
         jury_2.clerk,
         "verdict",
         on=planc.node(jury, "east1"),
-    )  # :27
+    )
     await s.expect(first_verdict == 42)  # :28
-    await s.expect(
+    await s.expect(  # :29
         planc.status_of(planc.node(jury, "west2"))["dishonest"] == ["lie"],
-    )  # :29
+    )
     await s.do(planc.heal(planc.node(jury, "west2")))  # :30
     await s.do(planc.equivocate(planc.node(jury, "west2")))  # :32
-    second_verdict = await s.call(
+    second_verdict = await s.call(  # :33
         jury_2.clerk,
         "verdict",
         on=planc.node(jury, "east1"),
-    )  # :33
+    )
     await s.expect(second_verdict == 42)  # :34
     await s.do(planc.heal())  # :35
     await s.do(planc.replay(planc.node(jury, "west2")))  # :37
-    third_verdict = await s.call(
+    third_verdict = await s.call(  # :38
         jury_2.clerk,
         "verdict",
         on=planc.node(jury, "east1"),
-    )  # :38
+    )
     await s.expect(third_verdict == 42)  # :39
     await s.do(planc.heal())  # :40
-    await s.eventually(
+    await s.eventually(  # :41
         planc.role(planc.node(jury, "west2")) == "honest",
         within=2.0,
-    )  # :41
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :44
     PLAN,
     "a juror who cannot be heard is not waited for",
     clusters=[jury],
     timeout=60.0,
     needs=["corrupt_messages", "equivocate", "isolate", "lie", "replay", "silence"],
-)  # :44
+)
 async def test_a_juror_who_cannot_be_heard_is_not_waited_for(s: planc.Scenario) -> None:
     await s.do(planc.silence(planc.node(jury, "west1")))  # :48
     heard = await s.call(jury_2.clerk, "heard", on=planc.node(jury, "east1"))  # :49

@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Every fault of the language, once",
     source="plans/faults/tour.plan",
     owner="test tools",
@@ -12,23 +12,28 @@ PLAN = planc.plan(
     severity="low",
     about="A tour of the faults that the simulator can install, on a store that survives them.",
     seed=11,
-    version=2,
-)  # :1
+    version=3,
+)
 
 raft = planc.library("../consensus/systems/raft.py")
 directory = planc.library("systems/directory.py")
 
 soon = planc.let("soon", 5.0)  # :15
 
-store = planc.cluster(
+store = planc.cluster(  # :17
     "store",
     planc.nodes(5, raft.raft_kv),
     set={"snapshot_every": 200},
-    links=planc.links(0.001, jitter=0.0005, loss=0.001, rate=100000000.0),
-    retransmit=0.2,
-)  # :17
+    links=planc.links(
+        planc.quantity("1ms"),
+        jitter=planc.quantity("500us"),
+        loss=planc.quantity("0.1%"),
+        rate=planc.quantity("100Mbit/s"),
+    ),
+    retransmit=planc.quantity("200ms"),
+)
 
-registers = planc.workload(
+registers = planc.workload(  # :24
     "registers",
     on=store,
     client=raft.kv,
@@ -36,42 +41,42 @@ registers = planc.workload(
     rate=50.0,
     mix={"read": 0.5, "write": 0.4, "cas": 0.1},
     keys=planc.keys(10, "zipf", 1.1),
-    values=planc.sized(10, 1024),
+    values=planc.sized(10, planc.quantity("1KiB")),
     timeout=2.0,
-)  # :24
+)
 
 desks = planc.cluster("desks", planc.nodes(2, directory.directory, name="desk"))  # :34
 
 
-@planc.scenario(
+@planc.scenario(  # :38
     PLAN,
     "nodes come and go",
     clusters=[store],
     timeout=90.0,
     needs=["crash", "pause", "restart", "resume", "start", "stop"],
-)  # :38
+)
 async def test_nodes_come_and_go(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :41
     async with s.run(registers, seconds=20.0) as run:  # :42
         run.at(1.0, planc.crash(planc.any_of(1, store), seconds=1.0))  # :43
         run.at(3.0, planc.stop(planc.node(store, "n2"), seconds=1.0))  # :44
         run.at(5.0, planc.restart(planc.node(store, "n3")))  # :45
-        run.at(
+        run.at(  # :46
             7.0,
             planc.pause(planc.any_of(1, planc.followers(store)), seconds=1.0),
-        )  # :46
-        run.at(
+        )
+        run.at(  # :47
             9.0,
             planc.crash(planc.group(planc.node(store, "n1"), planc.node(store, "n2"))),
-        )  # :47
-        run.at(
+        )
+        run.at(  # :48
             11.0,
             planc.start(planc.group(planc.node(store, "n1"), planc.node(store, "n2"))),
-        )  # :48
-        run.at(
+        )
+        run.at(  # :49
             12.0,
             planc.pause(planc.node(store, "n4")),  # :50
-        )  # :49
+        )
         run.at(13.0, planc.resume(planc.node(store, "n4")))  # :52
         run.at(14.0, planc.restart(planc.each(store), every=1.0))  # :53
     await s.expect(planc.count(planc.running(store)) == 5)  # :56
@@ -79,7 +84,7 @@ async def test_nodes_come_and_go(s: planc.Scenario) -> None:
     await s.expect(planc.history().is_("linearizable"))  # :58
 
 
-@planc.scenario(
+@planc.scenario(  # :61
     PLAN,
     "links suffer",
     clusters=[store],
@@ -99,15 +104,15 @@ async def test_nodes_come_and_go(s: planc.Scenario) -> None:
         "reorder",
         "slow",
     ],
-)  # :61
+)
 async def test_links_suffer(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :64
     async with s.run(registers, seconds=34.0) as run:  # :65
-        run.at(
+        run.at(  # :66
             1.0,
             planc.partition(planc.minority(store), planc.majority(store), seconds=1.0),
-        )  # :66
-        run.at(
+        )
+        run.at(  # :67
             3.0,
             planc.partition(
                 planc.group(planc.node(store, "n1"), planc.node(store, "n2")),
@@ -115,82 +120,98 @@ async def test_links_suffer(s: planc.Scenario) -> None:
                 planc.others(),
                 seconds=1.0,
             ),
-        )  # :67
-        run.at(
+        )
+        run.at(  # :68
             5.0,
             planc.partition_one_way(
                 planc.node(store, "n1"),
                 planc.others(),
                 seconds=1.0,
             ),
-        )  # :68
+        )
         run.at(7.0, planc.bridge(planc.node(store, "n3"), seconds=1.0))  # :69
         run.at(9.0, planc.isolate(planc.node(store, "n4"), seconds=1.0))  # :70
-        run.at(
+        run.at(  # :71
             11.0,
             planc.slow(
                 planc.links_to(planc.leader(store), planc.followers(store)),
-                0.04,
-                jitter=0.01,
+                planc.quantity("40ms"),
+                jitter=planc.quantity("10ms"),
                 seconds=1.0,
             ),
-        )  # :71
-        run.at(
+        )
+        run.at(  # :72
             13.0,
             planc.drop(
                 planc.links_between(
                     planc.leader(store),
                     planc.group(planc.node(store, "n2"), planc.node(store, "n3")),
                 ),
-                0.1,
+                planc.quantity("10%"),
                 seconds=1.0,
             ),
-        )  # :72
-        run.at(
+        )
+        run.at(  # :73
             15.0,
-            planc.duplicate(planc.links_of(planc.node(store, "n1")), 0.05, seconds=1.0),
-        )  # :73
-        run.at(
+            planc.duplicate(
+                planc.links_of(planc.node(store, "n1")),
+                planc.quantity("5%"),
+                seconds=1.0,
+            ),
+        )
+        run.at(  # :74
             17.0,
-            planc.reorder(planc.links_of(planc.node(store, "n1")), 0.2, seconds=1.0),
-        )  # :74
-        run.at(
+            planc.reorder(
+                planc.links_of(planc.node(store, "n1")),
+                planc.quantity("20%"),
+                seconds=1.0,
+            ),
+        )
+        run.at(  # :75
             19.0,
-            planc.corrupt(planc.links_of(planc.node(store, "n5")), 0.01, seconds=1.0),
-        )  # :75
-        run.at(
+            planc.corrupt(
+                planc.links_of(planc.node(store, "n5")),
+                planc.quantity("1%"),
+                seconds=1.0,
+            ),
+        )
+        run.at(  # :76
             21.0,
             planc.limit(
                 planc.links_of(planc.node(store, "n2")),
-                1000000.0,
+                planc.quantity("1Mbit/s"),
                 seconds=1.0,
             ),
-        )  # :76
-        run.at(
+        )
+        run.at(  # :77
             23.0,
-            planc.flap(planc.links_of(planc.node(store, "n3")), 0.5, seconds=2.0),
-        )  # :77
-        run.at(
+            planc.flap(
+                planc.links_of(planc.node(store, "n3")),
+                planc.quantity("500ms"),
+                seconds=2.0,
+            ),
+        )
+        run.at(  # :78
             26.0,
-            planc.refuse(
+            planc.refuse(  # :79
                 planc.followers(store),
                 planc.leader(store),
                 seconds=1.0,
-            ),  # :79
+            ),
             planc.cut(planc.leader(store)),  # :80
-        )  # :78
-        run.at(
+        )
+        run.at(  # :82
             28.0,
             planc.refuse(planc.node(store, "n4"), seconds=1.0),  # :83
             planc.cut(planc.node(store, "n4")),  # :84
-        )  # :82
+        )
         run.at(30.0, planc.cut(planc.all_of(store)))  # :86
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :89
     await s.expect(planc.history().is_("linearizable"))  # :90
     await s.expect(planc.no_acknowledged_write_is_lost())  # :91
 
 
-@planc.scenario(
+@planc.scenario(  # :94
     PLAN,
     "clocks and disks suffer",
     clusters=[store],
@@ -207,18 +228,35 @@ async def test_links_suffer(s: planc.Scenario) -> None:
         "start",
         "throttle_cpu",
     ],
-)  # :94
+)
 async def test_clocks_and_disks_suffer(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :97
     async with s.run(registers, seconds=24.0) as run:  # :98
         run.at(1.0, planc.skew(planc.node(store, "n1"), -5.0, seconds=1.0))  # :99
-        run.at(3.0, planc.jump(planc.node(store, "n2"), 3600.0, seconds=1.0))  # :100
-        run.at(5.0, planc.drift(planc.node(store, "n3"), 0.02, seconds=2.0))  # :101
-        run.at(8.0, planc.slow_disk(planc.node(store, "n1"), 0.02, seconds=1.0))  # :102
-        run.at(
+        run.at(  # :100
+            3.0,
+            planc.jump(planc.node(store, "n2"), planc.quantity("1h"), seconds=1.0),
+        )
+        run.at(  # :101
+            5.0,
+            planc.drift(planc.node(store, "n3"), planc.quantity("2%"), seconds=2.0),
+        )
+        run.at(  # :102
+            8.0,
+            planc.slow_disk(
+                planc.node(store, "n1"),
+                planc.quantity("20ms"),
+                seconds=1.0,
+            ),
+        )
+        run.at(  # :103
             10.0,
-            planc.throttle_cpu(planc.node(store, "n2"), 0.5, seconds=1.0),
-        )  # :103
+            planc.throttle_cpu(
+                planc.node(store, "n2"),
+                planc.quantity("50%"),
+                seconds=1.0,
+            ),
+        )
         run.at(12.0, planc.fill_disk(planc.node(store, "n5"), seconds=1.0))  # :104
         run.at(15.0, planc.start(planc.node(store, "n5")))  # :105
         run.at(17.0, planc.fail_fsync(planc.node(store, "n4"), seconds=1.0))  # :106
@@ -231,52 +269,52 @@ async def test_clocks_and_disks_suffer(s: planc.Scenario) -> None:
     await s.expect(planc.no_acknowledged_write_is_lost())  # :115
 
 
-@planc.scenario(
+@planc.scenario(  # :118
     PLAN,
     "names are not found",
     clusters=[desks],
     needs=["fail_names"],
-)  # :118
+)
 async def test_names_are_not_found(s: planc.Scenario) -> None:
-    before = await s.call(
+    before = await s.call(  # :119
         directory.caller,
         "find",
         "desk2",
         on=planc.node(desks, "desk1"),
-    )  # :119
+    )
     await s.do(planc.fail_names(planc.node(desks, "desk1")))  # :120
-    meanwhile = await s.call(
+    meanwhile = await s.call(  # :121
         directory.caller,
         "find",
         "desk2",
         on=planc.node(desks, "desk1"),
-    )  # :121
-    elsewhere = await s.call(
+    )
+    elsewhere = await s.call(  # :122
         directory.caller,
         "find",
         "desk2",
         on=planc.node(desks, "desk2"),
-    )  # :122
+    )
     await s.do(planc.heal(planc.node(desks, "desk1")))  # :123
-    after = await s.call(
+    after = await s.call(  # :124
         directory.caller,
         "find",
         "desk2",
         on=planc.node(desks, "desk1"),
-    )  # :124
+    )
     await s.expect(meanwhile["outcome"] == "fail")  # :126
     await s.expect(elsewhere == before)  # :127
     await s.expect(after == before)  # :128
 
 
-@planc.scenario(
+@planc.scenario(  # :131
     PLAN,
     "a flipped bit in the log is noticed, not believed",
     clusters=[store],
     timeout=60.0,
     skip_on={"local": "a node's disk is the machine's own there"},
     needs=["crash", "flip_bits"],
-)  # :131
+)
 async def test_a_flipped_bit_in_the_log_is_noticed_not_believed(
     s: planc.Scenario,
 ) -> None:

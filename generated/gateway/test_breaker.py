@@ -4,46 +4,46 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "The gateway leaves a service alone that fails, and comes back to it with care",
     source="plans/gateway/breaker.plan",
     owner="platform team",
     tags=["gateway", "failover"],
     severity="high",
     about="Four ways to come back: at once, more and more patiently, little by little, when its health is good.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 gateway = planc.library("systems/gateway.py")
 
 market = planc.cluster("market", planc.nodes(1, gateway.exchange, name="market"))  # :10
 
-gate = planc.cluster(
+gate = planc.cluster(  # :14
     "gate",
     planc.nodes(1, gateway.gateway, name="gate"),
     set={"exchange": planc.url(market, "http")},
-)  # :14
+)
 
-traders = planc.workload(
+traders = planc.workload(  # :19
     "traders",
     on=gate,
     client=gateway.clerk,
     clients=30,
     rate=30.0,
     mix={"quote": 1.0},
-)  # :19
+)
 
-refusable_traders = planc.workload(
+refusable_traders = planc.workload(  # :26
     "refusable_traders",
     on=gate,
     client=gateway.refusable_clerk,
     clients=30,
     rate=30.0,
     mix={"quote": 1.0},
-)  # :26
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :33
     PLAN,
     "after five failures nobody asks, but one request now and then, until it is answered",
     clusters=[market, gate],
@@ -51,7 +51,7 @@ refusable_traders = planc.workload(
     catches=["half_open_to_all"],
     timeout=60.0,
     needs=["pause"],
-)  # :33
+)
 async def test_after_five_failures_nobody_asks_but_one_request_now_and(
     s: planc.Scenario,
 ) -> None:
@@ -61,22 +61,25 @@ async def test_after_five_failures_nobody_asks_but_one_request_now_and(
         run.at(5.0, planc.do_mark("back"))  # :41
         run.at(6.0, planc.do_mark("closed"))  # :42
         run.at(8.0, planc.do_mark("end"))  # :43
-    await s.expect(
+    await s.expect(  # :45
         planc.matches(
             planc.log_of(planc.node(gate, "gate")),
             "(?s)closed -> open.*open -> half-open.*half-open -> closed",
         ),
-    )  # :45
+    )
     await s.expect(planc.status_of(planc.node(gate, "gate"))["tries"] <= 5)  # :46
-    await s.expect(
-        planc.error_rate(window=planc.between_marks("open", "back")) == 1.0,
-    )  # :47
-    await s.expect(
+    await s.expect(  # :47
+        planc.error_rate(
+            window=planc.between_marks("open", "back"),
+        )
+        == planc.quantity("100%"),
+    )
+    await s.expect(  # :48
         planc.error_rate(window=planc.between_marks("closed", "end")) == 0.0,
-    )  # :48
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :51
     PLAN,
     "with backoff each pause is twice as long as the one before",
     clusters=[market],
@@ -84,24 +87,24 @@ async def test_after_five_failures_nobody_asks_but_one_request_now_and(
     catches=["impatient"],
     timeout=60.0,
     needs=["crash"],
-)  # :51
+)
 async def test_with_backoff_each_pause_is_twice_as_long_as_the_one_before(
     s: planc.Scenario,
 ) -> None:
-    gate = await s.cluster(
+    gate = await s.cluster(  # :55
         "gate",
         planc.nodes(1, gateway.gateway, name="gate"),
         set={"exchange": planc.url(market, "http"), "recovery": "backoff"},
-    )  # :55
+    )
     async with s.run(traders, seconds=14.0) as run:  # :61
         run.at(2.0, planc.crash(planc.node(market, "market"), seconds=6.0))  # :62
     await s.expect(planc.status_of(planc.node(gate, "gate"))["tries"] <= 5)  # :64
-    await s.expect(
+    await s.expect(  # :65
         planc.status_of(planc.node(gate, "gate"))["breaker"] == "closed",
-    )  # :65
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :68
     PLAN,
     "coming back gradually, a service gets half of its requests at first",
     clusters=[market],
@@ -109,34 +112,34 @@ async def test_with_backoff_each_pause_is_twice_as_long_as_the_one_before(
     catches=["all_at_once"],
     timeout=60.0,
     needs=["pause"],
-)  # :68
+)
 async def test_coming_back_gradually_a_service_gets_half_of_its_requests(
     s: planc.Scenario,
 ) -> None:
-    await s.cluster(
+    await s.cluster(  # :72
         "gate",
         planc.nodes(1, gateway.gateway, name="gate"),
         set={"exchange": planc.url(market, "http"), "recovery": "gradual"},
-    )  # :72
+    )
     async with s.run(traders, seconds=13.0) as run:  # :78
         run.at(2.0, planc.pause(planc.node(market, "market"), seconds=2.0))  # :79
         run.at(5.0, planc.do_mark("soon"))  # :80
         run.at(7.0, planc.do_mark("later"))  # :81
         run.at(10.0, planc.do_mark("at last"))  # :82
         run.at(12.0, planc.do_mark("end"))  # :83
-    await s.expect(
+    await s.expect(  # :85
         planc.goodput(window=planc.between_marks("soon", "later")) < 22.0,
-    )  # :85
-    await s.expect(
+    )
+    await s.expect(  # :86
         planc.near(
             planc.goodput(window=planc.between_marks("at last", "end")),
             30.0,
-            0.05,
+            planc.quantity("5%"),
         ),
-    )  # :86
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :89
     PLAN,
     "by its health, a service comes back before anybody has to try",
     clusters=[market],
@@ -144,24 +147,28 @@ async def test_coming_back_gradually_a_service_gets_half_of_its_requests(
     catches=["tries_with_requests"],
     timeout=60.0,
     needs=["pause"],
-)  # :89
+)
 async def test_by_its_health_a_service_comes_back_before_anybody_has_to_try(
     s: planc.Scenario,
 ) -> None:
-    await s.cluster(
+    await s.cluster(  # :93
         "gate",
         planc.nodes(1, gateway.gateway, name="gate"),
         set={"exchange": planc.url(market, "http"), "recovery": "health"},
-    )  # :93
+    )
     async with s.run(refusable_traders, seconds=6.0) as run:  # :99
         run.at(2.0, planc.pause(planc.node(market, "market"), seconds=3.0))  # :100
         run.at(3.0, planc.do_mark("open"))  # :101
     s.mark("closed")  # :103
     async with s.run(traders, seconds=3.0) as run:  # :104
         run.at(2.0, planc.do_mark("end"))  # :105
-    await s.expect(
-        planc.latency("max", window=planc.between_marks("open", "end")) < 0.1,
-    )  # :107
-    await s.expect(
+    await s.expect(  # :107
+        planc.latency(
+            "max",
+            window=planc.between_marks("open", "end"),
+        )
+        < planc.quantity("100ms"),
+    )
+    await s.expect(  # :108
         planc.error_rate(window=planc.between_marks("closed", "end")) == 0.0,
-    )  # :108
+    )

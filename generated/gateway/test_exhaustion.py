@@ -4,24 +4,24 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "When something runs out the gateway says so, and goes on when it is back",
     source="plans/gateway/exhaustion.plan",
     owner="platform team",
     tags=["gateway", "machine"],
     severity="high",
-    version=2,
-)  # :1
+    version=3,
+)
 
 gateway = planc.library("systems/gateway.py")
 
-gate = planc.cluster(
+gate = planc.cluster(  # :9
     "gate",
     planc.nodes(1, gateway.gateway, name="gate"),
-    set={"rate": 1000, "report_size": 1073741824},
-)  # :9
+    set={"rate": 1000, "report_size": planc.quantity("1GiB")},
+)
 
-writers = planc.workload(
+writers = planc.workload(  # :15
     "writers",
     on=gate,
     client=gateway.archive,
@@ -29,19 +29,19 @@ writers = planc.workload(
     mix={"write": 1.0},
     keys=planc.keys(60, "sequential", name="papers"),
     operations=60,
-)  # :15
+)
 
-readers = planc.workload(
+readers = planc.workload(  # :23
     "readers",
     on=gate,
     client=gateway.archive,
-    think=0.05,
+    think=planc.quantity("50ms"),
     mix={"read": 1.0},
     keys=planc.keys(60, "sequential", name="papers"),
-)  # :23
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :30
     PLAN,
     "with a full disk nothing is done that the audit log cannot hold",
     clusters=[gate],
@@ -49,32 +49,32 @@ readers = planc.workload(
     catches=["counts_refused_lines"],
     timeout=30.0,
     needs=["fill_disk"],
-)  # :30
+)
 async def test_with_a_full_disk_nothing_is_done_that_the_audit_log_cannot(
     s: planc.Scenario,
 ) -> None:
     await s.call(gateway.archive, "write", "plan", "the first")  # :35
     await s.do(planc.fill_disk(planc.node(gate, "gate")))  # :36
-    await s.expect(
+    await s.expect(  # :37
         planc.fails(planc.do_call(gateway.archive, "write", "plan", "the second")),
-    )  # :37
-    await s.expect(
+    )
+    await s.expect(  # :38
         planc.contains(planc.log_of(planc.node(gate, "gate")), "out of disk"),
-    )  # :38
+    )
     await s.do(planc.heal())  # :39
-    await s.expect(
+    await s.expect(  # :40
         planc.answers(
             planc.do_call(gateway.archive, "read", "plan"),
             planc.var("value") == "the first",
         ),
-    )  # :40
+    )
     entries = await s.call(gateway.operator, "entries")  # :41
-    await s.expect(
+    await s.expect(  # :42
         planc.both(planc.len_(entries) == 2, entries[1]["action"] == "read"),
-    )  # :42
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :45
     PLAN,
     "without descriptors, and with hardly a processor, no document is denied",
     clusters=[gate],
@@ -82,30 +82,34 @@ async def test_with_a_full_disk_nothing_is_done_that_the_audit_log_cannot(
     catches=["unopened_is_missing"],
     timeout=40.0,
     needs=["exhaust_files", "restart", "throttle_cpu"],
-)  # :45
+)
 async def test_without_descriptors_and_with_hardly_a_processor_no_document(
     s: planc.Scenario,
 ) -> None:
     async with s.run(writers):  # :50
         pass
-    async with s.run(readers, seconds=0.2):  # :51
+    async with s.run(readers, seconds=planc.quantity("200ms")):  # :51
         pass
     await s.do(planc.restart(planc.node(gate, "gate")))  # :52
     await s.wait_until(planc.is_ready(planc.node(gate, "gate")), within=10.0)  # :53
     async with s.run(readers, seconds=6.0) as run:  # :54
         run.at(1.0, planc.exhaust_files(planc.node(gate, "gate"), seconds=1.0))  # :55
-        run.at(
+        run.at(  # :56
             3.0,
-            planc.throttle_cpu(planc.node(gate, "gate"), 0.02, seconds=1.0),
-        )  # :56
-    await s.expect(
+            planc.throttle_cpu(
+                planc.node(gate, "gate"),
+                planc.quantity("2%"),
+                seconds=1.0,
+            ),
+        )
+    await s.expect(  # :58
         planc.contains(planc.log_of(planc.node(gate, "gate")), "out of descriptors"),
-    )  # :58
+    )
     await s.expect(planc.history().is_("linearizable"))  # :59
     await s.expect(planc.error_rate(window=planc.after_heal()) == 0.0)  # :60
 
 
-@planc.scenario(
+@planc.scenario(  # :63
     PLAN,
     "reports for which there is no memory are refused, and take nobody's place",
     clusters=[gate],
@@ -114,13 +118,15 @@ async def test_without_descriptors_and_with_hardly_a_processor_no_document(
     timeout=30.0,
     only_on=["local", "docker"],
     needs=["limit_memory"],
-)  # :63
+)
 async def test_reports_for_which_there_is_no_memory_are_refused_and_take(
     s: planc.Scenario,
 ) -> None:
-    await s.do(planc.limit_memory(planc.node(gate, "gate"), 536870912))  # :69
+    await s.do(  # :69
+        planc.limit_memory(planc.node(gate, "gate"), planc.quantity("512MiB")),
+    )
     for _ in s.times(8):  # :70
-        await s.expect(
+        await s.expect(  # :71
             planc.answers(
                 planc.do_http(
                     "GET",
@@ -131,6 +137,6 @@ async def test_reports_for_which_there_is_no_memory_are_refused_and_take(
                     planc.var("json")["error"] == "out of memory",
                 ),
             ),
-        )  # :71
+        )
     await s.do(planc.heal())  # :73
     await s.expect(planc.succeeds(planc.do_call(gateway.clerk, "report")))  # :74

@@ -4,24 +4,24 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Whatever is sent, the gateway answers with good sense",
     source="plans/gateway/input.plan",
     owner="security team",
     tags=["security", "gateway"],
     severity="high",
-    version=2,
-)  # :1
+    version=3,
+)
 
 gateway = planc.library("systems/gateway.py")
 
-gate = planc.cluster(
+gate = planc.cluster(  # :9
     "gate",
     planc.nodes(1, gateway.gateway),
     set={"rate": 100000},
-)  # :9
+)
 
-document = planc.let(
+document = planc.let(  # :14
     "document",
     {
         "type": "object",
@@ -33,75 +33,75 @@ document = planc.let(
         "required": ["title", "pages"],
         "additionalProperties": False,
     },
-)  # :14
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :25
     PLAN,
     "every document that is right is kept as it is",
     clusters=[gate],
     covers=["sec-input"],
     catches=["titles_have_words"],
     timeout=60.0,
-)  # :25
+)
 async def test_every_document_that_is_right_is_kept_as_it_is(s: planc.Scenario) -> None:
     who = await s.call(gateway.door, "enter", "admin")  # :30
     async for trial in s.generated("paper", 100, like=document):  # :31
         async with trial as paper:
-            kept = await s.http(
+            kept = await s.http(  # :32
                 "PUT",
                 planc.text(planc.url(gate, "http"), "/documents/a"),
                 headers={"Authorization": planc.text("Bearer ", who["token"])},
                 json=paper,
-            )  # :32
+            )
             await s.expect(kept["status"] == 200)  # :33
             await s.expect(kept["json"]["title"] == paper["title"])  # :34
 
 
-@planc.scenario(
+@planc.scenario(  # :38
     PLAN,
     "one that is wrong is refused, and nothing told of what is inside",
     clusters=[gate],
     covers=["sec-input"],
     catches=["tells_too_much"],
     timeout=60.0,
-)  # :38
+)
 async def test_one_that_is_wrong_is_refused_and_nothing_told_of_what_is(
     s: planc.Scenario,
 ) -> None:
     who = await s.call(gateway.door, "enter", "admin")  # :43
     async for trial in s.generated("paper", 200, unlike=document):  # :44
         async with trial as paper:
-            refused = await s.http(
+            refused = await s.http(  # :45
                 "PUT",
                 planc.text(planc.url(gate, "http"), "/documents/a"),
                 headers={"Authorization": planc.text("Bearer ", who["token"])},
                 json=paper,
-            )  # :45
+            )
             await s.expect(refused["status"] == 422)  # :46
-            await s.expect(
+            await s.expect(  # :47
                 planc.negate(
                     planc.matches(refused["text"], "pydantic|Traceback|\\.py|Document"),
                 ),
-            )  # :47
+            )
 
 
-@planc.scenario(
+@planc.scenario(  # :51
     PLAN,
     "no token and no path, however odd, breaks it",
     clusters=[gate],
     covers=["sec-input"],
     catches=["tells_too_much"],
     timeout=60.0,
-)  # :51
+)
 async def test_no_token_and_no_path_however_odd_breaks_it(s: planc.Scenario) -> None:
-    async for trial in s.generated(
+    async for trial in s.generated(  # :56
         "token",
         100,
         like={"type": "string", "pattern": "^[!-~]+(\\.[!-~]+){0,3}$"},
-    ):  # :56
+    ):
         async with trial as token:
-            await s.expect(
+            await s.expect(  # :57
                 planc.answers(
                     planc.do_http(
                         "GET",
@@ -110,17 +110,17 @@ async def test_no_token_and_no_path_however_odd_breaks_it(s: planc.Scenario) -> 
                     ),
                     planc.var("status") == 401,
                 ),
-            )  # :57
+            )
     async for trial in s.generated("body", 100, like="string"):  # :59
         async with trial as body:
-            refused = await s.http(
+            refused = await s.http(  # :60
                 "POST",
                 planc.text(planc.url(gate, "http"), "/login"),
                 body=planc.text(body),
-            )  # :60
+            )
             await s.expect(refused["status"] == 422)  # :61
-            await s.expect(
+            await s.expect(  # :62
                 planc.negate(
                     planc.matches(refused["text"], "pydantic|Traceback|\\.py"),
                 ),
-            )  # :62
+            )

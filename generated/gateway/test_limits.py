@@ -4,14 +4,14 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "The gateway does what it can, and says early what it cannot",
     source="plans/gateway/limits.plan",
     owner="platform team",
     tags=["gateway", "overload"],
     severity="high",
-    version=2,
-)  # :1
+    version=3,
+)
 
 gateway = planc.library("systems/gateway.py")
 
@@ -19,50 +19,50 @@ gate = planc.cluster("gate", planc.nodes(1, gateway.gateway))  # :9
 
 gates = planc.cluster("gates", planc.nodes(3, gateway.gateway))  # :14
 
-greedy = planc.workload(
+greedy = planc.workload(  # :18
     "greedy",
     on=gate,
     client=gateway.editor,
     clients=20,
     rate=50.0,
     mix={"write": 1.0},
-)  # :18
+)
 
-modest = planc.workload(
+modest = planc.workload(  # :25
     "modest",
     on=gate,
     client=gateway.archive,
     clients=2,
     rate=5.0,
     mix={"write": 1.0},
-)  # :25
+)
 
-reports = planc.workload(
+reports = planc.workload(  # :32
     "reports",
     on=gate,
     client=gateway.refusable_clerk,
     clients=60,
     mix={"report": 1.0},
-)  # :32
+)
 
-many_reports = planc.workload(
+many_reports = planc.workload(  # :38
     "many_reports",
     on=gates,
     client=gateway.refusable_clerk,
     clients=60,
     rate=50.0,
     mix={"report": 1.0},
-)  # :38
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :45
     PLAN,
     "who asks too much is slowed down, and nobody else",
     clusters=[gate],
     covers=["sec-rate-limit"],
     catches=["one_limit_for_all", "limit_per_connection"],
     timeout=40.0,
-)  # :45
+)
 async def test_who_asks_too_much_is_slowed_down_and_nobody_else(
     s: planc.Scenario,
 ) -> None:
@@ -72,7 +72,7 @@ async def test_who_asks_too_much_is_slowed_down_and_nobody_else(
     await s.expect(planc.error_rate(on=modest) == 0.0)  # :52
 
 
-@planc.scenario(
+@planc.scenario(  # :55
     PLAN,
     planc.text(
         "beyond 20/s, at ",
@@ -84,7 +84,7 @@ async def test_who_asks_too_much_is_slowed_down_and_nobody_else(
     catches=["endless_queue"],
     timeout=60.0,
     units={"load": "/s"},
-)  # :55
+)
 @planc.for_values("load", [25.0, 50.0, 100.0])  # :55
 async def test_beyond_20_s_at_the_gateway_does_as_much_and_refuses_the(
     s: planc.Scenario,
@@ -92,11 +92,11 @@ async def test_beyond_20_s_at_the_gateway_does_as_much_and_refuses_the(
 ) -> None:
     async with s.run(reports, seconds=6.0, rate=load):  # :60
         pass
-    await s.expect(planc.near(planc.goodput(), 20.0, 0.1))  # :61
-    await s.expect(planc.latency("p95") < 0.5)  # :62
+    await s.expect(planc.near(planc.goodput(), 20.0, planc.quantity("10%")))  # :61
+    await s.expect(planc.latency("p95") < planc.quantity("500ms"))  # :62
 
 
-@planc.scenario(
+@planc.scenario(  # :65
     PLAN,
     "a node dies, and the others do not follow",
     clusters=[gates],
@@ -104,10 +104,10 @@ async def test_beyond_20_s_at_the_gateway_does_as_much_and_refuses_the(
     catches=["endless_queue"],
     timeout=60.0,
     needs=["crash"],
-)  # :65
+)
 async def test_a_node_dies_and_the_others_do_not_follow(s: planc.Scenario) -> None:
     s.always(planc.max_(planc.status_of(gates)["inside"]) <= 8)  # :70
     async with s.run(many_reports, seconds=12.0) as run:  # :71
         run.at(4.0, planc.crash(planc.any_of(1, gates), seconds=4.0))  # :72
-    await s.expect(planc.latency("p95", of="report") < 0.5)  # :74
+    await s.expect(planc.latency("p95", of="report") < planc.quantity("500ms"))  # :74
     await s.expect(planc.goodput(window=planc.during_faults()) >= 35.0)  # :75

@@ -4,21 +4,21 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Everybody reaches what is theirs, and nothing else",
     source="plans/gateway/rights.plan",
     owner="security team",
     tags=["security", "gateway"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 gateway = planc.library("systems/gateway.py")
 
 gate = planc.cluster("gate", planc.nodes(1, gateway.gateway), set={"rate": 1000})  # :9
 
 
-@planc.scenario(
+@planc.scenario(  # :14
     PLAN,
     planc.text(
         planc.var("role"),
@@ -35,8 +35,8 @@ gate = planc.cluster("gate", planc.nodes(1, gateway.gateway), set={"rate": 1000}
     covers=["sec-rbac"],
     catches=["writers_delete"],
     timeout=20.0,
-)  # :14
-@planc.cases(
+)
+@planc.cases(  # :14
     ["role", "folder", "read", "write", "delete"],
     [
         ("admin", "public", 200, 200, 200),
@@ -49,7 +49,7 @@ gate = planc.cluster("gate", planc.nodes(1, gateway.gateway), set={"rate": 1000}
         ("viewer", "projects", 403, 403, 403),
         ("viewer", "payroll", 403, 403, 403),
     ],
-)  # :14
+)
 async def test_in_read_write_delete(
     s: planc.Scenario,
     role: planc.Expr,
@@ -60,11 +60,11 @@ async def test_in_read_write_delete(
 ) -> None:
     await s.call(gateway.archive, "write", planc.text(folder, "/plan"), "a plan")  # :30
     who = await s.call(gateway.door, "enter", role)  # :31
-    paper = s.let(
+    paper = s.let(  # :32
         "paper",
         planc.text(planc.url(gate, "http"), "/documents/", folder, "/plan"),
-    )  # :32
-    await s.expect(
+    )
+    await s.expect(  # :33
         planc.answers(
             planc.do_http(
                 "GET",
@@ -73,8 +73,8 @@ async def test_in_read_write_delete(
             ),
             planc.var("status") == read,
         ),
-    )  # :33
-    await s.expect(
+    )
+    await s.expect(  # :34
         planc.answers(
             planc.do_http(
                 "PUT",
@@ -84,8 +84,8 @@ async def test_in_read_write_delete(
             ),
             planc.var("status") == write,
         ),
-    )  # :34
-    await s.expect(
+    )
+    await s.expect(  # :35
         planc.answers(
             planc.do_http(
                 "DELETE",
@@ -94,27 +94,27 @@ async def test_in_read_write_delete(
             ),
             planc.var("status") == delete,
         ),
-    )  # :35
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :38
     PLAN,
     "who has no token is told so, and nothing more",
     clusters=[gate],
     covers=["sec-rbac"],
     catches=["nobody_is_a_guest"],
     timeout=20.0,
-)  # :38
+)
 async def test_who_has_no_token_is_told_so_and_nothing_more(s: planc.Scenario) -> None:
-    reply = await s.http(
+    reply = await s.http(  # :43
         "GET",
         planc.text(planc.url(gate, "http"), "/documents/public/plan"),
-    )  # :43
+    )
     await s.expect(reply["status"] == 401)  # :44
     await s.expect(planc.matches_schema(reply["json"], {"error": "string"}))  # :45
 
 
-@planc.scenario(
+@planc.scenario(  # :48
     PLAN,
     planc.text(
         "who may read projects/apollo gets ",
@@ -126,8 +126,8 @@ async def test_who_has_no_token_is_told_so_and_nothing_more(s: planc.Scenario) -
     covers=["sec-inherit"],
     catches=["folders_as_text"],
     timeout=20.0,
-)  # :48
-@planc.cases(
+)
+@planc.cases(  # :48
     ["path", "status"],
     [
         ("projects/apollo", 200),
@@ -137,7 +137,7 @@ async def test_who_has_no_token_is_told_so_and_nothing_more(s: planc.Scenario) -
         ("projects/gemini", 403),
         ("projects/apollo13", 403),
     ],
-)  # :48
+)
 async def test_who_may_read_projects_apollo_gets_for(
     s: planc.Scenario,
     path: planc.Expr,
@@ -145,31 +145,31 @@ async def test_who_may_read_projects_apollo_gets_for(
 ) -> None:
     await s.call(gateway.archive, "write", path, "a plan")  # :61
     engineer = await s.call(gateway.door, "enter", "engineer")  # :62
-    reply = await s.http(
+    reply = await s.http(  # :63
         "GET",
         planc.text(planc.url(gate, "http"), "/documents/", path),
         headers={"Authorization": planc.text("Bearer ", engineer["token"])},
-    )  # :63
+    )
     await s.expect(reply["status"] == status)  # :64
 
 
-@planc.scenario(
+@planc.scenario(  # :67
     PLAN,
     "no token of one company reads what another one has",
     clusters=[gate],
     covers=["sec-tenant"],
     catches=["cache_without_tenant"],
     timeout=20.0,
-)  # :67
+)
 async def test_no_token_of_one_company_reads_what_another_one_has(
     s: planc.Scenario,
 ) -> None:
     rival = await s.call(gateway.door, "enter", "rival")  # :72
-    for path in await s.each(
+    for path in await s.each(  # :73
         ["plan", "public/plan", "projects/apollo/plan", "payroll/may"],
-    ):  # :73
+    ):
         await s.call(gateway.archive, "write", path, "a plan")  # :74
-        await s.expect(
+        await s.expect(  # :75
             planc.answers(
                 planc.do_http(
                     "GET",
@@ -178,8 +178,8 @@ async def test_no_token_of_one_company_reads_what_another_one_has(
                 ),
                 planc.var("status") == 404,
             ),
-        )  # :75
-        await s.expect(
+        )
+        await s.expect(  # :76
             planc.answers(
                 planc.do_http(
                     "DELETE",
@@ -188,16 +188,16 @@ async def test_no_token_of_one_company_reads_what_another_one_has(
                 ),
                 planc.var("status") == 404,
             ),
-        )  # :76
-        await s.expect(
+        )
+        await s.expect(  # :77
             planc.answers(
                 planc.do_call(gateway.archive, "read", path),
                 planc.var("value") == "a plan",
             ),
-        )  # :77
+        )
 
 
-@planc.scenario(
+@planc.scenario(  # :81
     PLAN,
     planc.text(
         "the watchman reads at ",
@@ -210,8 +210,8 @@ async def test_no_token_of_one_company_reads_what_another_one_has(
     catches=["nights_end_at_midnight"],
     timeout=20.0,
     needs=["skew"],
-    python=["clock:seconds_until"],
-)  # :81
+    user_code=["clock:seconds_until"],
+)
 @planc.cases(["hour", "status"], [(21, 403), (22, 200), (3, 200), (6, 403)])  # :81
 async def test_the_watchman_reads_at_o_clock(
     s: planc.Scenario,
@@ -222,35 +222,35 @@ async def test_the_watchman_reads_at_o_clock(
     ahead = await s.python("clock:seconds_until", hour)  # :93
     await s.do(planc.skew(gate, ahead))  # :94
     watchman = await s.call(gateway.door, "enter", "watchman")  # :95
-    reply = await s.http(
+    reply = await s.http(  # :96
         "GET",
         planc.text(planc.url(gate, "http"), "/documents/plan"),
         headers={"Authorization": planc.text("Bearer ", watchman["token"])},
-    )  # :96
+    )
     await s.expect(reply["status"] == status)  # :97
 
 
-@planc.scenario(
+@planc.scenario(  # :100
     PLAN,
     "salaries are seen from the office only",
     covers=["sec-conditional"],
     catches=["believes_forwarded"],
     timeout=20.0,
-)  # :100
+)
 async def test_salaries_are_seen_from_the_office_only(s: planc.Scenario) -> None:
     payroll = await s.cluster("payroll", planc.nodes(1, gateway.office))  # :104
-    gate = await s.cluster(
+    gate = await s.cluster(  # :107
         "gate",
         planc.nodes(1, gateway.gateway),
         set={"office": planc.url(payroll, "exit")},
-    )  # :107
+    )
     await s.call(gateway.archive, "write", "payroll/may", "salaries")  # :112
     who = await s.call(gateway.door, "enter", "clerk")  # :113
-    paper = s.let(
+    paper = s.let(  # :114
         "paper",
         planc.text(planc.endpoint(gate, "http"), "/documents/payroll/may"),
-    )  # :114
-    await s.expect(
+    )
+    await s.expect(  # :115
         planc.answers(
             planc.do_http(
                 "GET",
@@ -259,8 +259,8 @@ async def test_salaries_are_seen_from_the_office_only(s: planc.Scenario) -> None
             ),
             planc.var("status") == 200,
         ),
-    )  # :115
-    await s.expect(
+    )
+    await s.expect(  # :116
         planc.answers(
             planc.do_http(
                 "GET",
@@ -269,13 +269,13 @@ async def test_salaries_are_seen_from_the_office_only(s: planc.Scenario) -> None
             ),
             planc.var("status") == 403,
         ),
-    )  # :116
-    claim = await s.http(
+    )
+    claim = await s.http(  # :118
         "GET",
         planc.text("http://", paper),
         headers={
             "Authorization": planc.text("Bearer ", who["token"]),
             "X-Forwarded-For": planc.text(planc.node(payroll, "n1")["ip"]),
         },
-    )  # :118
+    )
     await s.expect(claim["status"] == 403)  # :119

@@ -4,55 +4,55 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "What is kept is sealed, and what was done is known",
     source="plans/gateway/storage.plan",
     owner="security team",
     tags=["security", "gateway", "durability"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 gateway = planc.library("systems/gateway.py")
 
 gate = planc.cluster("gate", planc.nodes(1, gateway.gateway), set={"rate": 1000})  # :9
 
-visitors = planc.workload(
+visitors = planc.workload(  # :14
     "visitors",
     on=gate,
     client=gateway.guest,
     clients=8,
-    think=0.1,
+    think=planc.quantity("100ms"),
     mix={"read": 0.4, "write": 0.4, "intrude": 0.2},
     keys=planc.keys(20, "uniform"),
-)  # :14
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :22
     PLAN,
     "nothing on the disk can be read without the key",
     clusters=[gate],
     covers=["sec-at-rest"],
     catches=["plain_drafts"],
     timeout=20.0,
-    python=["seals:unreadable"],
-)  # :22
+    user_code=["seals:unreadable"],
+)
 async def test_nothing_on_the_disk_can_be_read_without_the_key(
     s: planc.Scenario,
 ) -> None:
     await s.call(gateway.archive, "write", "payroll/may", "what ann earns")  # :27
     for path in await s.each(planc.files(gate, "*")):  # :28
         await s.expect(planc.negate(planc.matches(path, "payroll|may")))  # :29
-    await s.expect(
+    await s.expect(  # :31
         planc.python(
             "seals:unreadable",
             planc.node(gate, "n1")["data"],
             ["payroll", "ann", "admin"],
         ),
-    )  # :31
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :34
     PLAN,
     "a flipped bit is noticed, not shown",
     clusters=[gate],
@@ -60,28 +60,28 @@ async def test_nothing_on_the_disk_can_be_read_without_the_key(
     catches=["unchecked_seal"],
     timeout=20.0,
     needs=["crash", "flip_bits", "start"],
-)  # :34
+)
 async def test_a_flipped_bit_is_noticed_not_shown(s: planc.Scenario) -> None:
     await s.call(gateway.archive, "write", "plan", "a plan")  # :39
     await s.do(planc.crash(gate))  # :40
     await s.do(planc.flip_bits("vault/*", gate, count=1))  # :41
     await s.do(planc.start(gate))  # :42
-    await s.wait_until(
+    await s.wait_until(  # :43
         planc.succeeds(
             planc.do_http("GET", planc.text(planc.url(gate, "http"), "/health")),
         ),
         within=5.0,
-    )  # :43
+    )
     admin = await s.call(gateway.door, "enter", "admin")  # :44
-    reply = await s.http(
+    reply = await s.http(  # :45
         "GET",
         planc.text(planc.url(gate, "http"), "/documents/plan"),
         headers={"Authorization": planc.text("Bearer ", admin["token"])},
-    )  # :45
+    )
     await s.expect(reply["json"]["error"] == "this document is damaged")  # :46
 
 
-@planc.scenario(
+@planc.scenario(  # :49
     PLAN,
     "every access is in the audit log, in order, whatever happens to the power",
     clusters=[gate],
@@ -89,19 +89,19 @@ async def test_a_flipped_bit_is_noticed_not_shown(s: planc.Scenario) -> None:
     catches=["audit_not_synced", "refusals_unnoted"],
     timeout=60.0,
     needs=["lose_unsynced"],
-    python=["audits:complete"],
-)  # :49
+    user_code=["audits:complete"],
+)
 async def test_every_access_is_in_the_audit_log_in_order_whatever_happens(
     s: planc.Scenario,
 ) -> None:
     async with s.run(visitors, seconds=6.0) as run:  # :54
         run.at(2.0, planc.lose_unsynced(gate, seconds=1.0))  # :55
         run.at(4.0, planc.lose_unsynced(gate, seconds=1.0))  # :56
-    await s.wait_until(
+    await s.wait_until(  # :58
         planc.succeeds(
             planc.do_http("GET", planc.text(planc.url(gate, "http"), "/health")),
         ),
         within=5.0,
-    )  # :58
+    )
     entries = await s.call(gateway.operator, "entries")  # :59
     await s.expect(planc.python("audits:complete", planc.history(), entries))  # :60

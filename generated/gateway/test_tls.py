@@ -4,80 +4,80 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "The gateway speaks to whom it can trust, in a way that can be trusted",
     source="plans/gateway/tls.plan",
     owner="security team",
     tags=["security", "gateway", "tls"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 gateway = planc.library("systems/gateway.py")
 
 gate = planc.cluster("gate", planc.nodes(1, gateway.secure_gateway))  # :9
 
-strict = planc.cluster(
+strict = planc.cluster(  # :13
     "strict",
     planc.nodes(1, gateway.secure_gateway),
     set={"knows_clients": True},
-)  # :13
+)
 
-callers = planc.workload(
+callers = planc.workload(  # :18
     "callers",
     on=gate,
     client=gateway.anybody,
     clients=6,
-    think=0.02,
-)  # :18
+    think=planc.quantity("20ms"),
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :24
     PLAN,
     "TLS 1.2 and 1.3 are spoken, what is older is not",
     clusters=[gate],
     covers=["sec-tls"],
     catches=["old_versions"],
     timeout=20.0,
-)  # :24
+)
 async def test_tls_1_2_and_1_3_are_spoken_what_is_older_is_not(
     s: planc.Scenario,
 ) -> None:
-    await s.expect(
+    await s.expect(  # :29
         planc.succeeds(planc.do_call(gateway.with_tls_1_3, "health", on=gate)),
-    )  # :29
-    await s.expect(
+    )
+    await s.expect(  # :30
         planc.succeeds(planc.do_call(gateway.with_tls_1_2, "health", on=gate)),
-    )  # :30
-    await s.expect(
+    )
+    await s.expect(  # :31
         planc.fails(planc.do_call(gateway.with_tls_1_1, "health", on=gate)),
-    )  # :31
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :34
     PLAN,
     "only who shows a good certificate is heard",
     clusters=[strict],
     covers=["sec-tls"],
     catches=["certificate_optional"],
     timeout=20.0,
-)  # :34
+)
 async def test_only_who_shows_a_good_certificate_is_heard(s: planc.Scenario) -> None:
-    await s.expect(
+    await s.expect(  # :39
         planc.succeeds(planc.do_call(gateway.colleague, "health", on=strict)),
-    )  # :39
-    await s.expect(
+    )
+    await s.expect(  # :40
         planc.fails(planc.do_call(gateway.anybody, "health", on=strict)),
-    )  # :40
-    await s.expect(
+    )
+    await s.expect(  # :41
         planc.fails(planc.do_call(gateway.latecomer, "health", on=strict)),
-    )  # :41
-    await s.expect(
+    )
+    await s.expect(  # :42
         planc.fails(planc.do_call(gateway.stranger, "health", on=strict)),
-    )  # :42
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :45
     PLAN,
     "the certificate changes under load, and no request fails",
     clusters=[gate],
@@ -85,20 +85,20 @@ async def test_only_who_shows_a_good_certificate_is_heard(s: planc.Scenario) -> 
     catches=["keeps_certificate"],
     timeout=40.0,
     needs=["signal"],
-    python=["certificates:shown_by"],
-)  # :45
+    user_code=["certificates:shown_by"],
+)
 async def test_the_certificate_changes_under_load_and_no_request_fails(
     s: planc.Scenario,
 ) -> None:
-    before = await s.python(
+    before = await s.python(  # :50
         "certificates:shown_by",
         planc.endpoint(gate, "https"),
-    )  # :50
+    )
     async with s.run(callers, seconds=4.0) as run:  # :51
         run.at(2.0, planc.inject("signal", gate, "HUP"))  # :52
-    after = await s.python(
+    after = await s.python(  # :54
         "certificates:shown_by",
         planc.endpoint(gate, "https"),
-    )  # :54
+    )
     await s.expect(after != before)  # :55
     await s.expect(planc.error_rate() == 0.0)  # :56

@@ -4,34 +4,34 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Only who has a valid token comes in",
     source="plans/gateway/tokens.plan",
     owner="security team",
     tags=["security", "gateway"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 gateway = planc.library("systems/gateway.py")
 
-gate = planc.cluster(
+gate = planc.cluster(  # :9
     "gate",
     planc.nodes(1, gateway.gateway),
     set={"rate": 1000, "key_grace": 10.0},
-)  # :9
+)
 
-editors = planc.workload(
+editors = planc.workload(  # :15
     "editors",
     on=gate,
     client=gateway.editor,
     clients=8,
-    think=0.1,
+    think=planc.quantity("100ms"),
     mix={"write": 1.0},
-)  # :15
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :22
     PLAN,
     "a token works for a quarter of an hour, and can be renewed once",
     clusters=[gate],
@@ -39,12 +39,12 @@ editors = planc.workload(
     catches=["never_expires"],
     timeout=20.0,
     needs=["jump"],
-)  # :22
+)
 async def test_a_token_works_for_a_quarter_of_an_hour_and_can_be_renewed(
     s: planc.Scenario,
 ) -> None:
     first = await s.call(gateway.door, "enter", "admin")  # :27
-    await s.expect(
+    await s.expect(  # :28
         planc.answers(
             planc.do_http(
                 "GET",
@@ -53,9 +53,9 @@ async def test_a_token_works_for_a_quarter_of_an_hour_and_can_be_renewed(
             ),
             planc.var("status") == 200,
         ),
-    )  # :28
-    await s.do(planc.jump(gate, 840.0))  # :29
-    await s.expect(
+    )
+    await s.do(planc.jump(gate, planc.quantity("14min")))  # :29
+    await s.expect(  # :30
         planc.answers(
             planc.do_http(
                 "GET",
@@ -64,9 +64,9 @@ async def test_a_token_works_for_a_quarter_of_an_hour_and_can_be_renewed(
             ),
             planc.var("status") == 200,
         ),
-    )  # :30
-    await s.do(planc.jump(gate, 120.0))  # :31
-    await s.expect(
+    )
+    await s.do(planc.jump(gate, planc.quantity("2min")))  # :31
+    await s.expect(  # :32
         planc.answers(
             planc.do_http(
                 "GET",
@@ -75,9 +75,9 @@ async def test_a_token_works_for_a_quarter_of_an_hour_and_can_be_renewed(
             ),
             planc.var("status") == 401,
         ),
-    )  # :32
+    )
     second = await s.call(gateway.door, "renew", first["refresh"])  # :34
-    await s.expect(
+    await s.expect(  # :35
         planc.answers(
             planc.do_http(
                 "GET",
@@ -86,22 +86,22 @@ async def test_a_token_works_for_a_quarter_of_an_hour_and_can_be_renewed(
             ),
             planc.var("status") == 200,
         ),
-    )  # :35
-    await s.expect(
+    )
+    await s.expect(  # :36
         planc.fails(planc.do_call(gateway.door, "renew", first["refresh"])),
-    )  # :36
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :39
     PLAN,
     planc.text("a token that ", planc.var("flaw"), " opens nothing"),
     clusters=[gate],
     covers=["sec-jwt"],
     catches=["believes_the_header"],
     timeout=20.0,
-    python=["forgery:token"],
-)  # :39
-@planc.cases(
+    user_code=["forgery:token"],
+)
+@planc.cases(  # :39
     ["flaw"],
     [
         ["needs no signature"],
@@ -111,19 +111,19 @@ async def test_a_token_works_for_a_quarter_of_an_hour_and_can_be_renewed(
         ["is for renewal"],
         ["is no token"],
     ],
-)  # :39
+)
 async def test_a_token_that_opens_nothing(s: planc.Scenario, flaw: planc.Expr) -> None:
     good = await s.call(gateway.door, "enter", "editor")  # :52
     bad = await s.python("forgery:token", good, flaw)  # :53
-    reply = await s.http(
+    reply = await s.http(  # :54
         "GET",
         planc.text(planc.url(gate, "http"), "/audit"),
         headers={"Authorization": planc.text("Bearer ", bad)},
-    )  # :54
+    )
     await s.expect(reply["status"] == 401)  # :55
 
 
-@planc.scenario(
+@planc.scenario(  # :58
     PLAN,
     "keys change under load, and an old one stops working on time",
     clusters=[gate],
@@ -131,7 +131,7 @@ async def test_a_token_that_opens_nothing(s: planc.Scenario, flaw: planc.Expr) -
     catches=["drops_old_key", "keeps_old_keys"],
     timeout=60.0,
     needs=["jump"],
-)  # :58
+)
 async def test_keys_change_under_load_and_an_old_one_stops_working_on_time(
     s: planc.Scenario,
 ) -> None:
@@ -140,7 +140,7 @@ async def test_keys_change_under_load_and_an_old_one_stops_working_on_time(
         run.at(1.0, planc.do_call(gateway.operator, "change_key"))  # :65
         run.at(2.0, planc.do_call(gateway.operator, "change_key"))  # :66
     await s.expect(planc.error_rate() == 0.0)  # :68
-    await s.expect(
+    await s.expect(  # :69
         planc.answers(
             planc.do_http(
                 "GET",
@@ -149,9 +149,9 @@ async def test_keys_change_under_load_and_an_old_one_stops_working_on_time(
             ),
             planc.var("status") == 200,
         ),
-    )  # :69
+    )
     await s.do(planc.jump(gate, 10.0))  # :70
-    await s.expect(
+    await s.expect(  # :71
         planc.answers(
             planc.do_http(
                 "GET",
@@ -160,4 +160,4 @@ async def test_keys_change_under_load_and_an_old_one_stops_working_on_time(
             ),
             planc.var("status") == 401,
         ),
-    )  # :71
+    )

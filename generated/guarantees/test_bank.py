@@ -4,50 +4,55 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Money is moved, never made",
     source="plans/guarantees/bank.plan",
     owner="payments team",
     tags=["guarantees", "bank"],
     severity="medium",
-    version=2,
-)  # :1
+    version=3,
+)
 
 bank = planc.library("systems/bank.py")
 
 branch = planc.cluster("branch", planc.nodes(1, bank.bank))  # :8
 
-business = planc.workload(
+business = planc.workload(  # :12
     "business",
     on=branch,
     client=bank.counter,
     clients=6,
-    think=0.01,
+    think=planc.quantity("10ms"),
     mix={"pay_in": 0.3, "pay_out": 0.4, "read_all": 0.3},
     keys=planc.keys(5, "uniform"),
-)  # :12
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :20
     PLAN,
     "all accounts always add up to the same",
     clusters=[branch],
     catches=["books_lie_open", "reads_between"],
     timeout=60.0,
     needs=["pause", "slow"],
-)  # :20
+)
 async def test_all_accounts_always_add_up_to_the_same(s: planc.Scenario) -> None:
     async with s.run(business, seconds=3.0) as run:  # :24
-        run.at(
+        run.at(  # :25
             1.0,
             planc.slow(
                 planc.links_of(planc.all_of(branch)),
-                0.02,
-                jitter=0.01,
+                planc.quantity("20ms"),
+                jitter=planc.quantity("10ms"),
                 seconds=1.0,
             ),
-        )  # :25
-        run.at(2.0, planc.pause(planc.all_of(branch), seconds=0.5))  # :26
+        )
+        run.at(  # :26
+            2.0,
+            planc.pause(planc.all_of(branch), seconds=planc.quantity("500ms")),
+        )
     await s.expect(planc.history().is_("bank-total"))  # :29
     await s.expect(planc.goodput(of="pay_out") > 5.0)  # :30
-    await s.expect(planc.availability(window=planc.after_heal()) >= 0.9)  # :31
+    await s.expect(  # :31
+        planc.availability(window=planc.after_heal()) >= planc.quantity("90%"),
+    )

@@ -4,54 +4,61 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Watchers are told everything, once, in order",
     source="plans/guarantees/events.plan",
     owner="platform team",
     tags=["guarantees", "watches"],
     severity="medium",
-    version=2,
-)  # :1
+    version=3,
+)
 
 events = planc.library("systems/events.py")
 
 feed = planc.cluster("feed", planc.nodes(1, events.events))  # :8
 
-writers = planc.workload(
+writers = planc.workload(  # :12
     "writers",
     on=feed,
     client=events.keys,
     clients=3,
-    think=0.02,
+    think=planc.quantity("20ms"),
     mix={"write": 1.0},
     keys=planc.keys(3, "uniform"),
-)  # :12
+)
 
-watchers = planc.workload(
+watchers = planc.workload(  # :20
     "watchers",
     on=feed,
     client=events.watcher,
     clients=3,
-    think=0.03,
+    think=planc.quantity("30ms"),
     mix={"watch": 1.0},
-)  # :20
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :27
     PLAN,
     "no event is missed, doubled or out of order",
     clusters=[feed],
     catches=["forgets_events", "tells_twice", "newest_first"],
     timeout=60.0,
     needs=["pause", "slow"],
-    python=[events.watcher],
-)  # :27
+    user_code=[events.watcher],
+)
 async def test_no_event_is_missed_doubled_or_out_of_order(s: planc.Scenario) -> None:
     async with s.run(writers, watchers, seconds=4.0) as run:  # :31
-        run.at(
+        run.at(  # :32
             1.0,
-            planc.slow(planc.links_of(planc.all_of(feed)), 0.15, seconds=1.0),
-        )  # :32
-        run.at(3.0, planc.pause(planc.all_of(feed), seconds=0.5))  # :33
+            planc.slow(
+                planc.links_of(planc.all_of(feed)),
+                planc.quantity("150ms"),
+                seconds=1.0,
+            ),
+        )
+        run.at(  # :33
+            3.0,
+            planc.pause(planc.all_of(feed), seconds=planc.quantity("500ms")),
+        )
     await s.expect(planc.history().is_("watch-ordered"))  # :36
     await s.expect(planc.history().is_("watch-complete"))  # :37

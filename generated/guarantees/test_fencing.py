@@ -4,47 +4,47 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Nothing is written under a stale token",
     source="plans/guarantees/fencing.plan",
     owner="platform team",
     tags=["guarantees", "locks"],
     severity="medium",
-    version=2,
-)  # :1
+    version=3,
+)
 
 locks = planc.library("systems/locks.py")
 
 house = planc.cluster("house", planc.nodes(1, locks.locks))  # :8
 
-doors = planc.workload(
+doors = planc.workload(  # :12
     "doors",
     on=house,
     client=locks.keys,
     clients=6,
-    think=0.02,
+    think=planc.quantity("20ms"),
     mix={"acquire": 0.5, "release": 0.5},
     keys=planc.keys(3, "uniform"),
-)  # :12
+)
 
-writers = planc.workload(
+writers = planc.workload(  # :21
     "writers",
     on=house,
     client=locks.files,
     clients=2,
-    think=0.02,
+    think=planc.quantity("20ms"),
     keys=planc.keys(3, "uniform", name="doors"),
-)  # :21
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :28
     PLAN,
     "tokens grow, and a file refuses the stale ones",
     clusters=[house],
     catches=["counts_anew", "takes_old_tokens"],
     timeout=60.0,
     needs=["pause"],
-)  # :28
+)
 async def test_tokens_grow_and_a_file_refuses_the_stale_ones(s: planc.Scenario) -> None:
     async with s.run(doors, writers, seconds=3.0) as run:  # :32
         run.at(1.0, planc.pause(planc.all_of(house), seconds=1.0))  # :33

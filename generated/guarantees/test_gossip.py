@@ -4,79 +4,82 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "What was taken in on any side of a cut is everywhere in the end",
     source="plans/guarantees/gossip.plan",
     owner="social team",
     tags=["guarantees", "crdt"],
     severity="medium",
-    version=2,
-)  # :1
+    version=3,
+)
 
 gossip = planc.library("systems/gossip.py")
 
-circle = planc.cluster(
+circle = planc.cluster(  # :8
     "circle",
     planc.nodes(3, gossip.gossip),
-    links=planc.links(0.002, jitter=0.001),
-)  # :8
+    links=planc.links(planc.quantity("2ms"), jitter=planc.quantity("1ms")),
+)
 
-labelling = planc.workload(
+labelling = planc.workload(  # :13
     "labelling",
     on=circle,
     client=gossip.labels,
     clients=6,
-    think=0.04,
+    think=planc.quantity("40ms"),
     mix={"add": 0.8, "read": 0.2},
     keys=planc.keys(3, "uniform"),
-)  # :13
+)
 
-liking = planc.workload(
+liking = planc.workload(  # :21
     "liking",
     on=circle,
     client=gossip.likes,
     clients=6,
-    think=0.04,
+    think=planc.quantity("40ms"),
     mix={"increment": 1.0},
     keys=planc.keys(3, "uniform"),
-)  # :21
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :29
     PLAN,
     "labels outlive a cut, and are the same on all nodes",
     clusters=[circle],
     catches=["last_one_is_right", "gives_up"],
     timeout=90.0,
     needs=["partition"],
-)  # :29
+)
 async def test_labels_outlive_a_cut_and_are_the_same_on_all_nodes(
     s: planc.Scenario,
 ) -> None:
     async with s.run(labelling, seconds=6.0) as run:  # :33
-        run.at(
+        run.at(  # :34
             1.0,
             planc.partition(planc.node(circle, "n1"), planc.others(), seconds=3.0),
-        )  # :34
+        )
     await s.wait(2.0)  # :36
     await s.expect(planc.history().is_("set-total", model="set"))  # :38
     await s.expect(planc.history().is_("replicas-equal"))  # :39
-    await s.expect(
-        planc.availability_over_time(window=planc.during_faults()) >= 0.9,
-    )  # :40
+    await s.expect(  # :40
+        planc.availability_over_time(
+            window=planc.during_faults(),
+        )
+        >= planc.quantity("90%"),
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :43
     PLAN,
     "every like counts, and counts once",
     clusters=[circle],
     catches=["adds_what_it_hears", "gives_up"],
     timeout=90.0,
     needs=["partition"],
-)  # :43
+)
 async def test_every_like_counts_and_counts_once(s: planc.Scenario) -> None:
     async with s.run(liking, seconds=6.0) as run:  # :47
-        run.at(
+        run.at(  # :48
             1.0,
             planc.partition(
                 planc.node(circle, "n1"),
@@ -84,7 +87,7 @@ async def test_every_like_counts_and_counts_once(s: planc.Scenario) -> None:
                 planc.node(circle, "n3"),
                 seconds=3.0,
             ),
-        )  # :48
+        )
     await s.wait(2.0)  # :50
     await s.expect(planc.history().is_("counter-total"))  # :52
     await s.expect(planc.history().is_("replicas-equal"))  # :53

@@ -4,37 +4,37 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "No id is given out twice, whatever the clocks say",
     source="plans/guarantees/ids.plan",
     owner="platform team",
     tags=["guarantees", "ids"],
     severity="medium",
-    version=2,
-)  # :1
+    version=3,
+)
 
 ids = planc.library("systems/ids.py")
 
 office = planc.cluster("office", planc.nodes(3, ids.ids))  # :8
 
-numbering = planc.workload(
+numbering = planc.workload(  # :12
     "numbering",
     on=office,
     client=ids.numbers,
     clients=6,
-    think=0.01,
+    think=planc.quantity("10ms"),
     mix={"issue": 1.0},
-)  # :12
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :19
     PLAN,
     "ids are unique though nodes never ask each other",
     clusters=[office],
     catches=["all_are_one", "follows_the_clock"],
     timeout=60.0,
     needs=["jump"],
-)  # :19
+)
 async def test_ids_are_unique_though_nodes_never_ask_each_other(
     s: planc.Scenario,
 ) -> None:

@@ -4,31 +4,31 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "A server that runs for weeks gives back what it takes",
     source="plans/guarantees/leaks.plan",
     owner="platform team",
     tags=["guarantees", "leaks"],
     severity="medium",
     about="Growth over the run, by the line through two readings a second: a warm start is no leak.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 leaks = planc.library("systems/leaks.py")
 
 desk = planc.cluster("desk", planc.nodes(2, leaks.leaks))  # :9
 
-visits = planc.workload(
+visits = planc.workload(  # :13
     "visits",
     on=desk,
     client=leaks.visitor,
     clients=4,
-    think=0.01,
+    think=planc.quantity("10ms"),
     mix={"visit": 1.0},
-)  # :13
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :20
     PLAN,
     "neither memory nor files grow with the visits",
     clusters=[desk],
@@ -36,7 +36,7 @@ visits = planc.workload(
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["memory_growth", "open_files_growth"],
-)  # :20
+)
 async def test_neither_memory_nor_files_grow_with_the_visits(s: planc.Scenario) -> None:
     async with s.run(visits, seconds=2.0):  # :25
         pass
@@ -44,9 +44,13 @@ async def test_neither_memory_nor_files_grow_with_the_visits(s: planc.Scenario) 
     async with s.run(visits, seconds=8.0):  # :27
         pass
     s.mark("end")  # :28
-    await s.expect(
-        planc.memory_growth(desk, window=planc.between_marks("warm", "end")) < 4194304,
-    )  # :30
-    await s.expect(
+    await s.expect(  # :30
+        planc.memory_growth(
+            desk,
+            window=planc.between_marks("warm", "end"),
+        )
+        < planc.quantity("4MiB"),
+    )
+    await s.expect(  # :31
         planc.open_files_growth(desk, window=planc.between_marks("warm", "end")) < 20,
-    )  # :31
+    )

@@ -4,83 +4,83 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "One holder at a time, and nothing done with a lock that is over",
     source="plans/guarantees/locks.plan",
     owner="platform team",
     tags=["guarantees", "locks"],
     severity="medium",
-    version=2,
-)  # :1
+    version=3,
+)
 
 locks = planc.library("systems/locks.py")
 
 house = planc.cluster("house", planc.nodes(1, locks.locks))  # :8
 
-doors = planc.workload(
+doors = planc.workload(  # :12
     "doors",
     on=house,
     client=locks.keys,
     clients=6,
-    think=0.02,
+    think=planc.quantity("20ms"),
     mix={"acquire": 0.5, "release": 0.5},
     keys=planc.keys(3, "uniform"),
-)  # :12
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :20
     PLAN,
     "nobody gets a lease while somebody else has it",
     clusters=[house],
     catches=["looks_then_grants", "anyone_releases"],
     timeout=60.0,
     needs=["pause", "slow"],
-)  # :20
+)
 async def test_nobody_gets_a_lease_while_somebody_else_has_it(
     s: planc.Scenario,
 ) -> None:
     async with s.run(doors, seconds=5.0) as run:  # :24
-        run.at(
+        run.at(  # :25
             1.0,
             planc.slow(
                 planc.links_of(planc.all_of(house)),
-                0.03,
-                jitter=0.02,
+                planc.quantity("30ms"),
+                jitter=planc.quantity("20ms"),
                 seconds=1.0,
             ),
-        )  # :25
+        )
         run.at(3.0, planc.pause(planc.all_of(house), seconds=1.0))  # :26
     await s.expect(planc.history().is_("mutually-exclusive"))  # :29
     await s.expect(planc.history().is_("linearizable", model="lease"))  # :30
 
 
-@planc.scenario(
+@planc.scenario(  # :33
     PLAN,
     "a lease lasts as long when the clock is set",
     clusters=[house],
     catches=["asks_the_wall_clock"],
     timeout=60.0,
     needs=["jump"],
-)  # :33
+)
 async def test_a_lease_lasts_as_long_when_the_clock_is_set(s: planc.Scenario) -> None:
     await s.call(locks.keys, "acquire", "door", "ann", 10, on=house)  # :37
-    await s.do(planc.jump(planc.node(house, "n1"), 3600.0))  # :38
+    await s.do(planc.jump(planc.node(house, "n1"), planc.quantity("1h")))  # :38
     second = await s.call(locks.keys, "acquire", "door", "ben", 10, on=house)  # :39
     await s.expect(second["outcome"] == "fail")  # :40
 
 
-@planc.scenario(
+@planc.scenario(  # :43
     PLAN,
     "who slept through the end of a lease writes no more",
     clusters=[house],
     catches=["takes_old_tokens"],
     timeout=60.0,
-)  # :43
+)
 async def test_who_slept_through_the_end_of_a_lease_writes_no_more(
     s: planc.Scenario,
 ) -> None:
     ann = await s.call(locks.keys, "acquire", "file", "ann", 1, on=house)  # :47
-    await s.wait(1.5)  # :48
+    await s.wait(planc.quantity("1500ms"))  # :48
     ben = await s.call(locks.keys, "acquire", "file", "ben", 10, on=house)  # :49
     await s.call(locks.files, "write", "file", "by ben", ben, on=house)  # :50
     late = await s.call(locks.files, "write", "file", "by ann", ann, on=house)  # :51

@@ -4,52 +4,52 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "No more permits are out than there are",
     source="plans/guarantees/permits.plan",
     owner="platform team",
     tags=["guarantees", "models"],
     severity="medium",
     about="A thing that planc does not know, judged by a model of one's own: systems/semaphore.py.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 permits = planc.library("systems/permits.py")
 
 gate = planc.cluster("gate", planc.nodes(1, permits.permits))  # :9
 
-visitors = planc.workload(
+visitors = planc.workload(  # :13
     "visitors",
     on=gate,
     client=permits.turnstile,
     clients=5,
-    think=0.01,
+    think=planc.quantity("10ms"),
     mix={"take": 0.55, "give": 0.45},
     operations=400,
-)  # :13
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :21
     PLAN,
     "three permits are three, however many ask at once",
     clusters=[gate],
     catches=["looks_then_takes", "takes_anything_back"],
     timeout=60.0,
     needs=["slow"],
-)  # :21
+)
 async def test_three_permits_are_three_however_many_ask_at_once(
     s: planc.Scenario,
 ) -> None:
     async with s.run(visitors) as run:  # :25
-        run.at(
-            0.5,
+        run.at(  # :26
+            planc.quantity("500ms"),
             planc.slow(
                 planc.links_of(planc.all_of(gate)),
-                0.01,
-                jitter=0.01,
+                planc.quantity("10ms"),
+                jitter=planc.quantity("10ms"),
                 seconds=1.0,
             ),
-        )  # :26
-    await s.expect(
+        )
+    await s.expect(  # :29
         planc.history().is_("linearizable", model="semaphore:semaphore"),
-    )  # :29
+    )

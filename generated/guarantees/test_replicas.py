@@ -4,71 +4,71 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Who stays with one replica never goes back in time",
     source="plans/guarantees/replicas.plan",
     owner="storage team",
     tags=["guarantees", "replicas"],
     severity="medium",
-    version=2,
-)  # :1
+    version=3,
+)
 
 replicas = planc.library("systems/replicas.py")
 
-group = planc.cluster(
+group = planc.cluster(  # :8
     "group",
     planc.nodes(3, replicas.replicas),
-    links=planc.links(0.002, jitter=0.001),
-)  # :8
+    links=planc.links(planc.quantity("2ms"), jitter=planc.quantity("1ms")),
+)
 
-few = planc.workload(
+few = planc.workload(  # :13
     "few",
     on=group,
     client=replicas.kv,
     clients=3,
-    think=0.02,
+    think=planc.quantity("20ms"),
     mix={"read": 0.6, "write": 0.4},
     keys=planc.keys(2, "uniform"),
     operations=60,
-)  # :13
+)
 
-many = planc.workload(
+many = planc.workload(  # :22
     "many",
     on=group,
     client=replicas.kv,
     clients=6,
-    think=0.01,
+    think=planc.quantity("10ms"),
     mix={"read": 0.7, "write": 0.3},
     keys=planc.keys(5, "uniform"),
-)  # :22
+)
 
 
 def far_followers(length: planc.Expr) -> planc.Action:  # :31
-    return planc.fault(
+    return planc.fault(  # :31
         "far_followers",
-        planc.slow(
+        planc.slow(  # :32
             planc.links_to(planc.node(group, "n1"), planc.node(group, "n2")),
-            0.15,
-            jitter=0.05,
+            planc.quantity("150ms"),
+            jitter=planc.quantity("50ms"),
             seconds=length,
-        ),  # :32
-        planc.slow(
+        ),
+        planc.slow(  # :33
             planc.links_to(planc.node(group, "n1"), planc.node(group, "n3")),
-            0.3,
-            jitter=0.05,
+            planc.quantity("300ms"),
+            jitter=planc.quantity("50ms"),
             seconds=length,
-        ),  # :33
-    )  # :31
+        ),
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :36
     PLAN,
     "one order explains what all clients saw, though not in real time",
     clusters=[group],
     catches=["answers_early"],
     timeout=60.0,
     needs=["slow"],
-)  # :36
+)
 async def test_one_order_explains_what_all_clients_saw_though_not_in_real(
     s: planc.Scenario,
 ) -> None:
@@ -78,14 +78,14 @@ async def test_one_order_explains_what_all_clients_saw_though_not_in_real(
     await s.expect(planc.history().is_not("linearizable"))  # :45
 
 
-@planc.scenario(
+@planc.scenario(  # :48
     PLAN,
     "sessions see what they wrote, and never less than they saw",
     clusters=[group],
     catches=["answers_early", "applies_in_any_order"],
     timeout=60.0,
     needs=["slow"],
-)  # :48
+)
 async def test_sessions_see_what_they_wrote_and_never_less_than_they_saw(
     s: planc.Scenario,
 ) -> None:

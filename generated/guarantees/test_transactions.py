@@ -4,74 +4,80 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Transactions keep the isolation that was promised",
     source="plans/guarantees/transactions.plan",
     owner="storage team",
     tags=["guarantees", "transactions"],
     severity="medium",
-    version=2,
-)  # :1
+    version=3,
+)
 
 transactions = planc.library("systems/transactions.py")
 
 serial = planc.cluster("serial", planc.nodes(1, transactions.transactions))  # :8
 
-snapshot = planc.cluster(
+snapshot = planc.cluster(  # :12
     "snapshot",
     planc.nodes(1, transactions.transactions),
     set={"isolation": "snapshot"},
-)  # :12
+)
 
-strictly = planc.workload(
+strictly = planc.workload(  # :17
     "strictly",
     on=serial,
     client=transactions.sql,
     clients=6,
-    think=0.005,
+    think=planc.quantity("5ms"),
     mix={"txn": 1.0},
     keys=planc.keys(4, "uniform"),
-)  # :17
+)
 
-loosely = planc.workload(
+loosely = planc.workload(  # :25
     "loosely",
     on=snapshot,
     client=transactions.sql,
     clients=6,
-    think=0.005,
+    think=planc.quantity("5ms"),
     mix={"txn": 1.0},
     keys=planc.keys(4, "uniform"),
-)  # :25
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :33
     PLAN,
     "serializable is as if one came after the other, in real time",
     clusters=[serial],
     catches=["checks_nothing", "checks_only_writes", "shows_unfinished_work"],
     timeout=60.0,
     needs=["slow"],
-)  # :33
+)
 async def test_serializable_is_as_if_one_came_after_the_other_in_real_time(
     s: planc.Scenario,
 ) -> None:
     async with s.run(strictly, seconds=3.0) as run:  # :37
-        run.at(
+        run.at(  # :38
             1.0,
-            planc.slow(planc.links_of(planc.all_of(serial)), 0.02, seconds=1.0),
-        )  # :38
+            planc.slow(
+                planc.links_of(planc.all_of(serial)),
+                planc.quantity("20ms"),
+                seconds=1.0,
+            ),
+        )
     await s.expect(planc.history().is_("strict-serializable"))  # :41
     await s.expect(planc.goodput() > 10.0)  # :42
-    await s.expect(planc.availability(window=planc.after_heal()) >= 0.9)  # :43
+    await s.expect(  # :43
+        planc.availability(window=planc.after_heal()) >= planc.quantity("90%"),
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :46
     PLAN,
     "snapshots lose no update and show nothing unfinished, but allow write skew",
     clusters=[snapshot],
     catches=["checks_nothing", "shows_unfinished_work"],
     timeout=60.0,
-)  # :46
+)
 async def test_snapshots_lose_no_update_and_show_nothing_unfinished_but(
     s: planc.Scenario,
 ) -> None:

@@ -4,19 +4,19 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "HAProxy listens to what its backends say they can bear",
     source="plans/haproxy/agents.plan",
     owner="edge team",
     tags=["haproxy", "balancing"],
     severity="high",
     about="An agent on each backend tells the balancer five times a second what share of its weight it can take.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 haproxy = planc.library("systems/haproxy.py")
 
-talkative = planc.cluster(
+talkative = planc.cluster(  # :10
     "talkative",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
@@ -24,37 +24,37 @@ talkative = planc.cluster(
         "weights": [100, 100, 100],
         "server": "agent-check agent-port 8001 agent-inter 200ms",
     },
-)  # :10
+)
 
-guests = planc.workload(
+guests = planc.workload(  # :17
     "guests",
     on=talkative,
     client=haproxy.web,
     clients=8,
     mix={"ask": 1.0},
     operations=600,
-)  # :17
+)
 
-regulars = planc.workload(
+regulars = planc.workload(  # :24
     "regulars",
     on=talkative,
     client=haproxy.web,
     clients=8,
-    think=0.05,
+    think=planc.quantity("50ms"),
     mix={"ask": 1.0},
-)  # :24
+)
 
-late_guests = planc.workload(
+late_guests = planc.workload(  # :31
     "late_guests",
     on=talkative,
     client=haproxy.web,
     clients=8,
     mix={"ask": 1.0},
     operations=600,
-)  # :31
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :38
     PLAN,
     planc.text(
         "a backend with a fifth of its ",
@@ -66,32 +66,42 @@ late_guests = planc.workload(
     catches=["boasts", "forgetful", "favourite"],
     timeout=30.0,
     only_on=["local", "docker"],
-    python=["balance:shares"],
-)  # :38
+    user_code=["balance:shares"],
+)
 @planc.cases(["resource"], [["cpu"], ["memory"], ["gpu"]])  # :38
 async def test_a_backend_with_a_fifth_of_its_left_gets_a_fifth_of_the(
     s: planc.Scenario,
     resource: planc.Expr,
 ) -> None:
-    await s.call(
+    await s.call(  # :49
         haproxy.nurse,
         "has_free",
         resource,
         20,
         on=planc.node(talkative, "n1"),
-    )  # :49
-    await s.eventually(
+    )
+    await s.eventually(  # :50
         planc.status_of(planc.node(talkative, "lb"))["n1"]["weight"] == 20,
         within=5.0,
-    )  # :50
+    )
     async with s.run(guests):  # :51
         pass
     share = await s.python("balance:shares", planc.history())  # :52
-    await s.expect(planc.both(share["n1"] > 0.07, share["n1"] < 0.11))  # :53
-    await s.expect(planc.both(share["n2"] > 0.43, share["n3"] > 0.43))  # :54
+    await s.expect(  # :53
+        planc.both(
+            share["n1"] > planc.quantity("7%"),
+            share["n1"] < planc.quantity("11%"),
+        ),
+    )
+    await s.expect(  # :54
+        planc.both(
+            share["n2"] > planc.quantity("43%"),
+            share["n3"] > planc.quantity("43%"),
+        ),
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :57
     PLAN,
     "a backend that has nothing left gets nothing until it has",
     clusters=[talkative],
@@ -99,47 +109,47 @@ async def test_a_backend_with_a_fifth_of_its_left_gets_a_fifth_of_the(
     catches=["boasts", "forgetful"],
     timeout=30.0,
     only_on=["local", "docker"],
-    python=["balance:shares"],
-)  # :57
+    user_code=["balance:shares"],
+)
 async def test_a_backend_that_has_nothing_left_gets_nothing_until_it_has(
     s: planc.Scenario,
 ) -> None:
-    await s.call(
+    await s.call(  # :63
         haproxy.nurse,
         "has_free",
         "memory",
         0,
         on=planc.node(talkative, "n1"),
-    )  # :63
-    await s.eventually(
+    )
+    await s.eventually(  # :64
         planc.status_of(planc.node(talkative, "lb"))["n1"]["state"] == "DRAIN",
         within=5.0,
-    )  # :64
+    )
     async with s.run(guests):  # :65
         pass
     drained = await s.python("balance:shares", planc.history(), "guests")  # :66
     await s.expect(drained["n1"] == 0.0)  # :67
-    await s.call(
+    await s.call(  # :69
         haproxy.nurse,
         "has_free",
         "memory",
         100,
         on=planc.node(talkative, "n1"),
-    )  # :69
-    await s.eventually(
+    )
+    await s.eventually(  # :70
         planc.both(
             planc.status_of(planc.node(talkative, "lb"))["n1"]["state"] == "UP",
             planc.status_of(planc.node(talkative, "lb"))["n1"]["weight"] == 100,
         ),
         within=5.0,
-    )  # :70
+    )
     async with s.run(late_guests):  # :71
         pass
     back = await s.python("balance:shares", planc.history(), "late_guests")  # :72
-    await s.expect(back["n1"] > 0.32)  # :73
+    await s.expect(back["n1"] > planc.quantity("32%"))  # :73
 
 
-@planc.scenario(
+@planc.scenario(  # :76
     PLAN,
     "a backend that becomes slow gets less, and more when it is fast again",
     clusters=[talkative],
@@ -147,32 +157,32 @@ async def test_a_backend_that_has_nothing_left_gets_nothing_until_it_has(
     catches=["boasts", "forgetful"],
     timeout=30.0,
     only_on=["local", "docker"],
-    python=["balance:shares"],
-)  # :76
+    user_code=["balance:shares"],
+)
 async def test_a_backend_that_becomes_slow_gets_less_and_more_when_it_is(
     s: planc.Scenario,
 ) -> None:
     await s.call(haproxy.nurse, "thinks", 500, on=planc.node(talkative, "n1"))  # :82
     async with s.run(regulars, seconds=4.0) as run:  # :83
-        run.at(
+        run.at(  # :84
             1.0,
             planc.do_eventually(
                 planc.status_of(planc.node(talkative, "lb"))["n1"]["weight"] < 25,
                 within=3.0,
             ),
-        )  # :84
+        )
     async with s.run(guests):  # :86
         pass
     slow = await s.python("balance:shares", planc.history(), "guests")  # :87
-    await s.expect(slow["n1"] < 0.15)  # :88
+    await s.expect(slow["n1"] < planc.quantity("15%"))  # :88
     await s.call(haproxy.nurse, "thinks", 5, on=planc.node(talkative, "n1"))  # :90
     async with s.run(regulars, seconds=6.0):  # :91
         pass
-    await s.eventually(
+    await s.eventually(  # :92
         planc.status_of(planc.node(talkative, "lb"))["n1"]["weight"] == 100,
         within=5.0,
-    )  # :92
+    )
     async with s.run(late_guests):  # :93
         pass
     fast = await s.python("balance:shares", planc.history(), "late_guests")  # :94
-    await s.expect(fast["n1"] > 0.3)  # :95
+    await s.expect(fast["n1"] > planc.quantity("30%"))  # :95

@@ -4,133 +4,163 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "HAProxy shares requests out as its algorithm says",
     source="plans/haproxy/balancing.plan",
     owner="edge team",
     tags=["haproxy", "balancing"],
     severity="high",
     about="HAProxy from Debian before three backends, all of them real processes.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 haproxy = planc.library("systems/haproxy.py")
 
-fair = planc.cluster(
+fair = planc.cluster(  # :10
     "fair",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
-)  # :10
+)
 
-weighted = planc.cluster(
+weighted = planc.cluster(  # :15
     "weighted",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
     set={"balance": "static-rr", "weights": [1, 2, 3]},
-)  # :15
+)
 
-uneven = planc.cluster(
+uneven = planc.cluster(  # :22
     "uneven",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
-    set={"balance": "leastconn", "think": [0.2, 0.02, 0.02]},
-)  # :22
+    set={
+        "balance": "leastconn",
+        "think": [
+            planc.quantity("200ms"),
+            planc.quantity("20ms"),
+            planc.quantity("20ms"),
+        ],
+    },
+)
 
-strong_and_fast = planc.cluster(
+strong_and_fast = planc.cluster(  # :30
     "strong_and_fast",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
-    set={"balance": "leastconn", "think": [0.05, 0.1, 0.1], "weights": [10, 10, 20]},
-)  # :30
+    set={
+        "balance": "leastconn",
+        "think": [
+            planc.quantity("50ms"),
+            planc.quantity("100ms"),
+            planc.quantity("100ms"),
+        ],
+        "weights": [10, 10, 20],
+    },
+)
 
-two_choices = planc.cluster(
+two_choices = planc.cluster(  # :38
     "two_choices",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
-    set={"balance": "random(2)", "think": [0.2, 0.02, 0.02]},
-)  # :38
+    set={
+        "balance": "random(2)",
+        "think": [
+            planc.quantity("200ms"),
+            planc.quantity("20ms"),
+            planc.quantity("20ms"),
+        ],
+    },
+)
 
-filled_up = planc.cluster(
+filled_up = planc.cluster(  # :45
     "filled_up",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
-    set={"balance": "first", "server": "maxconn 4", "think": [0.02, 0.02, 0.02]},
-)  # :45
+    set={
+        "balance": "first",
+        "server": "maxconn 4",
+        "think": [
+            planc.quantity("20ms"),
+            planc.quantity("20ms"),
+            planc.quantity("20ms"),
+        ],
+    },
+)
 
-in_turn = planc.workload(
+in_turn = planc.workload(  # :53
     "in_turn",
     on=fair,
     client=haproxy.web,
     clients=8,
     mix={"ask": 1.0},
     operations=600,
-)  # :53
+)
 
-by_weight = planc.workload(
+by_weight = planc.workload(  # :60
     "by_weight",
     on=weighted,
     client=haproxy.web,
     clients=8,
     mix={"ask": 1.0},
     operations=600,
-)  # :60
+)
 
-to_the_idle = planc.workload(
+to_the_idle = planc.workload(  # :67
     "to_the_idle",
     on=uneven,
     client=haproxy.web,
     clients=12,
     mix={"ask": 1.0},
     operations=600,
-)  # :67
+)
 
-to_the_strong = planc.workload(
+to_the_strong = planc.workload(  # :74
     "to_the_strong",
     on=strong_and_fast,
     client=haproxy.web,
     clients=16,
     mix={"ask": 1.0},
     operations=500,
-)  # :74
+)
 
-to_the_idler_of_two = planc.workload(
+to_the_idler_of_two = planc.workload(  # :81
     "to_the_idler_of_two",
     on=two_choices,
     client=haproxy.web,
     clients=12,
     mix={"ask": 1.0},
     operations=600,
-)  # :81
+)
 
-a_few = planc.workload(
+a_few = planc.workload(  # :88
     "a_few",
     on=filled_up,
     client=haproxy.web,
     clients=3,
     mix={"ask": 1.0},
     operations=200,
-)  # :88
+)
 
-some_more = planc.workload(
+some_more = planc.workload(  # :95
     "some_more",
     on=filled_up,
     client=haproxy.web,
     clients=7,
     mix={"ask": 1.0},
     operations=300,
-)  # :95
+)
 
-crowd = planc.workload(
+crowd = planc.workload(  # :102
     "crowd",
     on=fair,
     client=haproxy.web,
     clients=100,
     mix={"order": 1.0},
     operations=1000,
-)  # :102
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :109
     PLAN,
     "in turn, all get the same",
     clusters=[fair],
@@ -138,22 +168,25 @@ crowd = planc.workload(
     catches=["favourite"],
     timeout=30.0,
     only_on=["local", "docker"],
-    python=["balance:shares"],
-)  # :109
+    user_code=["balance:shares"],
+)
 async def test_in_turn_all_get_the_same(s: planc.Scenario) -> None:
     async with s.run(in_turn):  # :115
         pass
     share = await s.python("balance:shares", planc.history())  # :116
-    await s.expect(
+    await s.expect(  # :117
         planc.both(
-            planc.both(share["n1"] > 0.32, share["n2"] > 0.32),
-            share["n3"] > 0.32,
+            planc.both(
+                share["n1"] > planc.quantity("32%"),
+                share["n2"] > planc.quantity("32%"),
+            ),
+            share["n3"] > planc.quantity("32%"),
         ),
-    )  # :117
+    )
     await s.expect(planc.error_rate() == 0.0)  # :118
 
 
-@planc.scenario(
+@planc.scenario(  # :121
     PLAN,
     "by weight, shares are as 1 to 2 to 3",
     clusters=[weighted],
@@ -161,18 +194,33 @@ async def test_in_turn_all_get_the_same(s: planc.Scenario) -> None:
     catches=["favourite", "deaf_to_weights"],
     timeout=30.0,
     only_on=["local", "docker"],
-    python=["balance:shares"],
-)  # :121
+    user_code=["balance:shares"],
+)
 async def test_by_weight_shares_are_as_1_to_2_to_3(s: planc.Scenario) -> None:
     async with s.run(by_weight):  # :127
         pass
     share = await s.python("balance:shares", planc.history())  # :128
-    await s.expect(planc.both(share["n1"] > 0.15, share["n1"] < 0.18))  # :129
-    await s.expect(planc.both(share["n2"] > 0.32, share["n2"] < 0.35))  # :130
-    await s.expect(planc.both(share["n3"] > 0.48, share["n3"] < 0.52))  # :131
+    await s.expect(  # :129
+        planc.both(
+            share["n1"] > planc.quantity("15%"),
+            share["n1"] < planc.quantity("18%"),
+        ),
+    )
+    await s.expect(  # :130
+        planc.both(
+            share["n2"] > planc.quantity("32%"),
+            share["n2"] < planc.quantity("35%"),
+        ),
+    )
+    await s.expect(  # :131
+        planc.both(
+            share["n3"] > planc.quantity("48%"),
+            share["n3"] < planc.quantity("52%"),
+        ),
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :134
     PLAN,
     "to the idle, a slow backend gets less",
     clusters=[uneven],
@@ -180,17 +228,22 @@ async def test_by_weight_shares_are_as_1_to_2_to_3(s: planc.Scenario) -> None:
     catches=["favourite", "takes_turns"],
     timeout=30.0,
     only_on=["local", "docker"],
-    python=["balance:shares"],
-)  # :134
+    user_code=["balance:shares"],
+)
 async def test_to_the_idle_a_slow_backend_gets_less(s: planc.Scenario) -> None:
     async with s.run(to_the_idle):  # :140
         pass
     share = await s.python("balance:shares", planc.history())  # :141
-    await s.expect(share["n1"] < 0.2)  # :142
-    await s.expect(planc.both(share["n2"] > 0.3, share["n3"] > 0.3))  # :143
+    await s.expect(share["n1"] < planc.quantity("20%"))  # :142
+    await s.expect(  # :143
+        planc.both(
+            share["n2"] > planc.quantity("30%"),
+            share["n3"] > planc.quantity("30%"),
+        ),
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :146
     PLAN,
     "to the idle by weight: twice as fast counts as much as twice as strong",
     clusters=[strong_and_fast],
@@ -198,20 +251,20 @@ async def test_to_the_idle_a_slow_backend_gets_less(s: planc.Scenario) -> None:
     catches=["takes_turns", "deaf_to_weights"],
     timeout=30.0,
     only_on=["local", "docker"],
-    python=["balance:shares"],
-)  # :146
+    user_code=["balance:shares"],
+)
 async def test_to_the_idle_by_weight_twice_as_fast_counts_as_much_as_twice(
     s: planc.Scenario,
 ) -> None:
     async with s.run(to_the_strong):  # :152
         pass
     share = await s.python("balance:shares", planc.history())  # :153
-    await s.expect(share["n1"] > 0.3)  # :154
-    await s.expect(share["n2"] < 0.25)  # :155
-    await s.expect(share["n3"] > 0.3)  # :156
+    await s.expect(share["n1"] > planc.quantity("30%"))  # :154
+    await s.expect(share["n2"] < planc.quantity("25%"))  # :155
+    await s.expect(share["n3"] > planc.quantity("30%"))  # :156
 
 
-@planc.scenario(
+@planc.scenario(  # :159
     PLAN,
     "to the idler of two by chance, a slow backend gets less, and all get some",
     clusters=[two_choices],
@@ -219,42 +272,51 @@ async def test_to_the_idle_by_weight_twice_as_fast_counts_as_much_as_twice(
     catches=["favourite", "takes_turns"],
     timeout=30.0,
     only_on=["local", "docker"],
-    python=["balance:shares"],
-)  # :159
+    user_code=["balance:shares"],
+)
 async def test_to_the_idler_of_two_by_chance_a_slow_backend_gets_less_and(
     s: planc.Scenario,
 ) -> None:
     async with s.run(to_the_idler_of_two):  # :165
         pass
     share = await s.python("balance:shares", planc.history())  # :166
-    await s.expect(planc.both(share["n1"] > 0, share["n1"] < 0.25))  # :167
-    await s.expect(planc.both(share["n2"] > 0.3, share["n3"] > 0.3))  # :168
+    await s.expect(  # :167
+        planc.both(share["n1"] > 0, share["n1"] < planc.quantity("25%")),
+    )
+    await s.expect(  # :168
+        planc.both(
+            share["n2"] > planc.quantity("30%"),
+            share["n3"] > planc.quantity("30%"),
+        ),
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :171
     PLAN,
     "to the first that has room, the next one only when it is full",
     clusters=[filled_up],
     catches=["takes_turns", "forgetful"],
     timeout=30.0,
     only_on=["local", "docker"],
-    python=["balance:shares"],
-)  # :171
+    user_code=["balance:shares"],
+)
 async def test_to_the_first_that_has_room_the_next_one_only_when_it_is_full(
     s: planc.Scenario,
 ) -> None:
     async with s.run(a_few):  # :176
         pass
     few = await s.python("balance:shares", planc.history(), "a_few")  # :177
-    await s.expect(few["n1"] == 1.0)  # :178
+    await s.expect(few["n1"] == planc.quantity("100%"))  # :178
     async with s.run(some_more):  # :179
         pass
     more = await s.python("balance:shares", planc.history(), "some_more")  # :180
-    await s.expect(planc.both(more["n2"] > 0.2, more["n1"] > more["n2"]))  # :181
-    await s.expect(more["n3"] < 0.05)  # :182
+    await s.expect(  # :181
+        planc.both(more["n2"] > planc.quantity("20%"), more["n1"] > more["n2"]),
+    )
+    await s.expect(more["n3"] < planc.quantity("5%"))  # :182
 
 
-@planc.scenario(
+@planc.scenario(  # :185
     PLAN,
     "of 100 at once each is answered, and none twice",
     clusters=[fair],
@@ -262,28 +324,31 @@ async def test_to_the_first_that_has_room_the_next_one_only_when_it_is_full(
     catches=["favourite"],
     timeout=40.0,
     only_on=["local", "docker"],
-    python=["balance:shares", "balance:each_once"],
-)  # :185
+    user_code=["balance:each_once", "balance:shares"],
+)
 async def test_of_100_at_once_each_is_answered_and_none_twice(
     s: planc.Scenario,
 ) -> None:
     async with s.run(crowd):  # :191
         pass
     share = await s.python("balance:shares", planc.history())  # :192
-    await s.expect(
+    await s.expect(  # :193
         planc.both(
-            planc.both(share["n1"] > 0.32, share["n2"] > 0.32),
-            share["n3"] > 0.32,
+            planc.both(
+                share["n1"] > planc.quantity("32%"),
+                share["n2"] > planc.quantity("32%"),
+            ),
+            share["n3"] > planc.quantity("32%"),
         ),
-    )  # :193
+    )
     await s.expect(planc.error_rate() == 0.0)  # :194
     taken1 = await s.call(haproxy.nurse, "orders", on=planc.node(fair, "n1"))  # :196
     taken2 = await s.call(haproxy.nurse, "orders", on=planc.node(fair, "n2"))  # :197
     taken3 = await s.call(haproxy.nurse, "orders", on=planc.node(fair, "n3"))  # :198
-    await s.expect(
+    await s.expect(  # :199
         planc.python(
             "balance:each_once",
             planc.history(),
             planc.items([taken1, taken2, taken3]),
         ),
-    )  # :199
+    )

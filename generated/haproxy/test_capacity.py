@@ -4,35 +4,35 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "HAProxy serves many, and does not grow",
     source="plans/haproxy/capacity.plan",
     owner="edge team",
     tags=["haproxy", "balancing"],
     severity="medium",
     about="How much goes through the balancer, before pools of several sizes, and what memory it takes.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 haproxy = planc.library("systems/haproxy.py")
 
-edge = planc.cluster(
+edge = planc.cluster(  # :10
     "edge",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
-)  # :10
+)
 
-visitors = planc.workload(
+visitors = planc.workload(  # :15
     "visitors",
     on=edge,
     client=haproxy.web,
     clients=32,
     mix={"ask": 1.0},
     keys=planc.keys(10000, "sequential"),
-)  # :15
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :22
     PLAN,
     planc.text(
         "before ",
@@ -44,18 +44,18 @@ visitors = planc.workload(
     tags=["exclusive"],
     timeout=90.0,
     only_on=["local", "docker"],
-)  # :22
+)
 @planc.for_values("size", [2, 8, 32])  # :22
 async def test_before_backends_it_serves_150_requests_a_second_99_of_them(
     s: planc.Scenario,
     size: planc.Expr,
 ) -> None:
-    await s.cluster(
+    await s.cluster(  # :29
         "edge",
         planc.nodes(size, haproxy.backend),
         planc.nodes(1, haproxy.balancer, name="lb"),
-        set={"pool": size, "think": [0.05]},
-    )  # :29
+        set={"pool": size, "think": [planc.quantity("50ms")]},
+    )
     async with s.run(visitors, seconds=5.0):  # :36
         pass
     await s.expect(planc.throughput() > 150.0)  # :37
@@ -63,7 +63,7 @@ async def test_before_backends_it_serves_150_requests_a_second_99_of_them(
     await s.expect(planc.error_rate() == 0.0)  # :39
 
 
-@planc.scenario(
+@planc.scenario(  # :42
     PLAN,
     "it takes no more memory, however many pages are asked for",
     clusters=[edge],
@@ -72,7 +72,7 @@ async def test_before_backends_it_serves_150_requests_a_second_99_of_them(
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["memory_growth"],
-)  # :42
+)
 async def test_it_takes_no_more_memory_however_many_pages_are_asked_for(
     s: planc.Scenario,
 ) -> None:
@@ -82,10 +82,10 @@ async def test_it_takes_no_more_memory_however_many_pages_are_asked_for(
     async with s.run(visitors, seconds=8.0, rate=500.0):  # :51
         pass
     s.mark("end")  # :52
-    await s.expect(
+    await s.expect(  # :53
         planc.memory_growth(
             planc.node(edge, "lb"),
             window=planc.between_marks("warm", "end"),
         )
-        < 4194304,
-    )  # :53
+        < planc.quantity("4MiB"),
+    )

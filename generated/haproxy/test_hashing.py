@@ -4,56 +4,56 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "HAProxy keeps together what belongs together",
     source="plans/haproxy/hashing.plan",
     owner="edge team",
     tags=["haproxy", "balancing", "hashing"],
     severity="high",
     about="Who asks, or what for, decides which backend answers; a backend that dies takes only its own keys along.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 haproxy = planc.library("systems/haproxy.py")
 
-by_source = planc.cluster(
+by_source = planc.cluster(  # :10
     "by_source",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
     set={"balance": "source"},
-)  # :10
+)
 
-by_uri = planc.cluster(
+by_uri = planc.cluster(  # :16
     "by_uri",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
     set={"balance": "uri", "hash": "consistent"},
-)  # :16
+)
 
-by_header = planc.cluster(
+by_header = planc.cluster(  # :23
     "by_header",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
     set={"balance": "hdr(X-User)", "hash": "consistent"},
-)  # :23
+)
 
-by_parameter = planc.cluster(
+by_parameter = planc.cluster(  # :30
     "by_parameter",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
     set={"balance": "url_param user", "hash": "consistent"},
-)  # :30
+)
 
-neighbours = planc.workload(
+neighbours = planc.workload(  # :37
     "neighbours",
     on=by_source,
     client=haproxy.web,
     clients=12,
     mix={"ask": 1.0},
     operations=300,
-)  # :37
+)
 
-pages = planc.workload(
+pages = planc.workload(  # :44
     "pages",
     on=by_uri,
     client=haproxy.web,
@@ -61,9 +61,9 @@ pages = planc.workload(
     mix={"ask": 1.0},
     keys=planc.keys(200, "sequential"),
     operations=800,
-)  # :44
+)
 
-users = planc.workload(
+users = planc.workload(  # :52
     "users",
     on=by_header,
     client=haproxy.web,
@@ -71,9 +71,9 @@ users = planc.workload(
     mix={"ask": 1.0},
     keys=planc.keys(200, "sequential"),
     operations=800,
-)  # :52
+)
 
-searches = planc.workload(
+searches = planc.workload(  # :60
     "searches",
     on=by_parameter,
     client=haproxy.web,
@@ -81,10 +81,10 @@ searches = planc.workload(
     mix={"ask": 1.0},
     keys=planc.keys(200, "sequential"),
     operations=800,
-)  # :60
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :68
     PLAN,
     "each source reaches one backend",
     clusters=[by_source],
@@ -92,8 +92,8 @@ searches = planc.workload(
     catches=["takes_turns"],
     timeout=30.0,
     only_on=["local", "docker"],
-    python=["balance:most_homes"],
-)  # :68
+    user_code=["balance:most_homes"],
+)
 async def test_each_source_reaches_one_backend(s: planc.Scenario) -> None:
     async with s.run(neighbours):  # :74
         pass
@@ -101,7 +101,7 @@ async def test_each_source_reaches_one_backend(s: planc.Scenario) -> None:
     await s.expect(homes == 1)  # :76
 
 
-@planc.scenario(
+@planc.scenario(  # :79
     PLAN,
     "by path, only the keys of a dead backend move",
     clusters=[by_uri],
@@ -110,26 +110,31 @@ async def test_each_source_reaches_one_backend(s: planc.Scenario) -> None:
     timeout=30.0,
     only_on=["local", "docker"],
     needs=["crash"],
-    python=["balance:most_homes", "balance:moved"],
-)  # :79
+    user_code=["balance:most_homes", "balance:moved"],
+)
 async def test_by_path_only_the_keys_of_a_dead_backend_move(s: planc.Scenario) -> None:
     async with s.run(pages):  # :85
         pass
     homes = await s.python("balance:most_homes", planc.history())  # :86
     await s.expect(homes == 1)  # :87
     await s.do(planc.crash(planc.node(by_uri, "n2")))  # :88
-    await s.eventually(
+    await s.eventually(  # :89
         planc.status_of(planc.node(by_uri, "lb"))["n2"]["state"] == "DOWN",
         within=5.0,
-    )  # :89
+    )
     async with s.run(pages):  # :90
         pass
     moved = await s.python("balance:moved", planc.history(), "n2")  # :91
     await s.expect(moved["of_the_others"] == 0.0)  # :92
-    await s.expect(planc.both(moved["of_all"] > 0.15, moved["of_all"] <= 0.5))  # :93
+    await s.expect(  # :93
+        planc.both(
+            moved["of_all"] > planc.quantity("15%"),
+            moved["of_all"] <= planc.quantity("50%"),
+        ),
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :96
     PLAN,
     "by header, only the keys of a dead backend move",
     clusters=[by_header],
@@ -138,8 +143,8 @@ async def test_by_path_only_the_keys_of_a_dead_backend_move(s: planc.Scenario) -
     timeout=30.0,
     only_on=["local", "docker"],
     needs=["crash"],
-    python=["balance:most_homes", "balance:moved"],
-)  # :96
+    user_code=["balance:most_homes", "balance:moved"],
+)
 async def test_by_header_only_the_keys_of_a_dead_backend_move(
     s: planc.Scenario,
 ) -> None:
@@ -148,18 +153,23 @@ async def test_by_header_only_the_keys_of_a_dead_backend_move(
     homes = await s.python("balance:most_homes", planc.history())  # :103
     await s.expect(homes == 1)  # :104
     await s.do(planc.crash(planc.node(by_header, "n2")))  # :105
-    await s.eventually(
+    await s.eventually(  # :106
         planc.status_of(planc.node(by_header, "lb"))["n2"]["state"] == "DOWN",
         within=5.0,
-    )  # :106
+    )
     async with s.run(users):  # :107
         pass
     moved = await s.python("balance:moved", planc.history(), "n2")  # :108
     await s.expect(moved["of_the_others"] == 0.0)  # :109
-    await s.expect(planc.both(moved["of_all"] > 0.15, moved["of_all"] <= 0.5))  # :110
+    await s.expect(  # :110
+        planc.both(
+            moved["of_all"] > planc.quantity("15%"),
+            moved["of_all"] <= planc.quantity("50%"),
+        ),
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :113
     PLAN,
     "by parameter, only the keys of a dead backend move",
     clusters=[by_parameter],
@@ -168,8 +178,8 @@ async def test_by_header_only_the_keys_of_a_dead_backend_move(
     timeout=30.0,
     only_on=["local", "docker"],
     needs=["crash"],
-    python=["balance:most_homes", "balance:moved"],
-)  # :113
+    user_code=["balance:most_homes", "balance:moved"],
+)
 async def test_by_parameter_only_the_keys_of_a_dead_backend_move(
     s: planc.Scenario,
 ) -> None:
@@ -178,12 +188,17 @@ async def test_by_parameter_only_the_keys_of_a_dead_backend_move(
     homes = await s.python("balance:most_homes", planc.history())  # :120
     await s.expect(homes == 1)  # :121
     await s.do(planc.crash(planc.node(by_parameter, "n2")))  # :122
-    await s.eventually(
+    await s.eventually(  # :123
         planc.status_of(planc.node(by_parameter, "lb"))["n2"]["state"] == "DOWN",
         within=5.0,
-    )  # :123
+    )
     async with s.run(searches):  # :124
         pass
     moved = await s.python("balance:moved", planc.history(), "n2")  # :125
     await s.expect(moved["of_the_others"] == 0.0)  # :126
-    await s.expect(planc.both(moved["of_all"] > 0.15, moved["of_all"] <= 0.5))  # :127
+    await s.expect(  # :127
+        planc.both(
+            moved["of_all"] > planc.quantity("15%"),
+            moved["of_all"] <= planc.quantity("50%"),
+        ),
+    )

@@ -4,80 +4,90 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "HAProxy leaves out what is not well, and takes it back",
     source="plans/haproxy/health.plan",
     owner="edge team",
     tags=["haproxy", "balancing", "failover"],
     severity="high",
     about="HAProxy from Debian before three backends, all of them real processes.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 haproxy = planc.library("systems/haproxy.py")
 
-fair = planc.cluster(
+fair = planc.cluster(  # :10
     "fair",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
-    set={"think": [0.05, 0.05, 0.05]},
-)  # :10
+    set={
+        "think": [
+            planc.quantity("50ms"),
+            planc.quantity("50ms"),
+            planc.quantity("50ms"),
+        ],
+    },
+)
 
-gentle = planc.cluster(
+gentle = planc.cluster(  # :16
     "gentle",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
     set={"weights": [100, 100, 100], "server": "slowstart 4s"},
-)  # :16
+)
 
-patient = planc.cluster(
+patient = planc.cluster(  # :24
     "patient",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
     set={
-        "think": [0.05, 0.05, 0.05],
+        "think": [
+            planc.quantity("50ms"),
+            planc.quantity("50ms"),
+            planc.quantity("50ms"),
+        ],
         "retry": "option redispatch 1\n    retry-on all-retryable-errors",
     },
-)  # :24
+)
 
-visitors = planc.workload(
+visitors = planc.workload(  # :31
     "visitors",
     on=fair,
     client=haproxy.web,
     clients=12,
-    think=0.05,
+    think=planc.quantity("50ms"),
     mix={"ask": 1.0},
-)  # :31
+)
 
-early_guests = planc.workload(
+early_guests = planc.workload(  # :38
     "early_guests",
     on=gentle,
     client=haproxy.web,
     clients=8,
-    think=0.02,
+    think=planc.quantity("20ms"),
     mix={"ask": 1.0},
-)  # :38
+)
 
-late_guests = planc.workload(
+late_guests = planc.workload(  # :45
     "late_guests",
     on=gentle,
     client=haproxy.web,
     clients=8,
-    think=0.02,
+    think=planc.quantity("20ms"),
     mix={"ask": 1.0},
-)  # :45
+)
 
-lodgers = planc.workload(
+lodgers = planc.workload(  # :52
     "lodgers",
     on=patient,
     client=haproxy.web,
     clients=12,
-    think=0.05,
+    think=planc.quantity("50ms"),
     mix={"ask": 1.0},
-)  # :52
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :59
     PLAN,
     "a backend that says it is ill gets no request",
     clusters=[fair],
@@ -85,22 +95,27 @@ lodgers = planc.workload(
     catches=["blindfolded", "stubborn", "never_ill"],
     timeout=30.0,
     only_on=["local", "docker"],
-    python=["balance:shares"],
-)  # :59
+    user_code=["balance:shares"],
+)
 async def test_a_backend_that_says_it_is_ill_gets_no_request(s: planc.Scenario) -> None:
     await s.call(haproxy.nurse, "falls_ill", on=planc.node(fair, "n2"))  # :66
-    await s.eventually(
+    await s.eventually(  # :67
         planc.status_of(planc.node(fair, "lb"))["n2"]["state"] == "DOWN",
         within=1.0,
-    )  # :67
+    )
     async with s.run(visitors, seconds=3.0):  # :68
         pass
     share = await s.python("balance:shares", planc.history())  # :69
     await s.expect(share["n2"] == 0.0)  # :70
-    await s.expect(planc.both(share["n1"] > 0.45, share["n3"] > 0.45))  # :71
+    await s.expect(  # :71
+        planc.both(
+            share["n1"] > planc.quantity("45%"),
+            share["n3"] > planc.quantity("45%"),
+        ),
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :74
     PLAN,
     "a backend that is well again comes back slowly",
     clusters=[gentle],
@@ -108,36 +123,38 @@ async def test_a_backend_that_says_it_is_ill_gets_no_request(s: planc.Scenario) 
     catches=["forgetful"],
     timeout=30.0,
     only_on=["local", "docker"],
-    python=["balance:shares"],
-)  # :74
+    user_code=["balance:shares"],
+)
 async def test_a_backend_that_is_well_again_comes_back_slowly(
     s: planc.Scenario,
 ) -> None:
     await s.call(haproxy.nurse, "falls_ill", on=planc.node(gentle, "n2"))  # :80
-    await s.wait_until(
+    await s.wait_until(  # :81
         planc.status_of(planc.node(gentle, "lb"))["n2"]["state"] == "DOWN",
         within=5.0,
-    )  # :81
+    )
     await s.call(haproxy.nurse, "gets_well", on=planc.node(gentle, "n2"))  # :82
-    await s.wait_until(
+    await s.wait_until(  # :83
         planc.status_of(planc.node(gentle, "lb"))["n2"]["state"] == "UP",
         within=5.0,
-    )  # :83
+    )
     async with s.run(early_guests, seconds=1.0):  # :84
         pass
-    await s.eventually(
+    await s.eventually(  # :85
         planc.status_of(planc.node(gentle, "lb"))["n2"]["weight"] == 100,
         within=10.0,
-    )  # :85
+    )
     async with s.run(late_guests, seconds=2.0):  # :86
         pass
     early = await s.python("balance:shares", planc.history(), "early_guests")  # :87
     late = await s.python("balance:shares", planc.history(), "late_guests")  # :88
-    await s.expect(planc.both(early["n2"] > 0.0, early["n2"] < 0.25))  # :89
-    await s.expect(late["n2"] > 0.3)  # :90
+    await s.expect(  # :89
+        planc.both(early["n2"] > 0.0, early["n2"] < planc.quantity("25%")),
+    )
+    await s.expect(late["n2"] > planc.quantity("30%"))  # :90
 
 
-@planc.scenario(
+@planc.scenario(  # :93
     PLAN,
     "a backend is killed under load, and others answer what was asked of it",
     clusters=[patient],
@@ -146,27 +163,27 @@ async def test_a_backend_that_is_well_again_comes_back_slowly(
     timeout=30.0,
     only_on=["local", "docker"],
     needs=["crash"],
-)  # :93
+)
 async def test_a_backend_is_killed_under_load_and_others_answer_what_was(
     s: planc.Scenario,
 ) -> None:
     async with s.run(lodgers, seconds=8.0) as run:  # :99
         run.at(2.0, planc.crash(planc.node(patient, "n1"), seconds=3.0))  # :100
-        run.at(
+        run.at(  # :101
             2.0,
             planc.do_eventually(
                 planc.status_of(planc.node(patient, "lb"))["n1"]["state"] == "DOWN",
                 within=3.0,
             ),
-        )  # :101
-    await s.eventually(
+        )
+    await s.eventually(  # :103
         planc.status_of(planc.node(patient, "lb"))["n1"]["state"] == "UP",
         within=5.0,
-    )  # :103
+    )
     await s.expect(planc.error_rate() == 0.0)  # :104
 
 
-@planc.scenario(
+@planc.scenario(  # :107
     PLAN,
     "a backend hangs with requests in its hands, and others answer them",
     clusters=[patient],
@@ -175,14 +192,14 @@ async def test_a_backend_is_killed_under_load_and_others_answer_what_was(
     timeout=30.0,
     only_on=["local", "docker"],
     needs=["pause"],
-)  # :107
+)
 async def test_a_backend_hangs_with_requests_in_its_hands_and_others(
     s: planc.Scenario,
 ) -> None:
     async with s.run(lodgers, seconds=7.0) as run:  # :113
         run.at(1.0, planc.pause(planc.node(patient, "n1"), seconds=4.0))  # :114
-    await s.eventually(
+    await s.eventually(  # :116
         planc.status_of(planc.node(patient, "lb"))["n1"]["state"] == "UP",
         within=5.0,
-    )  # :116
+    )
     await s.expect(planc.error_rate() == 0.0)  # :117

@@ -4,25 +4,25 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Twenty Kademlia nodes find what was stored",
     source="plans/kademlia/kademlia.plan",
     owner="p2p team",
     tags=["p2p"],
     severity="medium",
     about="The Kademlia library from PyPI over UDP, simulated as it is, and on real processes without a change.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 dht = planc.library("systems/dht.py")
 
-network = planc.cluster(
+network = planc.cluster(  # :10
     "network",
     planc.nodes(20, dht.dht),
-    links=planc.links(0.01, jitter=0.005),
-)  # :10
+    links=planc.links(planc.quantity("10ms"), jitter=planc.quantity("5ms")),
+)
 
-authors = planc.workload(
+authors = planc.workload(  # :16
     "authors",
     on=network,
     client=dht.directory,
@@ -30,37 +30,37 @@ authors = planc.workload(
     mix={"write": 1.0},
     keys=planc.keys(20, "sequential"),
     operations=20,
-)  # :16
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :24
     PLAN,
     "every node knows others, and finds what one of them has stored",
     clusters=[network],
     covers=["p2p-connect", "p2p-discovery"],
     catches=["forgetful"],
     timeout=60.0,
-)  # :24
+)
 async def test_every_node_knows_others_and_finds_what_one_of_them_has(
     s: planc.Scenario,
 ) -> None:
-    await s.eventually(
+    await s.eventually(  # :29
         planc.min_(planc.status_of(planc.nodes_of(network))["known"]) >= 8,
         within=20.0,
-    )  # :29
-    await s.call(
+    )
+    await s.call(  # :30
         dht.directory,
         "write",
         "colour",
         "green",
         on=planc.node(network, "n1"),
-    )  # :30
+    )
     for n in await s.each(planc.nodes_of(network)):  # :31
         found = await s.call(dht.directory, "read", "colour", on=n)  # :32
         await s.expect(found == "green")  # :33
 
 
-@planc.scenario(
+@planc.scenario(  # :37
     PLAN,
     "what was stored is found when 30% of the nodes are dead",
     clusters=[network],
@@ -68,14 +68,14 @@ async def test_every_node_knows_others_and_finds_what_one_of_them_has(
     catches=["no_replicas"],
     timeout=120.0,
     needs=["crash"],
-)  # :37
+)
 async def test_what_was_stored_is_found_when_30_of_the_nodes_are_dead(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(
+    await s.wait_until(  # :42
         planc.min_(planc.status_of(planc.nodes_of(network))["known"]) >= 8,
         within=20.0,
-    )  # :42
+    )
     async with s.run(authors):  # :43
         pass
     await s.expect(planc.error_rate() == 0.0)  # :44

@@ -4,26 +4,26 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Twenty Kademlia nodes on a bad network",
     source="plans/kademlia/network.plan",
     owner="p2p team",
     tags=["p2p"],
     severity="medium",
     about="The Kademlia library from PyPI over UDP, on a network that loses packets, or falls apart for a while.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 dht = planc.library("systems/dht.py")
 
-network = planc.cluster(
+network = planc.cluster(  # :10
     "network",
     planc.nodes(10, dht.dht, zone="east"),
     planc.nodes(10, dht.dht, zone="west"),
-    links=planc.links(0.01, jitter=0.005),
-)  # :10
+    links=planc.links(planc.quantity("10ms"), jitter=planc.quantity("5ms")),
+)
 
-authors = planc.workload(
+authors = planc.workload(  # :17
     "authors",
     on=network,
     client=dht.directory,
@@ -31,10 +31,10 @@ authors = planc.workload(
     mix={"write": 1.0},
     keys=planc.keys(20, "sequential"),
     operations=20,
-)  # :17
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :25
     PLAN,
     "what was stored is found although one packet in ten is lost",
     clusters=[network],
@@ -42,31 +42,31 @@ authors = planc.workload(
     catches=["no_replicas"],
     timeout=120.0,
     needs=["drop"],
-)  # :25
+)
 async def test_what_was_stored_is_found_although_one_packet_in_ten_is_lost(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(
+    await s.wait_until(  # :30
         planc.min_(planc.status_of(planc.nodes_of(network))["known"]) >= 8,
         within=20.0,
-    )  # :30
-    await s.do(planc.drop(planc.links_of(network), 0.1))  # :31
+    )
+    await s.do(planc.drop(planc.links_of(network), planc.quantity("10%")))  # :31
     async with s.run(authors):  # :32
         pass
-    await s.expect(planc.error_rate() < 0.1)  # :33
-    for number in await s.each(
+    await s.expect(planc.error_rate() < planc.quantity("10%"))  # :33
+    for number in await s.each(  # :35
         [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19],
-    ):  # :35
-        await s.expect(
+    ):
+        await s.expect(  # :36
             planc.answers(
                 planc.do_call(dht.directory, "read", planc.text("authors-", number)),
                 planc.var("value") != None,
             ),
-        )  # :36
+        )
     await s.expect(planc.no_acknowledged_write_is_lost())  # :38
 
 
-@planc.scenario(
+@planc.scenario(  # :41
     PLAN,
     "every node finds what was stored although every packet takes 50 ms",
     clusters=[network],
@@ -74,28 +74,28 @@ async def test_what_was_stored_is_found_although_one_packet_in_ten_is_lost(
     catches=["hasty"],
     timeout=120.0,
     needs=["slow"],
-)  # :41
+)
 async def test_every_node_finds_what_was_stored_although_every_packet(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(
+    await s.wait_until(  # :46
         planc.min_(planc.status_of(planc.nodes_of(network))["known"]) >= 8,
         within=20.0,
-    )  # :46
-    await s.call(
+    )
+    await s.call(  # :47
         dht.directory,
         "write",
         "colour",
         "green",
         on=planc.node(network, "n1"),
-    )  # :47
-    await s.do(planc.slow(planc.links_of(network), 0.04))  # :48
+    )
+    await s.do(planc.slow(planc.links_of(network), planc.quantity("40ms")))  # :48
     for n in await s.each(planc.nodes_of(network)):  # :49
         found = await s.call(dht.directory, "read", "colour", on=n)  # :50
         await s.expect(found == "green")  # :51
 
 
-@planc.scenario(
+@planc.scenario(  # :55
     PLAN,
     "a network that was divided becomes one again",
     clusters=[network],
@@ -103,54 +103,54 @@ async def test_every_node_finds_what_was_stored_although_every_packet(
     catches=["joins_once"],
     timeout=120.0,
     needs=["partition"],
-)  # :55
+)
 async def test_a_network_that_was_divided_becomes_one_again(s: planc.Scenario) -> None:
-    await s.wait_until(
+    await s.wait_until(  # :60
         planc.min_(planc.status_of(planc.nodes_of(network))["known"]) >= 8,
         within=20.0,
-    )  # :60
+    )
     async with s.run(authors):  # :61
         pass
-    await s.do(
+    await s.do(  # :62
         planc.partition(planc.zone("east", network), planc.zone("west", network)),
-    )  # :62
+    )
     await s.expect(planc.no_acknowledged_write_is_lost())  # :63
-    await s.call(
+    await s.call(  # :64
         dht.directory,
         "write",
         "morning",
         "east",
         on=planc.node(network, "n1"),
-    )  # :64
-    await s.call(
+    )
+    await s.call(  # :65
         dht.directory,
         "write",
         "evening",
         "west",
         on=planc.node(network, "n11"),
-    )  # :65
-    hidden = await s.call(
+    )
+    hidden = await s.call(  # :66
         dht.directory,
         "read",
         "morning",
         on=planc.node(network, "n11"),
-    )  # :66
+    )
     await s.expect(hidden == None)  # :67
     await s.do(planc.heal())  # :69
-    await s.eventually(
+    await s.eventually(  # :70
         planc.min_(planc.status_of(planc.nodes_of(network))["far"]) >= 4,
         within=40.0,
-    )  # :70
-    morning = await s.call(
+    )
+    morning = await s.call(  # :71
         dht.directory,
         "read",
         "morning",
         on=planc.node(network, "n20"),
-    )  # :71
-    evening = await s.call(
+    )
+    evening = await s.call(  # :72
         dht.directory,
         "read",
         "evening",
         on=planc.node(network, "n10"),
-    )  # :72
+    )
     await s.expect(planc.both(morning == "east", evening == "west"))  # :73

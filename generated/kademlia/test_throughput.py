@@ -4,25 +4,25 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "A Kademlia network of any size answers many at once",
     source="plans/kademlia/throughput.plan",
     owner="p2p team",
     tags=["p2p", "exclusive"],
     severity="medium",
     about="The Kademlia library from PyPI. One of its nodes is asked by twenty clients at the same time.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 dht = planc.library("systems/dht.py")
 
-network = planc.cluster(
+network = planc.cluster(  # :10
     "network",
     planc.nodes(10, dht.dht),
-    links=planc.links(0.01, jitter=0.005),
-)  # :10
+    links=planc.links(planc.quantity("10ms"), jitter=planc.quantity("5ms")),
+)
 
-crowd = planc.workload(
+crowd = planc.workload(  # :15
     "crowd",
     on=network,
     client=dht.directory,
@@ -31,10 +31,10 @@ crowd = planc.workload(
     keys=planc.keys(50, "uniform"),
     operations=300,
     nodes=planc.node(network, "n1"),
-)  # :15
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :24
     PLAN,
     planc.text(
         "among ",
@@ -48,23 +48,23 @@ crowd = planc.workload(
         "local": "its bounds are for a machine of its own",
         "docker": "its bounds are for a machine of its own",
     },
-)  # :24
+)
 @planc.for_values("size", [5, 10, 20])  # :24
 async def test_among_peers_one_answers_twenty_clients_at_once_100_times_a(
     s: planc.Scenario,
     size: planc.Expr,
 ) -> None:
-    network = await s.cluster(
+    network = await s.cluster(  # :30
         "network",
         planc.nodes(size, dht.dht),
-        links=planc.links(0.01, jitter=0.005),
-    )  # :30
-    await s.wait_until(
+        links=planc.links(planc.quantity("10ms"), jitter=planc.quantity("5ms")),
+    )
+    await s.wait_until(  # :35
         planc.min_(planc.status_of(planc.nodes_of(network))["known"]) >= 4,
         within=20.0,
-    )  # :35
+    )
     async with s.run(crowd):  # :36
         pass
     await s.expect(planc.throughput() > 100.0)  # :37
-    await s.expect(planc.latency("p95") < 0.5)  # :38
+    await s.expect(planc.latency("p95") < planc.quantity("500ms"))  # :38
     await s.expect(planc.error_rate() == 0.0)  # :39

@@ -4,21 +4,21 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Virtual machines live as they are told, and are looked after",
     source="plans/machines/hosts.plan",
     owner="compute team",
     tags=["vm"],
     severity="high",
     about="QEMU in software emulation, driven through QMP by an agent on its host. The guest counts its starts and its time.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 hypervisor = planc.library("systems/hypervisor.py")
 
 host = planc.cluster("host", planc.nodes(1, hypervisor.hypervisor, name="host"))  # :10
 
-life = planc.machine(
+life = planc.machine(  # :14
     "life",
     on=host,
     client=hypervisor.control,
@@ -30,9 +30,9 @@ life = planc.machine(
         planc.transition(["paused"], "running", by="resume"),
         planc.transition(["running", "paused"], "stopped", by="stop"),
     ],
-)  # :14
+)
 
-tinkerers = planc.workload(
+tinkerers = planc.workload(  # :24
     "tinkerers",
     on=host,
     client=hypervisor.control,
@@ -40,9 +40,9 @@ tinkerers = planc.workload(
     mix={"start": 0.25, "pause": 0.25, "resume": 0.25, "stop": 0.25},
     keys=planc.keys(1, "uniform", name="box"),
     operations=200,
-)  # :24
+)
 
-launches = planc.workload(
+launches = planc.workload(  # :32
     "launches",
     on=host,
     client=hypervisor.control,
@@ -50,10 +50,10 @@ launches = planc.workload(
     mix={"start": 1.0},
     keys=planc.keys(8, "sequential", name="box"),
     operations=8,
-)  # :32
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :40
     PLAN,
     "created, running, paused, running, stopped",
     clusters=[host],
@@ -61,34 +61,34 @@ launches = planc.workload(
     catches=["resumes_the_stopped"],
     timeout=60.0,
     only_on=["local"],
-)  # :40
+)
 async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None:
     await s.call(hypervisor.control, "create", "box", 16)  # :46
     await s.expect(planc.status_of(planc.node(host, "host"))["box"] == "created")  # :47
     await s.call(hypervisor.control, "start", "box")  # :48
     await s.call(hypervisor.control, "pause", "box")  # :49
     paused = await s.call(hypervisor.control, "look", "box")  # :50
-    await s.wait(0.3)  # :51
+    await s.wait(planc.quantity("300ms"))  # :51
     later = await s.call(hypervisor.control, "look", "box")  # :52
-    await s.expect(
+    await s.expect(  # :53
         planc.both(paused["qemu"] == "paused", later["counted"] == paused["counted"]),
-    )  # :53
+    )
     await s.call(hypervisor.control, "resume", "box")  # :54
-    await s.eventually(
+    await s.eventually(  # :55
         planc.answers(
             planc.do_call(hypervisor.control, "look", "box"),
             planc.var("value")["counted"] > later["counted"],
         ),
         within=2.0,
-    )  # :55
+    )
     await s.call(hypervisor.control, "stop", "box")  # :56
     await s.expect(planc.status_of(planc.node(host, "host"))["box"] == "stopped")  # :57
-    await s.expect(
+    await s.expect(  # :58
         planc.fails(planc.do_call(hypervisor.control, "resume", "box")),
-    )  # :58
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :61
     PLAN,
     "no illegal change of state is accepted",
     clusters=[host],
@@ -96,14 +96,14 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
     catches=["resumes_the_stopped"],
     timeout=120.0,
     only_on=["local"],
-)  # :61
+)
 async def test_no_illegal_change_of_state_is_accepted(s: planc.Scenario) -> None:
     await s.call(hypervisor.control, "create", "host", 16)  # :67
     await s.explore(life, steps=60)  # :68
     await s.expect(planc.every_illegal_transition_is_refused())  # :69
 
 
-@planc.scenario(
+@planc.scenario(  # :72
     PLAN,
     "changes that come at the same time end in a legal state",
     clusters=[host],
@@ -111,19 +111,19 @@ async def test_no_illegal_change_of_state_is_accepted(s: planc.Scenario) -> None
     catches=["hurries"],
     timeout=120.0,
     only_on=["local"],
-)  # :72
+)
 async def test_changes_that_come_at_the_same_time_end_in_a_legal_state(
     s: planc.Scenario,
 ) -> None:
     await s.call(hypervisor.control, "create", "box-0", 16)  # :78
     async with s.run(tinkerers):  # :79
         pass
-    await s.expect(
+    await s.expect(  # :80
         planc.history().is_("linearizable", model="lifecycle:lifecycle"),
-    )  # :80
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :83
     PLAN,
     "a machine that ends by itself is started again",
     clusters=[host],
@@ -131,7 +131,7 @@ async def test_changes_that_come_at_the_same_time_end_in_a_legal_state(
     catches=["looks_away"],
     timeout=60.0,
     only_on=["local"],
-)  # :83
+)
 async def test_a_machine_that_ends_by_itself_is_started_again(
     s: planc.Scenario,
 ) -> None:
@@ -139,7 +139,7 @@ async def test_a_machine_that_ends_by_itself_is_started_again(
     await s.call(hypervisor.control, "start", "box")  # :90
     box = await s.call(hypervisor.control, "look", "box")  # :91
     await s.exec(planc.text("kill -9 ", box["pid"]), on=planc.node(host, "host"))  # :92
-    await s.eventually(
+    await s.eventually(  # :93
         planc.answers(
             planc.do_call(hypervisor.control, "look", "box"),
             planc.both(
@@ -148,11 +148,11 @@ async def test_a_machine_that_ends_by_itself_is_started_again(
             ),
         ),
         within=5.0,
-    )  # :93
+    )
     await s.expect(planc.status_of(planc.node(host, "host"))["box"] == "running")  # :94
 
 
-@planc.scenario(
+@planc.scenario(  # :97
     PLAN,
     "without memory for another machine it is refused",
     clusters=[host],
@@ -160,29 +160,29 @@ async def test_a_machine_that_ends_by_itself_is_started_again(
     catches=["overbooks"],
     timeout=60.0,
     only_on=["local"],
-)  # :97
+)
 async def test_without_memory_for_another_machine_it_is_refused(
     s: planc.Scenario,
 ) -> None:
     await s.call(hypervisor.control, "create", "large", 250)  # :103
-    refused = await s.http(
+    refused = await s.http(  # :104
         "PUT",
         planc.text(
             planc.url(planc.node(host, "host"), "http"),
             "/machines/larger?memory=16",
         ),
-    )  # :104
-    await s.expect(
+    )
+    await s.expect(  # :105
         planc.both(
             refused["status"] == 409,
             planc.contains(refused["json"]["error"], "no memory left"),
         ),
-    )  # :105
+    )
     await s.call(hypervisor.control, "remove", "large")  # :106
     await s.call(hypervisor.control, "create", "larger", 16)  # :107
 
 
-@planc.scenario(
+@planc.scenario(  # :110
     PLAN,
     "without disk for another machine it is refused, and nothing of it stays",
     clusters=[host],
@@ -191,31 +191,31 @@ async def test_without_memory_for_another_machine_it_is_refused(
     timeout=60.0,
     only_on=["local"],
     needs=["fill_disk"],
-)  # :110
+)
 async def test_without_disk_for_another_machine_it_is_refused_and_nothing(
     s: planc.Scenario,
 ) -> None:
     await s.call(hypervisor.control, "create", "first", 16)  # :116
     await s.do(planc.fill_disk(planc.node(host, "host")))  # :117
-    refused = await s.http(
+    refused = await s.http(  # :118
         "PUT",
         planc.text(
             planc.url(planc.node(host, "host"), "http"),
             "/machines/second?memory=16",
         ),
-    )  # :118
-    await s.expect(
+    )
+    await s.expect(  # :119
         planc.both(
             refused["status"] == 409,
             planc.contains(refused["json"]["error"], "no disk left"),
         ),
-    )  # :119
+    )
     await s.do(planc.heal())  # :120
     await s.call(hypervisor.control, "create", "second", 16)  # :121
     await s.call(hypervisor.control, "start", "first")  # :122
 
 
-@planc.scenario(
+@planc.scenario(  # :125
     PLAN,
     planc.text(
         "machines start soon, ",
@@ -229,12 +229,12 @@ async def test_without_disk_for_another_machine_it_is_refused_and_nothing(
     timeout=60.0,
     only_on=["local"],
     units={"load": "/s"},
-)  # :125
+)
 @planc.for_values("load", [1.0, 4.0, 16.0])  # :125
 async def test_machines_start_soon_of_them(s: planc.Scenario, load: planc.Expr) -> None:
-    for name in await s.each(
+    for name in await s.each(  # :132
         ["box-0", "box-1", "box-2", "box-3", "box-4", "box-5", "box-6", "box-7"],
-    ):  # :132
+    ):
         await s.call(hypervisor.control, "create", name, 16)  # :133
     async with s.run(launches, rate=load):  # :135
         pass
@@ -242,7 +242,7 @@ async def test_machines_start_soon_of_them(s: planc.Scenario, load: planc.Expr) 
     await s.expect(planc.latency("p50", of="start") < 8.0)  # :137
 
 
-@planc.scenario(
+@planc.scenario(  # :140
     PLAN,
     "a clone is equal, and then itself",
     clusters=[host],
@@ -250,7 +250,7 @@ async def test_machines_start_soon_of_them(s: planc.Scenario, load: planc.Expr) 
     catches=["shares_disks"],
     timeout=60.0,
     only_on=["local"],
-)  # :140
+)
 async def test_a_clone_is_equal_and_then_itself(s: planc.Scenario) -> None:
     await s.call(hypervisor.control, "create", "dolly", 16)  # :146
     await s.call(hypervisor.control, "start", "dolly")  # :147
@@ -262,12 +262,12 @@ async def test_a_clone_is_equal_and_then_itself(s: planc.Scenario) -> None:
     await s.call(hypervisor.control, "start", "polly")  # :154
     started = await s.call(hypervisor.control, "look", "polly")  # :155
     unchanged = await s.call(hypervisor.control, "look", "dolly")  # :156
-    await s.expect(
+    await s.expect(  # :157
         planc.both(started["starts"] == 2, unchanged["disk"] == dolly["disk"]),
-    )  # :157
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :160
     PLAN,
     "machines come and go for long, and nothing is left of them",
     clusters=[host],
@@ -276,19 +276,21 @@ async def test_a_clone_is_equal_and_then_itself(s: planc.Scenario) -> None:
     timeout=120.0,
     only_on=["local"],
     needs=["memory_growth", "open_files_growth"],
-)  # :160
+)
 async def test_machines_come_and_go_for_long_and_nothing_is_left_of_them(
     s: planc.Scenario,
 ) -> None:
     async with s.over(30.0) as run:  # :166
-        run.do(
+        run.do(  # :167
             planc.repeat_every(
-                1.5,
+                planc.quantity("1500ms"),
                 planc.do_call(hypervisor.control, "create", "guest", 16),  # :168
                 planc.do_call(hypervisor.control, "start", "guest"),  # :169
                 planc.do_call(hypervisor.control, "remove", "guest"),  # :170
             ),
-        )  # :167
+        )
     await s.expect(planc.open_files_growth(planc.node(host, "host")) < 5)  # :173
-    await s.expect(planc.memory_growth(planc.node(host, "host")) < 10485760)  # :174
+    await s.expect(  # :174
+        planc.memory_growth(planc.node(host, "host")) < planc.quantity("10MiB"),
+    )
     await s.expect(planc.files(planc.node(host, "host"), "machines/*") == [])  # :175

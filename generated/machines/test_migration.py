@@ -4,22 +4,22 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Virtual machines move between hosts",
     source="plans/machines/migration.plan",
     owner="compute team",
     tags=["vm", "migration"],
     severity="critical",
     about="QEMU in software emulation on two hosts without a common disk. How long a machine stood still, its guest tells.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 hypervisor = planc.library("systems/hypervisor.py")
 
 hosts = planc.cluster("hosts", planc.nodes(2, hypervisor.hypervisor))  # :10
 
 
-@planc.scenario(
+@planc.scenario(  # :14
     PLAN,
     "a stopped machine moves with its disk",
     clusters=[hosts],
@@ -27,52 +27,52 @@ hosts = planc.cluster("hosts", planc.nodes(2, hypervisor.hypervisor))  # :10
     catches=["old_disk"],
     timeout=60.0,
     only_on=["local"],
-)  # :14
+)
 async def test_a_stopped_machine_moves_with_its_disk(s: planc.Scenario) -> None:
-    await s.call(
+    await s.call(  # :20
         hypervisor.control,
         "create",
         "box",
         16,
         on=planc.node(hosts, "n1"),
-    )  # :20
+    )
     await s.call(hypervisor.control, "start", "box", on=planc.node(hosts, "n1"))  # :21
     await s.call(hypervisor.control, "stop", "box", on=planc.node(hosts, "n1"))  # :22
-    before = await s.call(
+    before = await s.call(  # :23
         hypervisor.control,
         "look",
         "box",
         on=planc.node(hosts, "n1"),
-    )  # :23
-    await s.call(
+    )
+    await s.call(  # :24
         hypervisor.control,
         "migrate",
         "box",
         "cold",
         "n2",
         on=planc.node(hosts, "n1"),
-    )  # :24
-    after = await s.call(
+    )
+    after = await s.call(  # :25
         hypervisor.control,
         "look",
         "box",
         on=planc.node(hosts, "n2"),
-    )  # :25
-    await s.expect(
+    )
+    await s.expect(  # :26
         planc.both(after["disk"] == before["disk"], after["state"] == "stopped"),
-    )  # :26
+    )
     await s.expect(planc.status_of(planc.node(hosts, "n1")) == {})  # :27
     await s.call(hypervisor.control, "start", "box", on=planc.node(hosts, "n2"))  # :29
-    started = await s.call(
+    started = await s.call(  # :30
         hypervisor.control,
         "look",
         "box",
         on=planc.node(hosts, "n2"),
-    )  # :30
+    )
     await s.expect(started["starts"] == 2)  # :31
 
 
-@planc.scenario(
+@planc.scenario(  # :34
     PLAN,
     planc.text("a machine moves ", planc.var("how"), ", and its guest hardly notices"),
     clusters=[hosts],
@@ -80,52 +80,52 @@ async def test_a_stopped_machine_moves_with_its_disk(s: planc.Scenario) -> None:
     catches=["starts_anew"],
     timeout=60.0,
     only_on=["local"],
-)  # :34
+)
 @planc.for_values("how", ["warm", "live"])  # :34
 async def test_a_machine_moves_and_its_guest_hardly_notices(
     s: planc.Scenario,
     how: planc.Expr,
 ) -> None:
-    await s.call(
+    await s.call(  # :40
         hypervisor.control,
         "create",
         "box",
         16,
         on=planc.node(hosts, "n1"),
-    )  # :40
+    )
     await s.call(hypervisor.control, "start", "box", on=planc.node(hosts, "n1"))  # :41
-    before = await s.call(
+    before = await s.call(  # :42
         hypervisor.control,
         "look",
         "box",
         on=planc.node(hosts, "n1"),
-    )  # :42
-    await s.call(
+    )
+    await s.call(  # :43
         hypervisor.control,
         "migrate",
         "box",
         how,
         "n2",
         on=planc.node(hosts, "n1"),
-    )  # :43
-    after = await s.call(
+    )
+    after = await s.call(  # :44
         hypervisor.control,
         "look",
         "box",
         on=planc.node(hosts, "n2"),
-    )  # :44
-    await s.expect(
+    )
+    await s.expect(  # :45
         planc.both(after["qemu"] == "running", after["starts"] == before["starts"]),
-    )  # :45
-    stood_still = s.let(
+    )
+    stood_still = s.let(  # :46
         "stood_still",
         after["at"] - before["at"] - (after["counted"] - before["counted"]),
-    )  # :46
+    )
     await s.expect(stood_still < 5)  # :47
     await s.expect(planc.status_of(planc.node(hosts, "n1")) == {})  # :48
 
 
-@planc.scenario(
+@planc.scenario(  # :51
     PLAN,
     "a slow network does not make a machine stand still while it moves",
     clusters=[hosts],
@@ -134,51 +134,51 @@ async def test_a_machine_moves_and_its_guest_hardly_notices(
     timeout=60.0,
     only_on=["local"],
     needs=["limit"],
-)  # :51
+)
 async def test_a_slow_network_does_not_make_a_machine_stand_still_while_it(
     s: planc.Scenario,
 ) -> None:
-    await s.call(
+    await s.call(  # :57
         hypervisor.control,
         "create",
         "box",
         16,
         on=planc.node(hosts, "n1"),
-    )  # :57
+    )
     await s.call(hypervisor.control, "start", "box", on=planc.node(hosts, "n1"))  # :58
-    await s.do(
+    await s.do(  # :59
         planc.limit(
             planc.links_between(planc.node(hosts, "n1"), planc.node(hosts, "n2")),
-            1000000.0,
+            planc.quantity("1Mbit/s"),
         ),
-    )  # :59
-    before = await s.call(
+    )
+    before = await s.call(  # :60
         hypervisor.control,
         "look",
         "box",
         on=planc.node(hosts, "n1"),
-    )  # :60
-    await s.call(
+    )
+    await s.call(  # :61
         hypervisor.control,
         "migrate",
         "box",
         "live",
         "n2",
         on=planc.node(hosts, "n1"),
-    )  # :61
-    after = await s.call(
+    )
+    after = await s.call(  # :62
         hypervisor.control,
         "look",
         "box",
         on=planc.node(hosts, "n2"),
-    )  # :62
+    )
     await s.expect(after["at"] - before["at"] > 6)  # :63
-    await s.expect(
+    await s.expect(  # :64
         after["at"] - before["at"] - (after["counted"] - before["counted"]) < 5,
-    )  # :64
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :67
     PLAN,
     "when the destination dies on the way, the machine stays where it is",
     clusters=[hosts],
@@ -187,26 +187,26 @@ async def test_a_slow_network_does_not_make_a_machine_stand_still_while_it(
     timeout=60.0,
     only_on=["local"],
     needs=["crash", "limit"],
-)  # :67
+)
 async def test_when_the_destination_dies_on_the_way_the_machine_stays(
     s: planc.Scenario,
 ) -> None:
-    await s.call(
+    await s.call(  # :73
         hypervisor.control,
         "create",
         "box",
         16,
         on=planc.node(hosts, "n1"),
-    )  # :73
+    )
     await s.call(hypervisor.control, "start", "box", on=planc.node(hosts, "n1"))  # :74
-    await s.do(
+    await s.do(  # :75
         planc.limit(
             planc.links_between(planc.node(hosts, "n1"), planc.node(hosts, "n2")),
-            1000000.0,
+            planc.quantity("1Mbit/s"),
         ),
-    )  # :75
+    )
     async with s.over(10.0) as run:  # :76
-        run.at(
+        run.at(  # :77
             0.0,
             planc.do_expect(
                 planc.fails(
@@ -220,17 +220,17 @@ async def test_when_the_destination_dies_on_the_way_the_machine_stays(
                     ),
                 ),
             ),
-        )  # :77
+        )
         run.at(3.0, planc.crash(planc.node(hosts, "n2")))  # :78
-    box = await s.call(
+    box = await s.call(  # :80
         hypervisor.control,
         "look",
         "box",
         on=planc.node(hosts, "n1"),
-    )  # :80
+    )
     await s.expect(planc.both(box["qemu"] == "running", box["starts"] == 1))  # :81
     await s.do(planc.heal())  # :83
-    await s.wait_until(
+    await s.wait_until(  # :84
         planc.succeeds(
             planc.do_http(
                 "GET",
@@ -238,19 +238,19 @@ async def test_when_the_destination_dies_on_the_way_the_machine_stays(
             ),
         ),
         within=10.0,
-    )  # :84
-    await s.call(
+    )
+    await s.call(  # :85
         hypervisor.control,
         "migrate",
         "box",
         "live",
         "n2",
         on=planc.node(hosts, "n1"),
-    )  # :85
-    moved = await s.call(
+    )
+    moved = await s.call(  # :86
         hypervisor.control,
         "look",
         "box",
         on=planc.node(hosts, "n2"),
-    )  # :86
+    )
     await s.expect(planc.both(moved["qemu"] == "running", moved["starts"] == 1))  # :87

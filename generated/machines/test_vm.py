@@ -4,20 +4,20 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "A virtual machine changes its state as it should, and in no other way",
     source="plans/machines/vm.plan",
     owner="compute team",
     tags=["vm"],
     severity="medium",
-    version=2,
-)  # :1
+    version=3,
+)
 
 vm = planc.library("systems/vm.py")
 
 host = planc.cluster("host", planc.nodes(1, vm.vm, name="box"))  # :9
 
-life = planc.machine(
+life = planc.machine(  # :13
     "life",
     on=host,
     client=vm.control,
@@ -30,50 +30,50 @@ life = planc.machine(
         planc.transition(["paused"], "running", by="resume"),
         planc.transition(["running", "paused"], "stopped", by="stop"),
     ],
-)  # :13
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :24
     PLAN,
     "created, running, paused, running, stopped",
     clusters=[host],
     covers=["vm-lifecycle"],
     timeout=20.0,
-)  # :24
+)
 async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None:
-    await s.expect(
+    await s.expect(  # :28
         planc.status_of(planc.node(host, "box"))["state"] == "created",
-    )  # :28
+    )
     await s.call(vm.control, "start", "box")  # :29
-    await s.eventually(
+    await s.eventually(  # :30
         planc.status_of(planc.node(host, "box"))["state"] == "running",
         within=2.0,
-    )  # :30
+    )
     await s.call(vm.control, "pause", "box")  # :31
-    await s.eventually(
+    await s.eventually(  # :32
         planc.status_of(planc.node(host, "box"))["state"] == "paused",
         within=2.0,
-    )  # :32
+    )
     await s.call(vm.control, "resume", "box")  # :33
-    await s.eventually(
+    await s.eventually(  # :34
         planc.status_of(planc.node(host, "box"))["state"] == "running",
         within=2.0,
-    )  # :34
+    )
     await s.call(vm.control, "stop", "box")  # :35
-    await s.eventually(
+    await s.eventually(  # :36
         planc.status_of(planc.node(host, "box"))["state"] == "stopped",
         within=2.0,
-    )  # :36
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :39
     PLAN,
     "no illegal transition is accepted",
     clusters=[host],
     covers=["vm-illegal"],
     catches=["resumes_the_stopped"],
     timeout=60.0,
-)  # :39
+)
 async def test_no_illegal_transition_is_accepted(s: planc.Scenario) -> None:
     await s.explore(life, steps=200)  # :44
     await s.expect(planc.every_illegal_transition_is_refused())  # :45

@@ -4,19 +4,19 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "MariaDB keeps what it acknowledged",
     source="plans/mariadb/durability.plan",
     tags=["mariadb", "disk"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 mariadb = planc.library("systems/mariadb.py")
 
 db = planc.cluster("db", planc.nodes(1, mariadb.mariadb))  # :8
 
-traffic = planc.workload(
+traffic = planc.workload(  # :12
     "traffic",
     on=db,
     client=mariadb.registers,
@@ -24,21 +24,24 @@ traffic = planc.workload(
     rate=200.0,
     mix={"read": 0.5, "write": 0.5},
     keys=planc.keys(20, "uniform"),
-)  # :12
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :19
     PLAN,
     "writes outlive a crash",
     clusters=[db],
     catches=["early_answer"],
     timeout=90.0,
     needs=["crash"],
-    python=[mariadb.registers],
-)  # :19
+    user_code=[mariadb.registers],
+)
 async def test_writes_outlive_a_crash(s: planc.Scenario) -> None:
     await s.call(mariadb.registers, "create")  # :23
     async with s.run(traffic, seconds=5.0) as run:  # :24
-        run.at(2.0, planc.crash(planc.node(db, "n1"), seconds=0.5))  # :25
+        run.at(  # :25
+            2.0,
+            planc.crash(planc.node(db, "n1"), seconds=planc.quantity("500ms")),
+        )
     await s.expect(planc.history().is_("linearizable"))  # :28
     await s.expect(planc.no_acknowledged_write_is_lost())  # :29

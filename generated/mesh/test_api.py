@@ -4,26 +4,26 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "The API says what is wrong",
     source="plans/mesh/api.plan",
     owner="mesh team",
     tags=["redis", "http"],
     severity="medium",
-    version=2,
-)  # :1
+    version=3,
+)
 
 mesh_2 = planc.library("systems/mesh.py")
 
-mesh = planc.cluster(
+mesh = planc.cluster(  # :9
     "mesh",
     planc.nodes(1, mesh_2.store, name="redis"),
     planc.nodes(1, mesh_2.api, name="gate"),
     planc.nodes(2, mesh_2.agent, name="a"),
-)  # :9
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :15
     PLAN,
     planc.text(
         planc.var("method"),
@@ -38,8 +38,8 @@ mesh = planc.cluster(
     covers=["mesh-api"],
     catches=["always_200"],
     timeout=40.0,
-)  # :15
-@planc.cases(
+)
+@planc.cases(  # :15
     ["method", "path", "body", "status"],
     [
         ("POST", "/enqueue", "oops", 422),
@@ -49,7 +49,7 @@ mesh = planc.cluster(
         ("GET", "/results?topic=work&count=many", "", 400),
         ("GET", "/results?topic=work&after=monday", "", 400),
     ],
-)  # :15
+)
 async def test_gets(
     s: planc.Scenario,
     method: planc.Expr,
@@ -57,15 +57,15 @@ async def test_gets(
     body: planc.Expr,
     status: planc.Expr,
 ) -> None:
-    reply = await s.http(
+    reply = await s.http(  # :28
         method,
         planc.text(planc.url(planc.node(mesh, "gate"), "http"), path),
         body=planc.text(body),
-    )  # :28
+    )
     await s.expect(reply["status"] == status)  # :29
 
 
-@planc.scenario(
+@planc.scenario(  # :32
     PLAN,
     "what nobody thought of is 500, and a Redis that is away 503, without their reasons",
     clusters=[mesh],
@@ -73,96 +73,96 @@ async def test_gets(
     catches=["tells_too_much"],
     timeout=40.0,
     needs=["crash"],
-)  # :32
+)
 async def test_what_nobody_thought_of_is_500_and_a_redis_that_is_away_503(
     s: planc.Scenario,
 ) -> None:
     await s.call(mesh_2.operator, "set", "results:odd", "no stream")  # :37
-    odd = await s.http(
+    odd = await s.http(  # :38
         "GET",
         planc.text(planc.url(planc.node(mesh, "gate"), "http"), "/results?topic=odd"),
-    )  # :38
+    )
     await s.expect(odd["status"] == 500)  # :39
-    await s.expect(
+    await s.expect(  # :40
         odd["json"] == {"error": "this should not happen, and is in our log"},
-    )  # :40
+    )
     await s.do(planc.crash(planc.node(mesh, "redis")))  # :42
-    away = await s.http(
+    away = await s.http(  # :43
         "GET",
         planc.text(planc.url(planc.node(mesh, "gate"), "http"), "/health"),
-    )  # :43
+    )
     await s.expect(away["status"] == 503)  # :44
-    await s.expect(
+    await s.expect(  # :45
         away["json"] == {"error": "the store is away or full: try again"},
-    )  # :45
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :48
     PLAN,
     "who has asked too much gets 429, and is told when to come back",
     covers=["mesh-api"],
     catches=["always_200"],
     timeout=40.0,
-)  # :48
+)
 async def test_who_has_asked_too_much_gets_429_and_is_told_when_to_come(
     s: planc.Scenario,
 ) -> None:
-    mesh = await s.cluster(
+    mesh = await s.cluster(  # :52
         "mesh",
         planc.nodes(1, mesh_2.store, name="redis"),
         planc.nodes(1, mesh_2.api, name="gate"),
         set={"most_asked": 0},
-    )  # :52
-    reply = await s.http(
+    )
+    reply = await s.http(  # :58
         "POST",
         planc.text(planc.url(planc.node(mesh, "gate"), "http"), "/enqueue"),
         json={"topic": "work", "task": {"do": "echo"}},
-    )  # :58
-    await s.expect(
+    )
+    await s.expect(  # :59
         planc.both(reply["status"] == 429, reply["headers"]["retry-after"] == "1"),
-    )  # :59
+    )
     await s.expect(planc.status_of(planc.node(mesh, "gate"))["open"] == 0)  # :60
 
 
-@planc.scenario(
+@planc.scenario(  # :63
     PLAN,
     "results come page by page, each of them once",
     clusters=[mesh],
     covers=["mesh-api"],
     catches=["repeats_the_last"],
     timeout=40.0,
-)  # :63
+)
 async def test_results_come_page_by_page_each_of_them_once(s: planc.Scenario) -> None:
     for value in await s.each([1, 2, 3, 4, 5]):  # :68
-        await s.call(
+        await s.call(  # :69
             mesh_2.desk,
             "submit",
             planc.record({"do": "echo", "value": value}),
-        )  # :69
-    await s.eventually(
+        )
+    await s.eventually(  # :71
         planc.status_of(planc.node(mesh, "gate"))["done"] == 5,
         within=5.0,
-    )  # :71
-    first_page = await s.http(
+    )
+    first_page = await s.http(  # :72
         "GET",
         planc.text(
             planc.url(planc.node(mesh, "gate"), "http"),
             "/results?topic=work&count=3",
         ),
-    )  # :72
-    second_page = await s.http(
+    )
+    second_page = await s.http(  # :73
         "GET",
         planc.text(
             planc.url(planc.node(mesh, "gate"), "http"),
             "/results?topic=work&count=3&after=",
             first_page["json"]["after"],
         ),
-    )  # :73
+    )
     await s.expect(planc.len_(first_page["json"]["results"]) == 3)  # :74
     await s.expect(planc.len_(second_page["json"]["results"]) == 2)  # :75
 
 
-@planc.scenario(
+@planc.scenario(  # :78
     PLAN,
     "agents are listed while they are there",
     clusters=[mesh],
@@ -170,23 +170,23 @@ async def test_results_come_page_by_page_each_of_them_once(s: planc.Scenario) ->
     catches=["stays_listed"],
     timeout=40.0,
     needs=["crash", "stop"],
-)  # :78
+)
 async def test_agents_are_listed_while_they_are_there(s: planc.Scenario) -> None:
-    await s.expect(
+    await s.expect(  # :83
         planc.answers(
             planc.do_call(mesh_2.desk, "agents"),
             planc.var("value") == {"a1": 0, "a2": 0},
         ),
-    )  # :83
+    )
     await s.do(planc.stop(planc.node(mesh, "a1")))  # :84
-    await s.expect(
+    await s.expect(  # :85
         planc.answers(
             planc.do_call(mesh_2.desk, "agents"),
             planc.var("value") == {"a2": 0},
         ),
-    )  # :85
+    )
     await s.do(planc.crash(planc.node(mesh, "a2")))  # :86
-    await s.eventually(
+    await s.eventually(  # :87
         planc.answers(planc.do_call(mesh_2.desk, "agents"), planc.var("value") == {}),
         within=3.0,
-    )  # :87
+    )

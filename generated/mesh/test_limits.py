@@ -4,133 +4,133 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "The mesh takes in what it can do, large and small, and refuses the rest",
     source="plans/mesh/limits.plan",
     owner="mesh team",
     tags=["redis", "http"],
     severity="high",
-    version=2,
-)  # :1
+    version=3,
+)
 
 mesh_2 = planc.library("systems/mesh.py")
 
-mesh = planc.cluster(
+mesh = planc.cluster(  # :9
     "mesh",
     planc.nodes(1, mesh_2.store, name="redis"),
     planc.nodes(2, mesh_2.api, name="gate"),
     planc.nodes(3, mesh_2.agent, name="a"),
-)  # :9
+)
 
-letters = planc.workload(
+letters = planc.workload(  # :15
     "letters",
     on=mesh,
     client=mesh_2.visitor,
     clients=4,
     mix={"add": 1.0},
-    values=planc.sized(1024, 102400),
+    values=planc.sized(planc.quantity("1KiB"), planc.quantity("100KiB")),
     operations=60,
-)  # :15
+)
 
-crowd = planc.workload(
+crowd = planc.workload(  # :23
     "crowd",
     on=mesh,
     client=mesh_2.visitor,
     clients=50,
-    think=0.5,
+    think=planc.quantity("500ms"),
     mix={"add": 1.0},
     operations=300,
-)  # :23
+)
 
-steady = planc.workload(
+steady = planc.workload(  # :31
     "steady",
     on=mesh,
     client=mesh_2.visitor,
     clients=4,
-    think=0.05,
+    think=planc.quantity("50ms"),
     mix={"add": 1.0},
-)  # :31
+)
 
-flood = planc.workload(
+flood = planc.workload(  # :38
     "flood",
     on=mesh,
     client=mesh_2.visitor,
     clients=5,
     mix={"add": 1.0},
     operations=200,
-)  # :38
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :45
     PLAN,
     "tasks of a hundred kilobytes arrive whole",
     clusters=[mesh],
     covers=["mesh-payload"],
     catches=["clips"],
     timeout=60.0,
-    python=[mesh_2.visitor],
-)  # :45
+    user_code=[mesh_2.visitor],
+)
 async def test_tasks_of_a_hundred_kilobytes_arrive_whole(s: planc.Scenario) -> None:
     async with s.run(letters):  # :50
         pass
-    await s.eventually(
+    await s.eventually(  # :51
         planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
         within=20.0,
-    )  # :51
+    )
     await s.expect(planc.history().is_("exactly-once"))  # :53
 
 
-@planc.scenario(
+@planc.scenario(  # :56
     PLAN,
     "fifty clients at once get their tasks done, each with a number of its own",
     clusters=[mesh],
     covers=["mesh-concurrent"],
     catches=["numbers_by_clock"],
     timeout=90.0,
-    python=[mesh_2.visitor],
-)  # :56
+    user_code=[mesh_2.visitor],
+)
 async def test_fifty_clients_at_once_get_their_tasks_done_each_with_a(
     s: planc.Scenario,
 ) -> None:
     async with s.run(crowd):  # :61
         pass
-    await s.eventually(
+    await s.eventually(  # :62
         planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
         within=30.0,
-    )  # :62
+    )
     await s.expect(planc.history().is_("unique-ids"))  # :64
     await s.expect(planc.history().is_("exactly-once"))  # :65
     await s.expect(planc.error_rate() == 0.0)  # :66
 
 
-@planc.scenario(
+@planc.scenario(  # :69
     PLAN,
     "what cannot be done in time is refused while it is still the client's",
     covers=["mesh-backpressure"],
     catches=["takes_everything"],
     timeout=60.0,
     needs=["start"],
-    python=[mesh_2.visitor],
-)  # :69
+    user_code=[mesh_2.visitor],
+)
 async def test_what_cannot_be_done_in_time_is_refused_while_it_is_still(
     s: planc.Scenario,
 ) -> None:
-    mesh = await s.cluster(
+    mesh = await s.cluster(  # :73
         "mesh",
         planc.nodes(1, mesh_2.store, name="redis"),
         planc.nodes(2, mesh_2.api, name="gate"),
         planc.nodes(3, mesh_2.agent, name="a", spare=True),
         set={"most_open": 40},
-    )  # :73
+    )
     async with s.run(flood):  # :80
         pass
-    await s.expect(
+    await s.expect(  # :81
         planc.both(
             planc.status_of(planc.node(mesh, "gate1"))["open"] >= 40,
             planc.status_of(planc.node(mesh, "gate1"))["open"] <= 45,
         ),
-    )  # :81
-    await s.do(
+    )
+    await s.do(  # :82
         planc.start(
             planc.group(
                 planc.node(mesh, "a1"),
@@ -138,48 +138,48 @@ async def test_what_cannot_be_done_in_time_is_refused_while_it_is_still(
                 planc.node(mesh, "a3"),
             ),
         ),
-    )  # :82
-    await s.eventually(
+    )
+    await s.eventually(  # :83
         planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
         within=20.0,
-    )  # :83
+    )
     await s.expect(planc.history().is_("exactly-once"))  # :84
 
 
-@planc.scenario(
+@planc.scenario(  # :87
     PLAN,
     "a client that asks too much waits, whichever process it asks",
     covers=["mesh-backpressure"],
     catches=["counts_alone"],
     timeout=60.0,
-    python=[mesh_2.visitor],
-)  # :87
+    user_code=[mesh_2.visitor],
+)
 async def test_a_client_that_asks_too_much_waits_whichever_process_it_asks(
     s: planc.Scenario,
 ) -> None:
-    mesh = await s.cluster(
+    mesh = await s.cluster(  # :91
         "mesh",
         planc.nodes(1, mesh_2.store, name="redis"),
         planc.nodes(2, mesh_2.api, name="gate"),
         planc.nodes(3, mesh_2.agent, name="a"),
         set={"most_asked": 20},
-    )  # :91
+    )
     async with s.run(steady, seconds=5.0):  # :98
         pass
-    await s.eventually(
+    await s.eventually(  # :99
         planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
         within=5.0,
-    )  # :99
-    await s.expect(
+    )
+    await s.expect(  # :101
         planc.both(
             planc.status_of(planc.node(mesh, "gate1"))["done"] >= 80,
             planc.status_of(planc.node(mesh, "gate1"))["done"] <= 124,
         ),
-    )  # :101
+    )
     await s.expect(planc.history().is_("exactly-once"))  # :102
 
 
-@planc.scenario(
+@planc.scenario(  # :105
     PLAN,
     "a full Redis refuses new tasks, keeps those it has, and goes on when there is room",
     clusters=[mesh],
@@ -187,13 +187,13 @@ async def test_a_client_that_asks_too_much_waits_whichever_process_it_asks(
     catches=["evicts"],
     timeout=60.0,
     only_on=["local", "docker"],
-    python=[mesh_2.visitor],
-)  # :105
+    user_code=[mesh_2.visitor],
+)
 async def test_a_full_redis_refuses_new_tasks_keeps_those_it_has_and_goes(
     s: planc.Scenario,
 ) -> None:
     async with s.run(steady, seconds=7.0) as run:  # :111
-        run.at(
+        run.at(  # :112
             2.0,
             planc.do_call(
                 mesh_2.operator,
@@ -201,8 +201,8 @@ async def test_a_full_redis_refuses_new_tasks_keeps_those_it_has_and_goes(
                 "1mb",
                 on=planc.node(mesh, "redis"),
             ),
-        )  # :112
-        run.at(
+        )
+        run.at(  # :113
             4.0,
             planc.do_call(
                 mesh_2.operator,
@@ -210,10 +210,10 @@ async def test_a_full_redis_refuses_new_tasks_keeps_those_it_has_and_goes(
                 "64mb",
                 on=planc.node(mesh, "redis"),
             ),
-        )  # :113
-    await s.eventually(
+        )
+    await s.eventually(  # :115
         planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
         within=20.0,
-    )  # :115
-    await s.expect(planc.availability() < 1.0)  # :117
+    )
+    await s.expect(planc.availability() < planc.quantity("100%"))  # :117
     await s.expect(planc.history().is_("exactly-once"))  # :118

@@ -4,44 +4,44 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "No task that was taken in is lost, and none is done twice",
     source="plans/mesh/losses.plan",
     owner="mesh team",
     tags=["redis", "agents"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 mesh_2 = planc.library("systems/mesh.py")
 
-mesh = planc.cluster(
+mesh = planc.cluster(  # :9
     "mesh",
     planc.nodes(1, mesh_2.store, name="redis"),
     planc.nodes(1, mesh_2.api, name="gate"),
     planc.nodes(3, mesh_2.agent, name="a"),
-)  # :9
+)
 
-tasks = planc.workload(
+tasks = planc.workload(  # :15
     "tasks",
     on=mesh,
     client=mesh_2.visitor,
     clients=4,
-    think=0.025,
+    think=planc.quantity("25ms"),
     mix={"add": 1.0},
-)  # :15
+)
 
-fewer_tasks = planc.workload(
+fewer_tasks = planc.workload(  # :22
     "fewer_tasks",
     on=mesh,
     client=mesh_2.visitor,
     clients=4,
-    think=0.1,
+    think=planc.quantity("100ms"),
     mix={"add": 1.0},
-)  # :22
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :29
     PLAN,
     "agents that are killed take no task along",
     clusters=[mesh],
@@ -49,21 +49,21 @@ fewer_tasks = planc.workload(
     catches=["leaves_the_dead_alone", "strikes_first"],
     timeout=60.0,
     needs=["crash"],
-    python=[mesh_2.visitor],
-)  # :29
+    user_code=[mesh_2.visitor],
+)
 async def test_agents_that_are_killed_take_no_task_along(s: planc.Scenario) -> None:
     async with s.run(tasks, seconds=6.0) as run:  # :34
         run.at(1.0, planc.crash(planc.node(mesh, "a1"), seconds=2.0))  # :35
         run.at(2.0, planc.crash(planc.node(mesh, "a2"), seconds=2.0))  # :36
         run.at(3.0, planc.crash(planc.node(mesh, "a3"), seconds=2.0))  # :37
-    await s.eventually(
+    await s.eventually(  # :39
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=15.0,
-    )  # :39
+    )
     await s.expect(planc.history().is_("exactly-once"))  # :41
 
 
-@planc.scenario(
+@planc.scenario(  # :44
     PLAN,
     "a task that two agents were given has one result",
     clusters=[mesh],
@@ -71,23 +71,32 @@ async def test_agents_that_are_killed_take_no_task_along(s: planc.Scenario) -> N
     catches=["does_it_again"],
     timeout=60.0,
     needs=["pause"],
-    python=[mesh_2.visitor],
-)  # :44
+    user_code=[mesh_2.visitor],
+)
 async def test_a_task_that_two_agents_were_given_has_one_result(
     s: planc.Scenario,
 ) -> None:
     async with s.run(fewer_tasks, seconds=8.0) as run:  # :49
-        run.at(1.0, planc.pause(planc.node(mesh, "a1"), seconds=1.5))  # :50
-        run.at(3.0, planc.pause(planc.node(mesh, "a2"), seconds=1.5))  # :51
-        run.at(5.0, planc.pause(planc.node(mesh, "a3"), seconds=1.5))  # :52
-    await s.eventually(
+        run.at(  # :50
+            1.0,
+            planc.pause(planc.node(mesh, "a1"), seconds=planc.quantity("1500ms")),
+        )
+        run.at(  # :51
+            3.0,
+            planc.pause(planc.node(mesh, "a2"), seconds=planc.quantity("1500ms")),
+        )
+        run.at(  # :52
+            5.0,
+            planc.pause(planc.node(mesh, "a3"), seconds=planc.quantity("1500ms")),
+        )
+    await s.eventually(  # :54
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=15.0,
-    )  # :54
+    )
     await s.expect(planc.history().is_("exactly-once"))  # :56
 
 
-@planc.scenario(
+@planc.scenario(  # :59
     PLAN,
     "tasks wait for hours until somebody does them",
     clusters=[mesh],
@@ -95,10 +104,10 @@ async def test_a_task_that_two_agents_were_given_has_one_result(
     catches=["cuts_by_length"],
     timeout=60.0,
     needs=["start", "stop"],
-    python=[mesh_2.visitor],
-)  # :59
+    user_code=[mesh_2.visitor],
+)
 async def test_tasks_wait_for_hours_until_somebody_does_them(s: planc.Scenario) -> None:
-    await s.do(
+    await s.do(  # :64
         planc.stop(
             planc.group(
                 planc.node(mesh, "a1"),
@@ -106,18 +115,18 @@ async def test_tasks_wait_for_hours_until_somebody_does_them(s: planc.Scenario) 
                 planc.node(mesh, "a3"),
             ),
         ),
-    )  # :64
+    )
     async with s.run(tasks, seconds=2.0):  # :65
         pass
     await s.do(planc.start(planc.node(mesh, "a1")))  # :66
-    await s.eventually(
+    await s.eventually(  # :67
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=15.0,
-    )  # :67
+    )
     await s.expect(planc.history().is_("exactly-once"))  # :69
 
 
-@planc.scenario(
+@planc.scenario(  # :72
     PLAN,
     "Redis stumbles, stays away, and comes back with all that it was given",
     clusters=[mesh],
@@ -125,27 +134,34 @@ async def test_tasks_wait_for_hours_until_somebody_does_them(s: planc.Scenario) 
     catches=["forgets"],
     timeout=90.0,
     needs=["crash", "drop"],
-    python=[mesh_2.visitor],
-)  # :72
+    user_code=[mesh_2.visitor],
+)
 async def test_redis_stumbles_stays_away_and_comes_back_with_all_that_it(
     s: planc.Scenario,
 ) -> None:
     async with s.run(fewer_tasks, seconds=16.0) as run:  # :77
-        run.at(1.0, planc.crash(planc.node(mesh, "redis"), seconds=0.5))  # :78
-        run.at(
+        run.at(  # :78
+            1.0,
+            planc.crash(planc.node(mesh, "redis"), seconds=planc.quantity("500ms")),
+        )
+        run.at(  # :79
             3.0,
-            planc.drop(planc.links_of(planc.node(mesh, "redis")), 0.25, seconds=3.0),
-        )  # :79
+            planc.drop(
+                planc.links_of(planc.node(mesh, "redis")),
+                planc.quantity("25%"),
+                seconds=3.0,
+            ),
+        )
         run.at(7.0, planc.crash(planc.node(mesh, "redis"), seconds=4.0))  # :80
-    await s.eventually(
+    await s.eventually(  # :82
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=20.0,
-    )  # :82
+    )
     await s.expect(planc.history().is_("exactly-once"))  # :84
     await s.expect(planc.recovery() < 6.0)  # :85
 
 
-@planc.scenario(
+@planc.scenario(  # :88
     PLAN,
     "what a slow Redis did not answer in time is not done twice",
     clusters=[mesh],
@@ -153,19 +169,29 @@ async def test_redis_stumbles_stays_away_and_comes_back_with_all_that_it(
     catches=["sends_again"],
     timeout=60.0,
     needs=["pause", "slow"],
-    python=[mesh_2.visitor],
-)  # :88
+    user_code=[mesh_2.visitor],
+)
 async def test_what_a_slow_redis_did_not_answer_in_time_is_not_done_twice(
     s: planc.Scenario,
 ) -> None:
     async with s.run(fewer_tasks, seconds=12.0) as run:  # :93
-        run.do(
-            planc.slow(planc.links_of(planc.node(mesh, "redis")), 0.1, jitter=0.05),
-        )  # :94
-        run.at(2.0, planc.pause(planc.node(mesh, "redis"), seconds=2.5))  # :95
-        run.at(7.0, planc.pause(planc.node(mesh, "redis"), seconds=2.5))  # :96
-    await s.eventually(
+        run.do(  # :94
+            planc.slow(
+                planc.links_of(planc.node(mesh, "redis")),
+                planc.quantity("100ms"),
+                jitter=planc.quantity("50ms"),
+            ),
+        )
+        run.at(  # :95
+            2.0,
+            planc.pause(planc.node(mesh, "redis"), seconds=planc.quantity("2500ms")),
+        )
+        run.at(  # :96
+            7.0,
+            planc.pause(planc.node(mesh, "redis"), seconds=planc.quantity("2500ms")),
+        )
+    await s.eventually(  # :98
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=20.0,
-    )  # :98
+    )
     await s.expect(planc.history().is_("exactly-once"))  # :100

@@ -4,55 +4,55 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "The mesh is as quick as the team was promised",
     source="plans/mesh/speed.plan",
     owner="mesh team",
     tags=["redis", "performance"],
     severity="medium",
-    version=2,
-)  # :1
+    version=3,
+)
 
 mesh_2 = planc.library("systems/mesh.py")
 
-mesh = planc.cluster(
+mesh = planc.cluster(  # :9
     "mesh",
     planc.nodes(1, mesh_2.store, name="redis"),
     planc.nodes(1, mesh_2.api, name="gate"),
     planc.nodes(4, mesh_2.agent, name="a"),
     set={"memory": "256mb", "sync": "everysec"},
-)  # :9
+)
 
-one = planc.workload(
+one = planc.workload(  # :17
     "one",
     on=mesh,
     client=mesh_2.desk,
     clients=1,
     rate=100.0,
     mix={"add": 1.0},
-)  # :17
+)
 
-ten = planc.workload(
+ten = planc.workload(  # :24
     "ten",
     on=mesh,
     client=mesh_2.desk,
     clients=10,
     rate=200.0,
     mix={"add": 1.0},
-)  # :24
+)
 
-letters = planc.workload(
+letters = planc.workload(  # :31
     "letters",
     on=mesh,
     client=mesh_2.visitor,
     clients=6,
-    think=0.075,
+    think=planc.quantity("75ms"),
     mix={"add": 1.0},
-    values=planc.sized(32768, 65536),
-)  # :31
+    values=planc.sized(planc.quantity("32KiB"), planc.quantity("64KiB")),
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :39
     PLAN,
     "a hundred tasks a second from one client, two hundred from ten",
     clusters=[mesh],
@@ -60,7 +60,7 @@ letters = planc.workload(
     catches=["naps"],
     tags=["exclusive"],
     timeout=90.0,
-)  # :39
+)
 async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
     s: planc.Scenario,
 ) -> None:
@@ -71,45 +71,45 @@ async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
     async with s.run(ten, seconds=3.0):  # :48
         pass
     s.mark("end")  # :49
-    await s.expect(
+    await s.expect(  # :51
         planc.throughput(on=one, window=planc.between_marks("one", "ten")) >= 95.0,
-    )  # :51
-    await s.expect(
+    )
+    await s.expect(  # :52
         planc.throughput(on=ten, window=planc.between_marks("ten", "end")) >= 190.0,
-    )  # :52
-    await s.expect(planc.latency("mean") < 0.1)  # :53
-    await s.expect(planc.error_rate() < 0.01)  # :54
-    await s.eventually(
+    )
+    await s.expect(planc.latency("mean") < planc.quantity("100ms"))  # :53
+    await s.expect(planc.error_rate() < planc.quantity("1%"))  # :54
+    await s.eventually(  # :55
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=5.0,
-    )  # :55
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :58
     PLAN,
     "at fifty tasks a second two agents do not fall behind",
     covers=["mesh-throughput"],
     catches=["naps"],
     timeout=60.0,
-)  # :58
+)
 async def test_at_fifty_tasks_a_second_two_agents_do_not_fall_behind(
     s: planc.Scenario,
 ) -> None:
-    mesh = await s.cluster(
+    mesh = await s.cluster(  # :62
         "mesh",
         planc.nodes(1, mesh_2.store, name="redis"),
         planc.nodes(1, mesh_2.api, name="gate"),
         planc.nodes(2, mesh_2.agent, name="a"),
         set={"sync": "everysec"},
-    )  # :62
+    )
     async with s.run(ten, seconds=15.0, rate=50.0):  # :69
         pass
     await s.expect(planc.status_of(planc.node(mesh, "gate"))["open"] < 50)  # :70
     await s.expect(planc.throughput() >= 48.0)  # :71
-    await s.expect(planc.error_rate() < 0.01)  # :72
+    await s.expect(planc.error_rate() < planc.quantity("1%"))  # :72
 
 
-@planc.scenario(
+@planc.scenario(  # :75
     PLAN,
     "memory does not grow with the tasks",
     clusters=[mesh],
@@ -118,24 +118,24 @@ async def test_at_fifty_tasks_a_second_two_agents_do_not_fall_behind(
     timeout=100.0,
     only_on=["local", "docker"],
     needs=["memory_growth"],
-    python=[mesh_2.visitor],
-)  # :75
+    user_code=[mesh_2.visitor],
+)
 async def test_memory_does_not_grow_with_the_tasks(s: planc.Scenario) -> None:
-    async with s.run(
+    async with s.run(  # :82
         letters,
         until=planc.status_of(planc.node(mesh, "gate"))["done"] > 200,
         seconds=30.0,
-    ):  # :82
+    ):
         pass
     s.mark("warm")  # :83
-    async with s.run(
+    async with s.run(  # :84
         letters,
         until=planc.status_of(planc.node(mesh, "gate"))["done"] > 800,
         seconds=60.0,
-    ):  # :84
+    ):
         pass
     s.mark("end")  # :85
-    await s.expect(
+    await s.expect(  # :87
         planc.memory_growth(
             planc.items(
                 [
@@ -148,5 +148,5 @@ async def test_memory_does_not_grow_with_the_tasks(s: planc.Scenario) -> None:
             ),
             window=planc.between_marks("warm", "end"),
         )
-        < 3145728,
-    )  # :87
+        < planc.quantity("3MiB"),
+    )

@@ -4,117 +4,117 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Agents share tasks, and each task is done",
     source="plans/mesh/tasks.plan",
     owner="mesh team",
     tags=["redis", "agents"],
     severity="high",
-    version=2,
-)  # :1
+    version=3,
+)
 
 mesh_2 = planc.library("systems/mesh.py")
 
-mesh = planc.cluster(
+mesh = planc.cluster(  # :9
     "mesh",
     planc.nodes(1, mesh_2.store, name="redis"),
     planc.nodes(1, mesh_2.api, name="gate"),
     planc.nodes(3, mesh_2.agent, name="a"),
-)  # :9
+)
 
-tasks = planc.workload(
+tasks = planc.workload(  # :15
     "tasks",
     on=mesh,
     client=mesh_2.visitor,
     clients=4,
-    think=0.025,
+    think=planc.quantity("25ms"),
     mix={"add": 1.0},
-)  # :15
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :22
     PLAN,
     "a task is taken, done and answered",
     covers=["mesh-task"],
     catches=["begins_with_the_next"],
     timeout=60.0,
     needs=["start"],
-)  # :22
+)
 async def test_a_task_is_taken_done_and_answered(s: planc.Scenario) -> None:
-    late = await s.cluster(
+    late = await s.cluster(  # :26
         "late",
         planc.nodes(1, mesh_2.store, name="redis"),
         planc.nodes(1, mesh_2.api, name="gate"),
         planc.nodes(1, mesh_2.agent, name="a", spare=True),
-    )  # :26
+    )
     id_ = await s.call(mesh_2.desk, "submit", {"do": "echo", "value": "hello"})  # :32
     await s.do(planc.start(planc.node(late, "a")))  # :33
-    await s.eventually(
+    await s.eventually(  # :34
         planc.status_of(planc.node(late, "gate")) == {"open": 0, "done": 1, "dead": 0},
         within=5.0,
-    )  # :34
+    )
     results = await s.call(mesh_2.desk, "results")  # :35
-    await s.expect(
+    await s.expect(  # :36
         results
         == planc.items(
             [planc.record({"id": id_, "value": "hello", "agent": "a"})],
         ),
-    )  # :36
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :39
     PLAN,
     "three agents share the tasks, and none does another's",
     clusters=[mesh],
     covers=["mesh-groups"],
     catches=["each_for_itself"],
     timeout=60.0,
-    python=[mesh_2.visitor],
-)  # :39
+    user_code=[mesh_2.visitor],
+)
 async def test_three_agents_share_the_tasks_and_none_does_another_s(
     s: planc.Scenario,
 ) -> None:
     async with s.run(tasks, seconds=4.0):  # :44
         pass
-    await s.eventually(
+    await s.eventually(  # :45
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=10.0,
-    )  # :45
+    )
     await s.expect(planc.history().is_("exactly-once"))  # :47
-    await s.eventually(
+    await s.eventually(  # :48
         planc.answers(
             planc.do_call(mesh_2.desk, "agents"),
             planc.var("value")["a1"] + planc.var("value")["a2"] + planc.var("value")["a3"] == planc.status_of(planc.node(mesh, "gate"))["done"],
         ),
         within=2.0,
-    )  # :48  # fmt: skip
+    )  # fmt: skip
     taken = await s.call(mesh_2.desk, "agents")  # :49
     await s.expect(planc.min_(taken["a1"], taken["a2"], taken["a3"]) > 20)  # :50
 
 
-@planc.scenario(
+@planc.scenario(  # :53
     PLAN,
     "a task that fails three times is a dead letter with its reason",
     clusters=[mesh],
     covers=["mesh-dead-letter"],
     catches=["never_gives_up"],
     timeout=60.0,
-)  # :53
+)
 async def test_a_task_that_fails_three_times_is_a_dead_letter_with_its(
     s: planc.Scenario,
 ) -> None:
     id_ = await s.call(mesh_2.desk, "submit", {"do": "fly", "value": "home"})  # :58
     await s.call(mesh_2.desk, "submit", {"do": "echo", "value": "hello"})  # :59
-    await s.eventually(
+    await s.eventually(  # :60
         planc.status_of(planc.node(mesh, "gate")) == {"open": 0, "done": 1, "dead": 1},
         within=10.0,
-    )  # :60
+    )
     letters = await s.call(mesh_2.desk, "letters")  # :61
     await s.expect(letters[0]["id"] == id_)  # :62
     await s.expect(letters[0]["reason"] == "cannot fly home")  # :63
 
 
-@planc.scenario(
+@planc.scenario(  # :66
     PLAN,
     "an agent that is told to leave finishes what it has begun",
     clusters=[mesh],
@@ -122,27 +122,27 @@ async def test_a_task_that_fails_three_times_is_a_dead_letter_with_its(
     catches=["drops_its_work"],
     timeout=60.0,
     needs=["stop"],
-)  # :66
+)
 async def test_an_agent_that_is_told_to_leave_finishes_what_it_has_begun(
     s: planc.Scenario,
 ) -> None:
-    await s.call(
+    await s.call(  # :71
         mesh_2.desk,
         "submit",
         {"do": "echo", "value": "slow", "ms": 800},
-    )  # :71
-    await s.call(
+    )
+    await s.call(  # :72
         mesh_2.desk,
         "submit",
         {"do": "echo", "value": "slow", "ms": 800},
-    )  # :72
-    await s.call(
+    )
+    await s.call(  # :73
         mesh_2.desk,
         "submit",
         {"do": "echo", "value": "slow", "ms": 800},
-    )  # :73
-    await s.wait(0.3)  # :74
-    await s.do(
+    )
+    await s.wait(planc.quantity("300ms"))  # :74
+    await s.do(  # :75
         planc.stop(
             planc.group(
                 planc.node(mesh, "a1"),
@@ -150,7 +150,7 @@ async def test_an_agent_that_is_told_to_leave_finishes_what_it_has_begun(
                 planc.node(mesh, "a3"),
             ),
         ),
-    )  # :75
-    await s.expect(
+    )
+    await s.expect(  # :76
         planc.status_of(planc.node(mesh, "gate")) == {"open": 0, "done": 3, "dead": 0},
-    )  # :76
+    )

@@ -4,33 +4,33 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Whoever asks gets an answer, and all that were given are counted",
     source="plans/models/answers.plan",
     owner="models team",
     tags=["models", "metrics"],
     severity="high",
-    version=2,
-)  # :1
+    version=3,
+)
 
 models = planc.library("systems/models.py")
 
-farm = planc.cluster(
+farm = planc.cluster(  # :9
     "farm",
     planc.nodes(3, models.worker, name="w"),
     planc.nodes(1, models.coordinator, name="head"),
-)  # :9
+)
 
-askers = planc.workload(
+askers = planc.workload(  # :14
     "askers",
     on=farm,
     client=models.reader,
     clients=4,
-    think=0.05,
-)  # :14
+    think=planc.quantity("50ms"),
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :20
     PLAN,
     "a worker dies, and its models go on answering",
     clusters=[farm],
@@ -38,25 +38,25 @@ askers = planc.workload(
     catches=["asks_once"],
     timeout=60.0,
     needs=["crash"],
-    python=["texts:poem"],
-)  # :20
+    user_code=["texts:poem"],
+)
 async def test_a_worker_dies_and_its_models_go_on_answering(s: planc.Scenario) -> None:
     poem = await s.python("texts:poem", 1000)  # :25
     await s.call(models.library, "store", "poems", poem)  # :26
-    await s.wait_until(
+    await s.wait_until(  # :27
         planc.answers(
             planc.do_call(models.library, "look", "poems"),
             planc.var("value")["copies"] == 2,
         ),
         within=5.0,
-    )  # :27
+    )
     async with s.run(askers, seconds=6.0) as run:  # :28
         run.at(2.0, planc.crash(planc.node(farm, "w1"), seconds=2.0))  # :29
         run.at(4.0, planc.crash(planc.node(farm, "w2"), seconds=2.0))  # :30
     await s.expect(planc.error_rate() == 0.0)  # :32
 
 
-@planc.scenario(
+@planc.scenario(  # :35
     PLAN,
     "the metrics say what the clients saw",
     clusters=[farm],
@@ -64,59 +64,59 @@ async def test_a_worker_dies_and_its_models_go_on_answering(s: planc.Scenario) -
     catches=["counts_attempts"],
     timeout=60.0,
     needs=["crash"],
-    python=["texts:poem", "counted:outcomes"],
-)  # :35
+    user_code=["counted:outcomes", "texts:poem"],
+)
 async def test_the_metrics_say_what_the_clients_saw(s: planc.Scenario) -> None:
     poem = await s.python("texts:poem", 1000)  # :40
     await s.call(models.library, "store", "poems", poem)  # :41
-    await s.wait_until(
+    await s.wait_until(  # :42
         planc.answers(
             planc.do_call(models.library, "look", "poems"),
             planc.var("value")["copies"] == 2,
         ),
         within=5.0,
-    )  # :42
+    )
     async with s.run(askers, seconds=4.0) as run:  # :43
         run.at(1.0, planc.crash(planc.node(farm, "w1"), seconds=1.0))  # :44
         run.at(3.0, planc.crash(planc.node(farm, "w2"), seconds=1.0))  # :45
     seen = await s.python("counted:outcomes", planc.history())  # :47
     await s.expect(planc.both(seen["ok"] > 100, seen["unknown"] == 0))  # :48
-    await s.expect(
+    await s.expect(  # :49
         planc.metric(planc.node(farm, "head"), "answers_total") == seen["ok"],
-    )  # :49
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :52
     PLAN,
     "settings change under load, and no question is lost",
     clusters=[farm],
     covers=["cfg-reload"],
     catches=["begins_anew"],
     timeout=60.0,
-    python=["texts:poem"],
-)  # :52
+    user_code=["texts:poem"],
+)
 async def test_settings_change_under_load_and_no_question_is_lost(
     s: planc.Scenario,
 ) -> None:
     poem = await s.python("texts:poem", 1000)  # :57
     await s.call(models.library, "store", "poems", poem)  # :58
-    await s.wait_until(
+    await s.wait_until(  # :59
         planc.answers(
             planc.do_call(models.library, "look", "poems"),
             planc.var("value")["copies"] == 2,
         ),
         within=5.0,
-    )  # :59
+    )
     async with s.run(askers, seconds=6.0) as run:  # :60
         run.at(2.0, planc.do_call(models.library, "configure", {"copies": 3}))  # :61
-        run.at(
+        run.at(  # :62
             4.0,
             planc.do_call(models.library, "configure", {"copies": 3, "patience": 0.5}),
-        )  # :62
+        )
     await s.expect(planc.error_rate() == 0.0)  # :64
-    await s.expect(
+    await s.expect(  # :65
         planc.answers(
             planc.do_call(models.library, "look", "poems"),
             planc.var("value")["copies"] == 3,
         ),
-    )  # :65
+    )

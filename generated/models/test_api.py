@@ -4,24 +4,24 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "What is there to be used works for everybody",
     source="plans/models/api.plan",
     owner="models team",
     tags=["models", "api"],
     severity="medium",
-    version=2,
-)  # :1
+    version=3,
+)
 
 models = planc.library("systems/models.py")
 
-farm = planc.cluster(
+farm = planc.cluster(  # :9
     "farm",
     planc.nodes(2, models.worker, name="w"),
     planc.nodes(1, models.coordinator, name="head"),
-)  # :9
+)
 
-settings = planc.let(
+settings = planc.let(  # :14
     "settings",
     {
         "type": "object",
@@ -33,17 +33,17 @@ settings = planc.let(
         },
         "additionalProperties": False,
     },
-)  # :14
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :25
     PLAN,
     "settings that make no sense are refused in plain words, and change nothing",
     clusters=[farm],
     covers=["cfg-validate"],
     catches=["takes_any_settings"],
     timeout=60.0,
-)  # :25
+)
 async def test_settings_that_make_no_sense_are_refused_in_plain_words_and(
     s: planc.Scenario,
 ) -> None:
@@ -53,62 +53,62 @@ async def test_settings_that_make_no_sense_are_refused_in_plain_words_and(
     await s.call(models.library, "configure", {"copies": 1})  # :33
     async for trial in s.generated("wanted", 200, unlike=settings):  # :34
         async with trial as wanted:
-            reply = await s.http(
+            reply = await s.http(  # :35
                 "PUT",
                 planc.text(planc.url(planc.node(farm, "head"), "api"), "/v2/settings"),
                 json=wanted,
-            )  # :35
+            )
             await s.expect(reply["status"] == 422)  # :36
-            await s.expect(
+            await s.expect(  # :37
                 planc.matches(reply["json"]["error"], "(?s)^.+: [A-Z]"),
-            )  # :37
-            await s.expect(
+            )
+            await s.expect(  # :38
                 planc.negate(planc.matches(reply["text"], "pydantic|Traceback")),
-            )  # :38
-    await s.expect(
+            )
+    await s.expect(  # :40
         planc.answers(
             planc.do_call(models.library, "settings"),
             planc.var("value")["copies"] == 1,
         ),
-    )  # :40
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :43
     PLAN,
     "who knows the first version only is served by the second",
     clusters=[farm],
     covers=["api-compat"],
     catches=["renames_for_all"],
     timeout=30.0,
-    python=["texts:poem"],
-)  # :43
+    user_code=["texts:poem"],
+)
 async def test_who_knows_the_first_version_only_is_served_by_the_second(
     s: planc.Scenario,
 ) -> None:
     poem = await s.python("texts:poem", 1000)  # :48
     await s.call(models.library, "store", "poems", poem)  # :49
-    await s.wait_until(
+    await s.wait_until(  # :50
         planc.answers(
             planc.do_call(models.library, "look", "poems"),
             planc.var("value")["copies"] == 2,
         ),
         within=5.0,
-    )  # :50
-    await s.expect(
+    )
+    await s.expect(  # :51
         planc.answers(
             planc.do_call(models.old_reader, "size", "poems"),
             planc.var("value") == planc.len_(poem),
         ),
-    )  # :51
-    await s.expect(
+    )
+    await s.expect(  # :52
         planc.answers(
             planc.do_call(models.old_reader, "count", "poems", "midnight"),
             planc.var("value") == 84,
         ),
-    )  # :52
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :55
     PLAN,
     "somebody asks a model on its page",
     clusters=[farm],
@@ -116,21 +116,21 @@ async def test_who_knows_the_first_version_only_is_served_by_the_second(
     catches=["stale_page"],
     timeout=60.0,
     only_on=["local"],
-    python=["texts:poem", "browser:asks"],
-)  # :55
+    user_code=["browser:asks", "texts:poem"],
+)
 async def test_somebody_asks_a_model_on_its_page(s: planc.Scenario) -> None:
     poem = await s.python("texts:poem", 1000)  # :61
     await s.call(models.library, "store", "poems", poem)  # :62
-    await s.wait_until(
+    await s.wait_until(  # :63
         planc.answers(
             planc.do_call(models.library, "look", "poems"),
             planc.var("value")["copies"] == 2,
         ),
         within=5.0,
-    )  # :63
-    shown = await s.python(
+    )
+    shown = await s.python(  # :64
         "browser:asks",
         planc.url(planc.node(farm, "head"), "api"),
         "midnight",
-    )  # :64
+    )
     await s.expect(shown == "midnight: 84 times")  # :65

@@ -4,25 +4,25 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Each model has two copies, whatever happens to workers",
     source="plans/models/copies.plan",
     owner="models team",
     tags=["models", "replication"],
     severity="high",
-    version=2,
-)  # :1
+    version=3,
+)
 
 models = planc.library("systems/models.py")
 
-farm = planc.cluster(
+farm = planc.cluster(  # :9
     "farm",
     planc.nodes(2, models.worker, name="w"),
     planc.nodes(1, models.coordinator, name="head"),
-)  # :9
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :14
     PLAN,
     "a copy goes on where a crash has interrupted it",
     clusters=[farm],
@@ -30,38 +30,38 @@ farm = planc.cluster(
     catches=["starts_over"],
     timeout=60.0,
     needs=["crash", "limit"],
-    python=["texts:poem"],
-)  # :14
+    user_code=["texts:poem"],
+)
 async def test_a_copy_goes_on_where_a_crash_has_interrupted_it(
     s: planc.Scenario,
 ) -> None:
     poem = await s.python("texts:poem", 100000)  # :19
-    await s.do(
+    await s.do(  # :20
         planc.limit(
             planc.links_of(planc.group(planc.node(farm, "w1"), planc.node(farm, "w2"))),
-            2000000.0,
+            planc.quantity("2Mbit/s"),
         ),
-    )  # :20
-    await s.do(
+    )
+    await s.do(  # :21
         planc.together(
             planc.do_call(models.library, "store", "raven", poem),  # :22
             planc.do_wait(1.0),  # :23
         ),
-    )  # :21
+    )
     await s.do(planc.crash(planc.node(farm, "w1"), seconds=1.0))  # :25
-    await s.eventually(
+    await s.eventually(  # :26
         planc.answers(
             planc.do_call(models.library, "look", "raven"),
             planc.var("value")["copies"] == 2,
         ),
         within=20.0,
-    )  # :26
-    await s.expect(
+    )
+    await s.expect(  # :27
         planc.status_of(planc.node(farm, "head"))["sent"] < 2.2 * planc.len_(poem),
-    )  # :27
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :30
     PLAN,
     "after a power cut a copy is whole again",
     clusters=[farm],
@@ -69,30 +69,30 @@ async def test_a_copy_goes_on_where_a_crash_has_interrupted_it(
     catches=["trusts_its_memory"],
     timeout=60.0,
     needs=["limit", "lose_unsynced"],
-    python=["texts:poem"],
-)  # :30
+    user_code=["texts:poem"],
+)
 async def test_after_a_power_cut_a_copy_is_whole_again(s: planc.Scenario) -> None:
     poem = await s.python("texts:poem", 100000)  # :35
     model = await s.call(models.library, "store", "raven", poem)  # :36
-    await s.do(
+    await s.do(  # :37
         planc.limit(
             planc.links_of(planc.group(planc.node(farm, "w1"), planc.node(farm, "w2"))),
-            2000000.0,
+            planc.quantity("2Mbit/s"),
         ),
-    )  # :37
+    )
     await s.wait(1.0)  # :38
     await s.do(planc.lose_unsynced(planc.node(farm, "w1"), seconds=1.0))  # :39
-    await s.eventually(
+    await s.eventually(  # :40
         planc.answers(
             planc.do_call(models.library, "look", "raven"),
             planc.var("value")["copies"] == 2,
         ),
         within=20.0,
-    )  # :40
-    for one in await s.each(
+    )
+    for one in await s.each(  # :41
         planc.items([planc.node(farm, "w1"), planc.node(farm, "w2")]),
-    ):  # :41
-        await s.expect(
+    ):
+        await s.expect(  # :42
             planc.answers(
                 planc.do_http(
                     "GET",
@@ -100,47 +100,54 @@ async def test_after_a_power_cut_a_copy_is_whole_again(s: planc.Scenario) -> Non
                 ),
                 planc.var("json")["sha256"] == model["sha256"],
             ),
-        )  # :42
+        )
 
 
-@planc.scenario(
+@planc.scenario(  # :46
     PLAN,
     "models go where there is room, and those of a lost worker to others",
     covers=["mod-placement"],
     catches=["blind", "counts_the_dead"],
     timeout=60.0,
     needs=["crash"],
-    python=["texts:poem"],
-)  # :46
+    user_code=["texts:poem"],
+)
 async def test_models_go_where_there_is_room_and_those_of_a_lost_worker_to(
     s: planc.Scenario,
 ) -> None:
-    farm = await s.cluster(
+    farm = await s.cluster(  # :50
         "farm",
         planc.nodes(4, models.worker, name="w"),
         planc.nodes(1, models.coordinator, name="head"),
-        set={"room": [100000, 200000, 300000, 400000]},
-    )  # :50
+        set={
+            "room": [
+                planc.quantity("100KB"),
+                planc.quantity("200KB"),
+                planc.quantity("300KB"),
+                planc.quantity("400KB"),
+            ],
+        },
+    )
     poem = await s.python("texts:poem", 13000)  # :56
     for name in await s.each(["raven", "lenore", "bells"]):  # :57
         await s.call(models.library, "store", name, poem)  # :58
-        await s.eventually(
+        await s.eventually(  # :59
             planc.answers(
                 planc.do_call(models.library, "look", name),
                 planc.var("value")["copies"] == 2,
             ),
             within=5.0,
-        )  # :59
+        )
     await s.do(planc.crash(planc.node(farm, "w4"), seconds=planc.for_good()))  # :61
-    await s.wait_until(
+    await s.wait_until(  # :62
         planc.status_of(planc.node(farm, "head"))["alive"] == 3,
         within=5.0,
-    )  # :62
+    )
     for name in await s.each(["raven", "lenore", "bells"]):  # :63
-        await s.eventually(
+        await s.eventually(  # :64
             planc.answers(
                 planc.do_call(models.library, "look", name),
                 planc.var("value")["copies"] == 2,
             ),
             within=10.0,
-        )  # :64
+        )

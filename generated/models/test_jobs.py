@@ -4,25 +4,25 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Who has handed in a job can go home",
     source="plans/models/jobs.plan",
     owner="models team",
     tags=["models", "jobs"],
     severity="high",
-    version=2,
-)  # :1
+    version=3,
+)
 
 models = planc.library("systems/models.py")
 
-farm = planc.cluster(
+farm = planc.cluster(  # :9
     "farm",
     planc.nodes(3, models.worker, name="w"),
     planc.nodes(1, models.coordinator, name="head"),
-)  # :9
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :14
     PLAN,
     "a job goes on after its coordinator has crashed, and no step is done twice",
     clusters=[farm],
@@ -30,46 +30,48 @@ farm = planc.cluster(
     catches=["forgets_jobs", "does_steps_again"],
     timeout=60.0,
     needs=["crash"],
-)  # :14
+)
 async def test_a_job_goes_on_after_its_coordinator_has_crashed_and_no_step(
     s: planc.Scenario,
 ) -> None:
     pass_ = await s.call(models.office, "login", "ann")  # :19
-    job = await s.call(
+    job = await s.call(  # :20
         models.office,
         "submit",
         pass_,
         ["fetch", "train", "test", "publish"],
-    )  # :20
-    await s.wait_until(
+    )
+    await s.wait_until(  # :21
         planc.answers(
             planc.do_call(models.office, "look", pass_, job),
             planc.var("value")["done"] == 1,
         ),
         within=5.0,
-    )  # :21
-    await s.do(planc.crash(planc.node(farm, "head"), seconds=0.5))  # :22
-    await s.eventually(
+    )
+    await s.do(  # :22
+        planc.crash(planc.node(farm, "head"), seconds=planc.quantity("500ms")),
+    )
+    await s.eventually(  # :23
         planc.answers(
             planc.do_call(models.office, "look", pass_, job),
             planc.var("value")["state"] == "done",
         ),
         within=10.0,
-    )  # :23
-    for one in await s.each(
+    )
+    for one in await s.each(  # :24
         planc.items(
             [planc.node(farm, "w1"), planc.node(farm, "w2"), planc.node(farm, "w3")],
         ),
-    ):  # :24
-        await s.expect(
+    ):
+        await s.expect(  # :25
             planc.answers(
                 planc.do_http("GET", planc.text(planc.url(one, "work"), "/steps")),
                 planc.negate(planc.matches(planc.var("text"), ":[2-9]")),
             ),
-        )  # :25
+        )
 
 
-@planc.scenario(
+@planc.scenario(  # :29
     PLAN,
     "somebody logs in, hands in a job, watches it, and comes back after a crash",
     clusters=[farm],
@@ -77,8 +79,8 @@ async def test_a_job_goes_on_after_its_coordinator_has_crashed_and_no_step(
     catches=["forgets_who_came", "forgets_jobs"],
     timeout=60.0,
     needs=["crash"],
-    python=["texts:poem"],
-)  # :29
+    user_code=["texts:poem"],
+)
 async def test_somebody_logs_in_hands_in_a_job_watches_it_and_comes_back(
     s: planc.Scenario,
 ) -> None:
@@ -86,30 +88,30 @@ async def test_somebody_logs_in_hands_in_a_job_watches_it_and_comes_back(
     await s.call(models.library, "store", "poems", poem)  # :35
     pass_ = await s.call(models.office, "login", "ann")  # :36
     job = await s.call(models.office, "submit", pass_, ["fetch", "train"])  # :37
-    await s.eventually(
+    await s.eventually(  # :38
         planc.answers(
             planc.do_call(models.office, "look", pass_, job),
             planc.var("value")["state"] == "running",
         ),
         within=5.0,
-    )  # :38
-    await s.do(
+    )
+    await s.do(  # :39
         planc.crash(
             planc.group(planc.node(farm, "head"), planc.node(farm, "w1")),
-            seconds=0.5,
+            seconds=planc.quantity("500ms"),
         ),
-    )  # :39
-    await s.eventually(
+    )
+    await s.eventually(  # :40
         planc.answers(
             planc.do_call(models.office, "look", pass_, job),
             planc.var("value")["state"] == "done",
         ),
         within=10.0,
-    )  # :40
-    await s.eventually(
+    )
+    await s.eventually(  # :41
         planc.answers(
             planc.do_call(models.library, "answer", "poems", "midnight"),
             planc.var("value") == 84,
         ),
         within=5.0,
-    )  # :41
+    )

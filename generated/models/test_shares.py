@@ -4,24 +4,24 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Features are divided among workers, and few of them move when one joins",
     source="plans/models/shares.plan",
     owner="models team",
     tags=["models", "shards"],
     severity="medium",
-    version=2,
-)  # :1
+    version=3,
+)
 
 models = planc.library("systems/models.py")
 
-farm = planc.cluster(
+farm = planc.cluster(  # :9
     "farm",
     planc.nodes(4, models.worker, name="w"),
     planc.nodes(1, models.coordinator, name="head"),
-)  # :9
+)
 
-writers = planc.workload(
+writers = planc.workload(  # :14
     "writers",
     on=farm,
     client=models.features,
@@ -29,9 +29,9 @@ writers = planc.workload(
     mix={"write": 1.0},
     keys=planc.keys(100, "sequential"),
     operations=100,
-)  # :14
+)
 
-readers = planc.workload(
+readers = planc.workload(  # :22
     "readers",
     on=farm,
     client=models.features,
@@ -39,10 +39,10 @@ readers = planc.workload(
     mix={"read": 1.0},
     keys=planc.keys(100, "sequential"),
     operations=100,
-)  # :22
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :30
     PLAN,
     planc.text(
         "by ",
@@ -54,39 +54,42 @@ readers = planc.workload(
     catches=["hash_modulo", "ranges_anew"],
     timeout=60.0,
     units={"most": "ratio"},
-)  # :30
-@planc.cases(["way", "most"], [("hash", 0.4), ("range", 0.25)])  # :30
+)
+@planc.cases(  # :30
+    ["way", "most"],
+    [("hash", planc.quantity("40%")), ("range", planc.quantity("25%"))],
+)
 async def test_by_a_fourth_worker_takes_over_its_share_and_no_more(
     s: planc.Scenario,
     way: planc.Expr,
     most: planc.Expr,
 ) -> None:
     await s.call(models.library, "configure", planc.record({"shares": way}))  # :39
-    await s.call(
+    await s.call(  # :40
         models.library,
         "join",
         planc.url(planc.node(farm, "w1"), "work"),
-    )  # :40
+    )
     async with s.run(writers):  # :41
         pass
-    await s.call(
+    await s.call(  # :42
         models.library,
         "join",
         planc.url(planc.node(farm, "w2"), "work"),
-    )  # :42
-    await s.call(
+    )
+    await s.call(  # :43
         models.library,
         "join",
         planc.url(planc.node(farm, "w3"), "work"),
-    )  # :43
-    joined = await s.call(
+    )
+    joined = await s.call(  # :44
         models.library,
         "join",
         planc.url(planc.node(farm, "w4"), "work"),
-    )  # :44
-    await s.expect(
+    )
+    await s.expect(  # :45
         planc.both(joined["moved"] > 0, joined["moved"] <= most * 100),
-    )  # :45
+    )
     async with s.run(readers):  # :46
         pass
     await s.expect(planc.no_acknowledged_write_is_lost())  # :47

@@ -4,31 +4,31 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Mosquitto keeps retained messages",
     source="plans/mosquitto/retained.plan",
     owner="messaging team",
     tags=["queue", "disk"],
     severity="high",
     about="It saves after it has answered: what it keeps through a crash is what it had a moment for.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 mosquitto = planc.library("systems/mosquitto.py")
 
 broker = planc.cluster("broker", planc.nodes(1, mosquitto.mosquitto))  # :10
 
-sensors = planc.workload(
+sensors = planc.workload(  # :14
     "sensors",
     on=broker,
     client=mosquitto.retained,
     clients=4,
-    think=0.1,
+    think=planc.quantity("100ms"),
     keys=planc.keys(3, "uniform"),
-)  # :14
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :21
     PLAN,
     "retained messages outlive a reload and a crash",
     clusters=[broker],
@@ -36,14 +36,14 @@ sensors = planc.workload(
     timeout=40.0,
     only_on=["local"],
     needs=["crash", "signal"],
-)  # :21
+)
 async def test_retained_messages_outlive_a_reload_and_a_crash(
     s: planc.Scenario,
 ) -> None:
     async with s.run(sensors, seconds=4.0) as run:  # :26
         run.at(2.0, planc.inject("signal", planc.node(broker, "n1"), "HUP"))  # :27
     async with s.over(1.0) as run:  # :29
-        run.at(0.5, planc.crash(planc.node(broker, "n1")))  # :30
+        run.at(planc.quantity("500ms"), planc.crash(planc.node(broker, "n1")))  # :30
     await s.wait_until(planc.is_ready(planc.node(broker, "n1")), within=5.0)  # :32
     await s.expect(planc.history().is_("linearizable"))  # :34
     await s.expect(planc.no_acknowledged_write_is_lost())  # :35

@@ -4,31 +4,31 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "What JetStream acknowledged is in the stream, whoever is out of reach",
     source="plans/nats/network.plan",
     owner="messaging team",
     tags=["nats", "messages", "network"],
     severity="critical",
     about="The leader is cut off or asleep while messages come in; clients go on to reach it, and must not be told a lie.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 nats = planc.library("systems/nats.py")
 
 bus = planc.cluster("bus", planc.nodes(3, nats.nats))  # :10
 
-shop = planc.workload(
+shop = planc.workload(  # :14
     "shop",
     on=bus,
     client=nats.orders,
     clients=6,
-    think=0.1,
+    think=planc.quantity("100ms"),
     mix={"add": 1.0},
-)  # :14
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :21
     PLAN,
     "the leader is cut off from the others",
     clusters=[bus],
@@ -37,22 +37,22 @@ shop = planc.workload(
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["partition"],
-    python=[nats.orders],
-)  # :21
+    user_code=[nats.orders],
+)
 async def test_the_leader_is_cut_off_from_the_others(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)  # :27
     await s.call(nats.orders, "create", on=bus)  # :28
     async with s.run(shop, seconds=14.0) as run:  # :29
-        run.at(
+        run.at(  # :30
             2.0,
             planc.partition(planc.leader(bus), planc.others(), seconds=6.0),
-        )  # :30
+        )
     await s.eventually(planc.count(planc.leaders(bus)) == 1, within=15.0)  # :33
     await s.expect(planc.throughput() > 5.0)  # :34
     await s.expect(planc.no_acknowledged_write_is_lost())  # :35
 
 
-@planc.scenario(
+@planc.scenario(  # :38
     PLAN,
     "the leader sleeps, and wakes up when another one leads",
     clusters=[bus],
@@ -61,8 +61,8 @@ async def test_the_leader_is_cut_off_from_the_others(s: planc.Scenario) -> None:
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["pause"],
-    python=[nats.orders],
-)  # :38
+    user_code=[nats.orders],
+)
 async def test_the_leader_sleeps_and_wakes_up_when_another_one_leads(
     s: planc.Scenario,
 ) -> None:

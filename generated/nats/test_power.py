@@ -4,31 +4,31 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "What JetStream acknowledged survives a power cut",
     source="plans/nats/power.plan",
     owner="messaging team",
     tags=["nats", "messages", "disk"],
     severity="critical",
     about="All three servers lose what they had not synced. Only a server that syncs before it acknowledges keeps its word.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 nats = planc.library("systems/nats.py")
 
 bus = planc.cluster("bus", planc.nodes(3, nats.nats))  # :10
 
-shop = planc.workload(
+shop = planc.workload(  # :14
     "shop",
     on=bus,
     client=nats.orders,
     clients=6,
-    think=0.1,
+    think=planc.quantity("100ms"),
     mix={"add": 1.0},
-)  # :14
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :21
     PLAN,
     "the power fails at all servers at once",
     clusters=[bus],
@@ -37,8 +37,8 @@ shop = planc.workload(
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["lose_unsynced"],
-    python=[nats.orders],
-)  # :21
+    user_code=[nats.orders],
+)
 async def test_the_power_fails_at_all_servers_at_once(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)  # :27
     await s.call(nats.orders, "create", on=bus)  # :28

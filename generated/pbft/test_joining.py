@@ -4,35 +4,35 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Who joins late learns the truth, and a liar gains nothing by it",
     source="plans/pbft/joining.plan",
     owner="ledger team",
     tags=["byzantine"],
     severity="high",
-    version=2,
-)  # :1
+    version=3,
+)
 
 pbft = planc.library("systems/pbft.py")
 
-ledger = planc.cluster(
+ledger = planc.cluster(  # :9
     "ledger",
     planc.nodes(3, pbft.replica),
     planc.nodes(1, pbft.replica, spare=True),
-)  # :9
+)
 
-entries = planc.workload(
+entries = planc.workload(  # :14
     "entries",
     on=ledger,
     client=pbft.registers,
     clients=4,
-    think=0.1,
+    think=planc.quantity("100ms"),
     mix={"read": 0.5, "write": 0.5},
     keys=planc.keys(5, "uniform"),
-)  # :14
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :22
     PLAN,
     "a replica that joins late is not fooled about what it missed",
     clusters=[ledger],
@@ -40,8 +40,8 @@ entries = planc.workload(
     catches=["believes_anybody"],
     timeout=60.0,
     needs=["lie", "start"],
-    python=[pbft.registers],
-)  # :22
+    user_code=[pbft.registers],
+)
 async def test_a_replica_that_joins_late_is_not_fooled_about_what_it_missed(
     s: planc.Scenario,
 ) -> None:
@@ -49,22 +49,22 @@ async def test_a_replica_that_joins_late_is_not_fooled_about_what_it_missed(
         pass
     await s.do(planc.lie(planc.node(ledger, "n2")))  # :28
     await s.do(planc.start(planc.node(ledger, "n4")))  # :29
-    await s.eventually(
+    await s.eventually(  # :30
         planc.status_of(
             planc.node(ledger, "n4"),
         )["decided"]
         == planc.status_of(planc.node(ledger, "n1"))["decided"],
         within=5.0,
-    )  # :30
-    await s.expect(
+    )
+    await s.expect(  # :31
         planc.status_of(
             planc.node(ledger, "n4"),
         )["data"]
         == planc.status_of(planc.node(ledger, "n1"))["data"],
-    )  # :31
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :34
     PLAN,
     "a liar that joins late has no primary replaced, and no other convicted",
     clusters=[ledger],
@@ -72,21 +72,21 @@ async def test_a_replica_that_joins_late_is_not_fooled_about_what_it_missed(
     catches=["easily_led", "believes_accusers"],
     timeout=60.0,
     needs=["lie", "start"],
-    python=[pbft.registers],
-)  # :34
+    user_code=[pbft.registers],
+)
 async def test_a_liar_that_joins_late_has_no_primary_replaced_and_no_other(
     s: planc.Scenario,
 ) -> None:
     async with s.run(entries, seconds=6.0) as run:  # :39
-        run.at(
+        run.at(  # :40
             1.0,
             planc.start(planc.node(ledger, "n4")),  # :41
-            planc.do_wait_until(
+            planc.do_wait_until(  # :42
                 planc.status_of(planc.node(ledger, "n4"))["ok"],
                 within=20.0,
-            ),  # :42
+            ),
             planc.lie(planc.node(ledger, "n4"), seconds=3.0),  # :43
-        )  # :40
+        )
     await s.expect(planc.history().is_("linearizable"))  # :47
     await s.expect(planc.status_of(planc.node(ledger, "n1"))["term"] == 0)  # :48
     await s.expect(planc.status_of(planc.node(ledger, "n1"))["culprits"] == [])  # :49

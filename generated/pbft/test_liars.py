@@ -4,14 +4,14 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "One liar in four changes nothing, two in seven neither",
     source="plans/pbft/liars.plan",
     owner="ledger team",
     tags=["byzantine"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 pbft = planc.library("systems/pbft.py")
 
@@ -19,28 +19,28 @@ ledger = planc.cluster("ledger", planc.nodes(4, pbft.replica))  # :9
 
 large = planc.cluster("large", planc.nodes(7, pbft.replica))  # :13
 
-entries = planc.workload(
+entries = planc.workload(  # :17
     "entries",
     on=ledger,
     client=pbft.registers,
     clients=4,
-    think=0.1,
+    think=planc.quantity("100ms"),
     mix={"read": 0.5, "write": 0.5},
     keys=planc.keys(5, "uniform"),
-)  # :17
+)
 
-many_entries = planc.workload(
+many_entries = planc.workload(  # :25
     "many_entries",
     on=large,
     client=pbft.registers_of_seven,
     clients=8,
-    think=0.2,
+    think=planc.quantity("200ms"),
     mix={"read": 0.5, "write": 0.5},
     keys=planc.keys(5, "uniform"),
-)  # :25
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :33
     PLAN,
     "a primary that puts words into its clients' mouths is not followed",
     clusters=[ledger],
@@ -48,8 +48,8 @@ many_entries = planc.workload(
     catches=["believes_the_primary"],
     timeout=60.0,
     needs=["lie"],
-    python=[pbft.registers],
-)  # :33
+    user_code=[pbft.registers],
+)
 async def test_a_primary_that_puts_words_into_its_clients_mouths_is_not(
     s: planc.Scenario,
 ) -> None:
@@ -58,15 +58,15 @@ async def test_a_primary_that_puts_words_into_its_clients_mouths_is_not(
     await s.expect(planc.history().is_("linearizable"))  # :42
     await s.expect(planc.recovery() < 2.0)  # :43
     await s.expect(planc.leader(ledger)["name"] != "n1")  # :44
-    await s.expect(
+    await s.expect(  # :45
         planc.answers(
             planc.do_call(pbft.registers, "read", "forged"),
             planc.both(planc.var("outcome") == "ok", planc.var("value") == None),
         ),
-    )  # :45
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :48
     PLAN,
     "a primary that proposes again what is done has nothing done twice",
     clusters=[ledger],
@@ -74,8 +74,8 @@ async def test_a_primary_that_puts_words_into_its_clients_mouths_is_not(
     catches=["repeats"],
     timeout=60.0,
     needs=["replay"],
-    python=[pbft.registers],
-)  # :48
+    user_code=[pbft.registers],
+)
 async def test_a_primary_that_proposes_again_what_is_done_has_nothing_done(
     s: planc.Scenario,
 ) -> None:
@@ -84,18 +84,18 @@ async def test_a_primary_that_proposes_again_what_is_done_has_nothing_done(
         pass
     await s.call(pbft.registers, "write", "early", "new")  # :55
     async with s.run(entries, seconds=4.0) as run:  # :56
-        run.at(0.5, planc.replay(planc.node(ledger, "n1")))  # :57
-    await s.expect(
+        run.at(planc.quantity("500ms"), planc.replay(planc.node(ledger, "n1")))  # :57
+    await s.expect(  # :60
         planc.answers(
             planc.do_call(pbft.registers, "read", "early"),
             planc.var("value") == "new",
         ),
-    )  # :60
+    )
     await s.expect(planc.history().is_("linearizable"))  # :61
     await s.expect(planc.recovery() < 2.0)  # :62
 
 
-@planc.scenario(
+@planc.scenario(  # :65
     PLAN,
     "two liars of seven cost neither agreement nor much time",
     clusters=[large],
@@ -104,8 +104,8 @@ async def test_a_primary_that_proposes_again_what_is_done_has_nothing_done(
     tags=["exclusive"],
     timeout=60.0,
     needs=["equivocate", "lie"],
-    python=[pbft.registers_of_seven, "agreement:contradictions"],
-)  # :65
+    user_code=["agreement:contradictions", pbft.registers_of_seven],
+)
 async def test_two_liars_of_seven_cost_neither_agreement_nor_much_time(
     s: planc.Scenario,
 ) -> None:
@@ -114,15 +114,15 @@ async def test_two_liars_of_seven_cost_neither_agreement_nor_much_time(
         run.at(1.0, planc.lie(planc.node(large, "n3")))  # :73
     await s.expect(planc.history().is_("linearizable"))  # :76
     await s.expect(planc.throughput(window=planc.during_faults()) >= 25.0)  # :77
-    contradictions = await s.python(
+    contradictions = await s.python(  # :78
         "agreement:contradictions",
         planc.nodes_of(large)["name"],
         planc.file(planc.nodes_of(large), "decisions"),
-    )  # :78
+    )
     await s.expect(contradictions == [])  # :79
 
 
-@planc.scenario(
+@planc.scenario(  # :82
     PLAN,
     "two of four that say one thing here and another there do split the others",
     clusters=[ledger],
@@ -130,28 +130,28 @@ async def test_two_liars_of_seven_cost_neither_agreement_nor_much_time(
     catches=["waits_for_all"],
     timeout=60.0,
     needs=["equivocate", "partition", "partition_one_way"],
-    python=[pbft.registers, "agreement:contradictions"],
-)  # :82
+    user_code=["agreement:contradictions", pbft.registers],
+)
 async def test_two_of_four_that_say_one_thing_here_and_another_there_do(
     s: planc.Scenario,
 ) -> None:
-    await s.do(
+    await s.do(  # :88
         planc.equivocate(
             planc.group(planc.node(ledger, "n1"), planc.node(ledger, "n2")),
         ),
-    )  # :88
-    await s.do(
+    )
+    await s.do(  # :89
         planc.partition(planc.node(ledger, "n3"), planc.node(ledger, "n4")),
-    )  # :89
-    await s.do(
+    )
+    await s.do(  # :90
         planc.partition_one_way(
             planc.node(ledger, "n4"),
             planc.group(planc.node(ledger, "n1"), planc.node(ledger, "n2")),
         ),
-    )  # :90
+    )
     async with s.run(entries, seconds=3.0):  # :91
         pass
-    contradictions = await s.python(
+    contradictions = await s.python(  # :93
         "agreement:contradictions",
         ["n3", "n4"],
         planc.items(
@@ -160,31 +160,31 @@ async def test_two_of_four_that_say_one_thing_here_and_another_there_do(
                 planc.file(planc.node(ledger, "n4"), "decisions"),
             ],
         ),
-    )  # :93
+    )
     await s.expect(contradictions != [])  # :94
 
 
-@planc.scenario(
+@planc.scenario(  # :97
     PLAN,
     "two of four that tell their clients the same lie are believed",
     clusters=[ledger],
     covers=["byz-too-many"],
     timeout=60.0,
     needs=["lie"],
-    python=[pbft.registers],
-)  # :97
+    user_code=[pbft.registers],
+)
 async def test_two_of_four_that_tell_their_clients_the_same_lie_are(
     s: planc.Scenario,
 ) -> None:
     async with s.run(entries, seconds=4.0) as run:  # :101
-        run.at(
+        run.at(  # :102
             1.0,
             planc.lie(planc.group(planc.node(ledger, "n3"), planc.node(ledger, "n4"))),
-        )  # :102
+        )
     await s.expect(planc.history().is_not("linearizable"))  # :105
 
 
-@planc.scenario(
+@planc.scenario(  # :108
     PLAN,
     "one of four that does so changes nothing",
     clusters=[ledger],
@@ -192,8 +192,8 @@ async def test_two_of_four_that_tell_their_clients_the_same_lie_are(
     catches=["small_quorum", "waits_for_all"],
     timeout=60.0,
     needs=["equivocate", "lie", "silence"],
-    python=[pbft.registers, "agreement:contradictions"],
-)  # :108
+    user_code=["agreement:contradictions", pbft.registers],
+)
 async def test_one_of_four_that_does_so_changes_nothing(s: planc.Scenario) -> None:
     async with s.run(entries, seconds=6.0) as run:  # :113
         run.at(1.0, planc.silence(planc.node(ledger, "n2"), seconds=1.0))  # :114
@@ -201,9 +201,9 @@ async def test_one_of_four_that_does_so_changes_nothing(s: planc.Scenario) -> No
         run.at(3.0, planc.equivocate(planc.node(ledger, "n1")))  # :116
     await s.expect(planc.history().is_("linearizable"))  # :119
     await s.expect(planc.recovery() < 2.0)  # :120
-    contradictions = await s.python(
+    contradictions = await s.python(  # :121
         "agreement:contradictions",
         planc.nodes_of(ledger)["name"],
         planc.file(planc.nodes_of(ledger), "decisions"),
-    )  # :121
+    )
     await s.expect(contradictions == [])  # :122

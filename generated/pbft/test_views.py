@@ -4,31 +4,31 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "A dishonest primary is replaced, found out and left alone",
     source="plans/pbft/views.plan",
     owner="ledger team",
     tags=["byzantine"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 pbft = planc.library("systems/pbft.py")
 
 ledger = planc.cluster("ledger", planc.nodes(4, pbft.replica))  # :9
 
-entries = planc.workload(
+entries = planc.workload(  # :13
     "entries",
     on=ledger,
     client=pbft.registers,
     clients=4,
-    think=0.1,
+    think=planc.quantity("100ms"),
     mix={"read": 0.5, "write": 0.5},
     keys=planc.keys(5, "uniform"),
-)  # :13
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :21
     PLAN,
     "a primary that falls silent is replaced",
     clusters=[ledger],
@@ -36,8 +36,8 @@ entries = planc.workload(
     catches=["loyal"],
     timeout=60.0,
     needs=["silence"],
-    python=[pbft.registers],
-)  # :21
+    user_code=[pbft.registers],
+)
 async def test_a_primary_that_falls_silent_is_replaced(s: planc.Scenario) -> None:
     async with s.run(entries, seconds=8.0) as run:  # :26
         run.at(2.0, planc.silence(planc.node(ledger, "n1"), seconds=4.0))  # :27
@@ -46,7 +46,7 @@ async def test_a_primary_that_falls_silent_is_replaced(s: planc.Scenario) -> Non
     await s.expect(planc.leader(ledger)["name"] != "n1")  # :32
 
 
-@planc.scenario(
+@planc.scenario(  # :35
     PLAN,
     "a primary that says one thing here and another there is convicted by its own votes",
     clusters=[ledger],
@@ -54,38 +54,41 @@ async def test_a_primary_that_falls_silent_is_replaced(s: planc.Scenario) -> Non
     catches=["small_quorum", "forgives"],
     timeout=60.0,
     needs=["equivocate"],
-    python=[pbft.registers, "agreement:contradictions"],
-)  # :35
+    user_code=["agreement:contradictions", pbft.registers],
+)
 async def test_a_primary_that_says_one_thing_here_and_another_there_is(
     s: planc.Scenario,
 ) -> None:
     async with s.run(entries, seconds=8.0) as run:  # :40
         run.at(2.0, planc.equivocate(planc.node(ledger, "n1")))  # :41
         run.at(5.0, planc.do_mark("isolated"))  # :42
-        run.at(7.5, planc.do_mark("end"))  # :43
-    await s.expect(
+        run.at(planc.quantity("7500ms"), planc.do_mark("end"))  # :43
+    await s.expect(  # :46
         planc.status_of(planc.node(ledger, "n2"))["culprits"] == ["n1"],
-    )  # :46
-    await s.expect(
+    )
+    await s.expect(  # :47
         planc.status_of(planc.node(ledger, "n3"))["culprits"] == ["n1"],
-    )  # :47
-    await s.expect(
+    )
+    await s.expect(  # :48
         planc.status_of(planc.node(ledger, "n4"))["culprits"] == ["n1"],
-    )  # :48
+    )
     await s.expect(planc.leader(ledger)["name"] != "n1")  # :49
     await s.expect(planc.history().is_("linearizable"))  # :50
-    await s.expect(
-        planc.availability(window=planc.between_marks("isolated", "end")) >= 0.99,
-    )  # :51
-    contradictions = await s.python(
+    await s.expect(  # :51
+        planc.availability(
+            window=planc.between_marks("isolated", "end"),
+        )
+        >= planc.quantity("99%"),
+    )
+    contradictions = await s.python(  # :52
         "agreement:contradictions",
         planc.nodes_of(ledger)["name"],
         planc.file(planc.nodes_of(ledger), "decisions"),
-    )  # :52
+    )
     await s.expect(contradictions == [])  # :53
 
 
-@planc.scenario(
+@planc.scenario(  # :56
     PLAN,
     "with a liar about, no side of a cut decides without the other",
     clusters=[ledger],
@@ -93,53 +96,53 @@ async def test_a_primary_that_says_one_thing_here_and_another_there_is(
     catches=["small_quorum"],
     timeout=60.0,
     needs=["lie", "partition"],
-    python=[pbft.registers, "agreement:contradictions"],
-)  # :56
+    user_code=["agreement:contradictions", pbft.registers],
+)
 async def test_with_a_liar_about_no_side_of_a_cut_decides_without_the_other(
     s: planc.Scenario,
 ) -> None:
     async with s.run(entries, seconds=12.0) as run:  # :61
         run.do(planc.lie(planc.node(ledger, "n2")))  # :62
-        run.at(
+        run.at(  # :63
             1.0,
             planc.partition(
                 planc.group(planc.node(ledger, "n1"), planc.node(ledger, "n2")),
                 planc.group(planc.node(ledger, "n3"), planc.node(ledger, "n4")),
                 seconds=3.0,
             ),
-        )  # :63
-        run.at(
+        )
+        run.at(  # :64
             6.0,
             planc.partition(planc.leader(ledger), planc.others(), seconds=2.0),
-        )  # :64
+        )
     await s.expect(planc.history().is_("linearizable"))  # :67
     await s.expect(planc.recovery() < 5.0)  # :68
-    contradictions = await s.python(
+    contradictions = await s.python(  # :69
         "agreement:contradictions",
         planc.nodes_of(ledger)["name"],
         planc.file(planc.nodes_of(ledger), "decisions"),
-    )  # :69
+    )
     await s.expect(contradictions == [])  # :70
 
 
-@planc.scenario(
+@planc.scenario(  # :74
     PLAN,
     "what only the old primary knows to be decided stays decided",
     covers=["byz-partition"],
     catches=["starts_afresh"],
     timeout=60.0,
     needs=["partition", "slow"],
-    python=[pbft.registers, "agreement:contradictions"],
-)  # :74
+    user_code=["agreement:contradictions", pbft.registers],
+)
 async def test_what_only_the_old_primary_knows_to_be_decided_stays_decided(
     s: planc.Scenario,
 ) -> None:
-    ledger = await s.cluster(
+    ledger = await s.cluster(  # :78
         "ledger",
         planc.nodes(4, pbft.replica),
-        set={"patience": 1.5},
-    )  # :78
-    await s.do(
+        set={"patience": planc.quantity("1500ms")},
+    )
+    await s.do(  # :83
         planc.slow(
             planc.links_to(
                 planc.node(ledger, "n1"),
@@ -149,40 +152,40 @@ async def test_what_only_the_old_primary_knows_to_be_decided_stays_decided(
                     planc.node(ledger, "n4"),
                 ),
             ),
-            0.4,
+            planc.quantity("400ms"),
         ),
-    )  # :83
-    await s.do(
+    )
+    await s.do(  # :84
         planc.slow(
             planc.links_between(
                 planc.node(ledger, "n2"),
                 planc.group(planc.node(ledger, "n3"), planc.node(ledger, "n4")),
             ),
-            0.4,
+            planc.quantity("400ms"),
         ),
-    )  # :84
-    await s.do(
+    )
+    await s.do(  # :85
         planc.slow(
             planc.links_between(planc.node(ledger, "n3"), planc.node(ledger, "n4")),
-            0.4,
+            planc.quantity("400ms"),
         ),
-    )  # :85
+    )
     async with s.run(entries, seconds=7.0) as run:  # :86
-        run.at(
+        run.at(  # :87
             0.0,
-            planc.do_wait_until(
+            planc.do_wait_until(  # :88
                 planc.status_of(planc.node(ledger, "n1"))["decided"] == 1,
                 within=3.0,
-            ),  # :88
-            planc.partition(
+            ),
+            planc.partition(  # :89
                 planc.node(ledger, "n1"),
                 planc.node(ledger, "n2"),
                 planc.node(ledger, "n3"),
                 planc.node(ledger, "n4"),
-                seconds=0.7,
-            ),  # :89
-            planc.do_wait(0.7),  # :90
-            planc.partition(
+                seconds=planc.quantity("700ms"),
+            ),
+            planc.do_wait(planc.quantity("700ms")),  # :90
+            planc.partition(  # :91
                 planc.node(ledger, "n1"),
                 planc.group(
                     planc.node(ledger, "n2"),
@@ -190,15 +193,15 @@ async def test_what_only_the_old_primary_knows_to_be_decided_stays_decided(
                     planc.node(ledger, "n4"),
                 ),
                 seconds=4.0,
-            ),  # :91
-        )  # :87
+            ),
+        )
     await s.do(planc.heal())  # :94
     async with s.run(entries, seconds=3.0):  # :95
         pass
     await s.expect(planc.history().is_("linearizable"))  # :97
-    contradictions = await s.python(
+    contradictions = await s.python(  # :98
         "agreement:contradictions",
         planc.nodes_of(ledger)["name"],
         planc.file(planc.nodes_of(ledger), "decisions"),
-    )  # :98
+    )
     await s.expect(contradictions == [])  # :99

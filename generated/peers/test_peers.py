@@ -4,25 +4,25 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Messages between two peers",
     source="plans/peers/peers.plan",
     owner="p2p team",
     tags=["p2p", "messages"],
     severity="high",
     about="Small peers that send straight to each other: on long links, narrow links, and links that come and go.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 peers = planc.library("systems/peers.py")
 
-friends = planc.cluster(
+friends = planc.cluster(  # :10
     "friends",
     planc.nodes(3, peers.peer),
-    links=planc.links(0.005, jitter=0.001),
-)  # :10
+    links=planc.links(planc.quantity("5ms"), jitter=planc.quantity("1ms")),
+)
 
-writers = planc.workload(
+writers = planc.workload(  # :15
     "writers",
     on=friends,
     client=peers.letters,
@@ -30,9 +30,9 @@ writers = planc.workload(
     rate=6.0,
     mix={"send": 1.0},
     nodes=planc.group(planc.node(friends, "n1"), planc.node(friends, "n3")),
-)  # :15
+)
 
-rare = planc.workload(
+rare = planc.workload(  # :23
     "rare",
     on=friends,
     client=peers.letters,
@@ -40,29 +40,29 @@ rare = planc.workload(
     rate=1.0,
     mix={"send": 1.0},
     nodes=planc.group(planc.node(friends, "n1"), planc.node(friends, "n3")),
-)  # :23
+)
 
-reader = planc.workload(
+reader = planc.workload(  # :31
     "reader",
     on=friends,
     client=peers.letters,
-    think=0.01,
+    think=planc.quantity("10ms"),
     mix={"receive": 1.0},
     nodes=planc.node(friends, "n2"),
-)  # :31
+)
 
-parcels = planc.workload(
+parcels = planc.workload(  # :38
     "parcels",
     on=friends,
     client=peers.letters,
     mix={"send": 1.0},
-    values=planc.sized(65536),
+    values=planc.sized(planc.quantity("64KiB")),
     operations=20,
     nodes=planc.node(friends, "n1"),
-)  # :38
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :46
     PLAN,
     "a message arrives once, and in order",
     clusters=[friends],
@@ -70,37 +70,37 @@ parcels = planc.workload(
     catches=["to_the_end", "forgets_numbers"],
     timeout=60.0,
     needs=["cut", "partition", "slow"],
-)  # :46
+)
 async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
-    await s.do(
+    await s.do(  # :51
         planc.slow(
             planc.links_to(planc.node(friends, "n2"), planc.node(friends, "n1")),
-            0.1,
+            planc.quantity("100ms"),
         ),
-    )  # :51
+    )
     async with s.run(writers, reader, seconds=12.0) as run:  # :52
-        run.at(
+        run.at(  # :53
             1.0,
-            planc.repeat_every(
-                planc.between(0.2, 0.5),
+            planc.repeat_every(  # :54
+                planc.between(planc.quantity("200ms"), planc.quantity("500ms")),
                 planc.cut(planc.node(friends, "n1")),  # :55
-            ),  # :54
-        )  # :53
-        run.at(
+            ),
+        )
+        run.at(  # :58
             5.0,
             planc.partition(
                 planc.node(friends, "n1"),
                 planc.node(friends, "n2"),
                 seconds=4.0,
             ),
-        )  # :58
+        )
     async with s.run(reader, seconds=8.0):  # :60
         pass
     await s.expect(planc.history().is_("exactly-once"))  # :62
     await s.expect(planc.history().is_("ordered-per-sender"))  # :63
 
 
-@planc.scenario(
+@planc.scenario(  # :66
     PLAN,
     planc.text(
         "a message of ",
@@ -112,25 +112,33 @@ async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
     catches=["one_gulp"],
     timeout=60.0,
     units={"size": "bytes"},
-    python=["payloads:letters"],
-)  # :66
-@planc.for_values("size", [1024, 65536, 1048576, 16777216])  # :66
+    user_code=["payloads:letters"],
+)
+@planc.for_values(  # :66
+    "size",
+    [
+        planc.quantity("1KiB"),
+        planc.quantity("64KiB"),
+        planc.quantity("1MiB"),
+        planc.quantity("16MiB"),
+    ],
+)
 async def test_a_message_of_arrives_whole(s: planc.Scenario, size: planc.Expr) -> None:
     sent = await s.python("payloads:letters", size)  # :71
     await s.call(peers.letters, "send", sent, on=planc.node(friends, "n1"))  # :72
-    await s.wait_until(
+    await s.wait_until(  # :73
         planc.status_of(planc.node(friends, "n2"))["waiting"] == 1,
         within=30.0,
-    )  # :73
-    arrived = await s.call(
+    )
+    arrived = await s.call(  # :74
         peers.letters,
         "receive",
         on=planc.node(friends, "n2"),
-    )  # :74
+    )
     await s.expect(arrived == sent)  # :75
 
 
-@planc.scenario(
+@planc.scenario(  # :78
     PLAN,
     "messages arrive over links of 200 ms",
     clusters=[friends],
@@ -138,9 +146,9 @@ async def test_a_message_of_arrives_whole(s: planc.Scenario, size: planc.Expr) -
     catches=["hasty"],
     timeout=60.0,
     needs=["slow"],
-)  # :78
+)
 async def test_messages_arrive_over_links_of_200_ms(s: planc.Scenario) -> None:
-    await s.do(planc.slow(planc.links_of(friends), 0.2))  # :83
+    await s.do(planc.slow(planc.links_of(friends), planc.quantity("200ms")))  # :83
     async with s.run(rare, reader, seconds=20.0):  # :84
         pass
     async with s.run(reader, seconds=5.0):  # :85
@@ -150,7 +158,7 @@ async def test_messages_arrive_over_links_of_200_ms(s: planc.Scenario) -> None:
     await s.expect(planc.latency("p95", of="send", on=rare) < 1.0)  # :89
 
 
-@planc.scenario(
+@planc.scenario(  # :92
     PLAN,
     "a link of 1 Mbit/s is used as far as it goes",
     clusters=[friends],
@@ -158,33 +166,33 @@ async def test_messages_arrive_over_links_of_200_ms(s: planc.Scenario) -> None:
     catches=["spells_out"],
     timeout=60.0,
     needs=["limit"],
-)  # :92
+)
 async def test_a_link_of_1_mbit_s_is_used_as_far_as_it_goes(s: planc.Scenario) -> None:
-    await s.do(
+    await s.do(  # :97
         planc.limit(
             planc.links_between(planc.node(friends, "n1"), planc.node(friends, "n2")),
-            1000000.0,
+            planc.quantity("1Mbit/s"),
         ),
-    )  # :97
+    )
     async with s.run(parcels):  # :98
         pass
     s.mark("begin")  # :99
     async with s.run(reader, seconds=8.0):  # :100
         pass
     s.mark("end")  # :101
-    await s.expect(
+    await s.expect(  # :103
         planc.near(
             planc.throughput_in_bytes(
                 of="receive",
                 window=planc.between_marks("begin", "end"),
             ),
             125000,
-            0.2,
+            planc.quantity("20%"),
         ),
-    )  # :103
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :106
     PLAN,
     "messages arrive over links that come and go every second",
     clusters=[friends],
@@ -192,12 +200,12 @@ async def test_a_link_of_1_mbit_s_is_used_as_far_as_it_goes(s: planc.Scenario) -
     catches=["to_the_end"],
     timeout=60.0,
     needs=["flap"],
-)  # :106
+)
 async def test_messages_arrive_over_links_that_come_and_go_every_second(
     s: planc.Scenario,
 ) -> None:
     async with s.run(writers, reader, seconds=15.0) as run:  # :111
-        run.at(
+        run.at(  # :112
             1.0,
             planc.flap(
                 planc.links_between(
@@ -207,7 +215,7 @@ async def test_messages_arrive_over_links_that_come_and_go_every_second(
                 1.0,
                 seconds=12.0,
             ),
-        )  # :112
+        )
     async with s.run(reader, seconds=8.0):  # :114
         pass
     await s.expect(planc.history().is_("exactly-once"))  # :116

@@ -4,19 +4,19 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "PostgreSQL keeps what it acknowledged",
     source="plans/postgres/durability.plan",
     tags=["postgres", "disk"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 postgres = planc.library("systems/postgres.py")
 
 db = planc.cluster("db", planc.nodes(1, postgres.postgres))  # :8
 
-traffic = planc.workload(
+traffic = planc.workload(  # :12
     "traffic",
     on=db,
     client=postgres.registers,
@@ -24,9 +24,9 @@ traffic = planc.workload(
     rate=200.0,
     mix={"read": 0.5, "write": 0.5},
     keys=planc.keys(20, "uniform"),
-)  # :12
+)
 
-documents = planc.workload(
+documents = planc.workload(  # :20
     "documents",
     on=db,
     client=postgres.registers,
@@ -34,11 +34,11 @@ documents = planc.workload(
     rate=200.0,
     mix={"read": 0.5, "write": 0.5},
     keys=planc.keys(20, "uniform"),
-    values=planc.sized(4096, 8192),
-)  # :20
+    values=planc.sized(planc.quantity("4KiB"), planc.quantity("8KiB")),
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :28
     PLAN,
     "writes outlive a crash, and a power cut",
     clusters=[db],
@@ -46,17 +46,23 @@ documents = planc.workload(
     catches=["early_answer"],
     timeout=90.0,
     needs=["crash", "lose_unsynced"],
-    python=[postgres.registers, postgres.lists, postgres.counters],
-)  # :28
+    user_code=[postgres.counters, postgres.lists, postgres.registers],
+)
 async def test_writes_outlive_a_crash_and_a_power_cut(s: planc.Scenario) -> None:
     async with s.run(traffic, seconds=8.0) as run:  # :33
-        run.at(2.0, planc.crash(planc.node(db, "n1"), seconds=0.5))  # :34
-        run.at(5.0, planc.lose_unsynced(planc.node(db, "n1"), seconds=0.5))  # :35
+        run.at(  # :34
+            2.0,
+            planc.crash(planc.node(db, "n1"), seconds=planc.quantity("500ms")),
+        )
+        run.at(  # :35
+            5.0,
+            planc.lose_unsynced(planc.node(db, "n1"), seconds=planc.quantity("500ms")),
+        )
     await s.expect(planc.history().is_("linearizable"))  # :38
     await s.expect(planc.no_acknowledged_write_is_lost())  # :39
 
 
-@planc.scenario(
+@planc.scenario(  # :42
     PLAN,
     "a full disk refuses writes, and a power cut after it loses none",
     clusters=[db],
@@ -64,13 +70,16 @@ async def test_writes_outlive_a_crash_and_a_power_cut(s: planc.Scenario) -> None
     catches=["early_answer"],
     timeout=90.0,
     needs=["fill_disk", "lose_unsynced"],
-    python=[postgres.registers, postgres.lists, postgres.counters],
-)  # :42
+    user_code=[postgres.counters, postgres.lists, postgres.registers],
+)
 async def test_a_full_disk_refuses_writes_and_a_power_cut_after_it_loses(
     s: planc.Scenario,
 ) -> None:
     async with s.run(documents, seconds=6.0) as run:  # :47
         run.at(2.0, planc.fill_disk(planc.node(db, "n1"), seconds=1.0))  # :48
-        run.at(4.0, planc.lose_unsynced(planc.node(db, "n1"), seconds=0.5))  # :49
+        run.at(  # :49
+            4.0,
+            planc.lose_unsynced(planc.node(db, "n1"), seconds=planc.quantity("500ms")),
+        )
     await s.expect(planc.history().is_("linearizable"))  # :52
     await s.expect(planc.no_acknowledged_write_is_lost())  # :53

@@ -4,25 +4,25 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "The primary is lost, and its standby takes over",
     source="plans/postgres/failover.plan",
     tags=["postgres", "failover"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 postgres = planc.library("systems/postgres.py")
 
-synchronous = planc.cluster(
+synchronous = planc.cluster(  # :8
     "synchronous",
     planc.nodes(2, postgres.postgres),
     set={"standbys": "*"},
-)  # :8
+)
 
 asynchronous = planc.cluster("asynchronous", planc.nodes(2, postgres.postgres))  # :13
 
-traffic = planc.workload(
+traffic = planc.workload(  # :17
     "traffic",
     on=synchronous,
     client=postgres.registers,
@@ -30,9 +30,9 @@ traffic = planc.workload(
     rate=100.0,
     mix={"read": 0.3, "write": 0.7},
     keys=planc.keys(200, "uniform"),
-)  # :17
+)
 
-hasty_traffic = planc.workload(
+hasty_traffic = planc.workload(  # :25
     "hasty_traffic",
     on=asynchronous,
     client=postgres.registers,
@@ -40,10 +40,10 @@ hasty_traffic = planc.workload(
     rate=100.0,
     mix={"read": 0.3, "write": 0.7},
     keys=planc.keys(200, "uniform"),
-)  # :25
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :33
     PLAN,
     "a synchronous standby has every acknowledged write",
     clusters=[synchronous],
@@ -51,51 +51,51 @@ hasty_traffic = planc.workload(
     catches=["hasty_commit"],
     timeout=90.0,
     needs=["crash", "partition"],
-    python=[postgres.registers, postgres.admin, postgres.lists, postgres.counters],
-)  # :33
+    user_code=[postgres.admin, postgres.counters, postgres.lists, postgres.registers],
+)
 async def test_a_synchronous_standby_has_every_acknowledged_write(
     s: planc.Scenario,
 ) -> None:
     async with s.run(traffic, seconds=8.0) as run:  # :38
-        run.at(
+        run.at(  # :39
             2.0,
             planc.partition(
                 planc.node(synchronous, "n1"),
                 planc.node(synchronous, "n2"),
                 seconds=3.0,
             ),
-        )  # :39
+        )
         run.at(3.0, planc.crash(planc.node(synchronous, "n1")))  # :40
-        run.at(
+        run.at(  # :41
             4.0,
             planc.do_call(postgres.admin, "promote", on=planc.node(synchronous, "n2")),
-        )  # :41
+        )
     await s.expect(planc.no_acknowledged_write_is_lost())  # :44
     await s.expect(planc.history().is_("linearizable"))  # :45
 
 
-@planc.scenario(
+@planc.scenario(  # :48
     PLAN,
     "an asynchronous one has not",
     clusters=[asynchronous],
     covers=["con-failover"],
     timeout=90.0,
     needs=["crash", "partition"],
-    python=[postgres.registers, postgres.admin, postgres.lists, postgres.counters],
-)  # :48
+    user_code=[postgres.admin, postgres.counters, postgres.lists, postgres.registers],
+)
 async def test_an_asynchronous_one_has_not(s: planc.Scenario) -> None:
     async with s.run(hasty_traffic, seconds=8.0) as run:  # :52
-        run.at(
+        run.at(  # :53
             2.0,
             planc.partition(
                 planc.node(asynchronous, "n1"),
                 planc.node(asynchronous, "n2"),
                 seconds=3.0,
             ),
-        )  # :53
+        )
         run.at(3.0, planc.crash(planc.node(asynchronous, "n1")))  # :54
-        run.at(
+        run.at(  # :55
             4.0,
             planc.do_call(postgres.admin, "promote", on=planc.node(asynchronous, "n2")),
-        )  # :55
+        )
     await s.expect(planc.some_acknowledged_write_is_lost())  # :58

@@ -4,30 +4,30 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "PostgreSQL isolates transactions as far as it was told",
     source="plans/postgres/isolation.plan",
     severity="medium",
-    version=2,
-)  # :1
+    version=3,
+)
 
 postgres = planc.library("systems/postgres.py")
 
 committed = planc.cluster("committed", planc.nodes(1, postgres.postgres))  # :5
 
-snapshots = planc.cluster(
+snapshots = planc.cluster(  # :9
     "snapshots",
     planc.nodes(1, postgres.postgres),
     set={"isolation": "repeatable read"},
-)  # :9
+)
 
-serial = planc.cluster(
+serial = planc.cluster(  # :14
     "serial",
     planc.nodes(1, postgres.postgres),
     set={"isolation": "serializable"},
-)  # :14
+)
 
-careless = planc.workload(
+careless = planc.workload(  # :19
     "careless",
     on=committed,
     client=postgres.counters,
@@ -35,9 +35,9 @@ careless = planc.workload(
     mix={"increment": 0.7, "read": 0.3},
     keys=planc.keys(2, "uniform"),
     operations=600,
-)  # :19
+)
 
-guarded = planc.workload(
+guarded = planc.workload(  # :27
     "guarded",
     on=snapshots,
     client=postgres.counters,
@@ -45,9 +45,9 @@ guarded = planc.workload(
     mix={"increment": 0.7, "read": 0.3},
     keys=planc.keys(2, "uniform"),
     operations=600,
-)  # :27
+)
 
-loosely = planc.workload(
+loosely = planc.workload(  # :35
     "loosely",
     on=snapshots,
     client=postgres.lists,
@@ -55,9 +55,9 @@ loosely = planc.workload(
     mix={"txn": 1.0},
     keys=planc.keys(4, "uniform"),
     operations=1500,
-)  # :35
+)
 
-strictly = planc.workload(
+strictly = planc.workload(  # :43
     "strictly",
     on=serial,
     client=postgres.lists,
@@ -65,40 +65,40 @@ strictly = planc.workload(
     mix={"txn": 1.0},
     keys=planc.keys(4, "uniform"),
     operations=1500,
-)  # :43
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :51
     PLAN,
     "read committed loses updates",
     clusters=[committed],
-    python=[postgres.counters, postgres.registers, postgres.lists],
-)  # :51
+    user_code=[postgres.counters, postgres.lists, postgres.registers],
+)
 async def test_read_committed_loses_updates(s: planc.Scenario) -> None:
     async with s.run(careless):  # :53
         pass
     await s.expect(planc.history().is_not("counter-total"))  # :54
 
 
-@planc.scenario(
+@planc.scenario(  # :57
     PLAN,
     "repeatable read loses none",
     clusters=[snapshots],
     catches=["lax_isolation"],
-    python=[postgres.counters, postgres.registers, postgres.lists],
-)  # :57
+    user_code=[postgres.counters, postgres.lists, postgres.registers],
+)
 async def test_repeatable_read_loses_none(s: planc.Scenario) -> None:
     async with s.run(guarded):  # :59
         pass
     await s.expect(planc.history().is_("counter-total"))  # :60
 
 
-@planc.scenario(
+@planc.scenario(  # :63
     PLAN,
     "repeatable read allows write skew",
     clusters=[snapshots],
-    python=[postgres.lists, postgres.registers, postgres.counters],
-)  # :63
+    user_code=[postgres.counters, postgres.lists, postgres.registers],
+)
 async def test_repeatable_read_allows_write_skew(s: planc.Scenario) -> None:
     async with s.run(loosely):  # :65
         pass
@@ -106,13 +106,13 @@ async def test_repeatable_read_allows_write_skew(s: planc.Scenario) -> None:
     await s.expect(planc.history().is_not("serializable"))  # :67
 
 
-@planc.scenario(
+@planc.scenario(  # :70
     PLAN,
     "serializable is serializable",
     clusters=[serial],
     catches=["lax_isolation"],
-    python=[postgres.lists, postgres.registers, postgres.counters],
-)  # :70
+    user_code=[postgres.counters, postgres.lists, postgres.registers],
+)
 async def test_serializable_is_serializable(s: planc.Scenario) -> None:
     async with s.run(strictly):  # :72
         pass

@@ -4,23 +4,23 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Who reads at a standby, too, sees writes in another order",
     source="plans/postgres/standby.plan",
     tags=["postgres", "isolation"],
     severity="high",
-    version=2,
-)  # :1
+    version=3,
+)
 
 postgres = planc.library("systems/postgres.py")
 
-db = planc.cluster(
+db = planc.cluster(  # :8
     "db",
     planc.nodes(2, postgres.postgres),
     set={"isolation": "repeatable read", "standbys": "*"},
-)  # :8
+)
 
-careful = planc.workload(
+careful = planc.workload(  # :15
     "careful",
     on=db,
     client=postgres.lists,
@@ -28,91 +28,91 @@ careful = planc.workload(
     mix={"append": 1.0},
     keys=planc.keys(4, "uniform", name="pages"),
     nodes=planc.node(db, "n1"),
-)  # :15
+)
 
-hasty = planc.workload(
+hasty = planc.workload(  # :23
     "hasty",
     on=db,
     client=postgres.hasty_lists,
     clients=2,
-    think=0.01,
+    think=planc.quantity("10ms"),
     mix={"append": 1.0},
     keys=planc.keys(4, "uniform", name="pages"),
     nodes=planc.node(db, "n1"),
-)  # :23
+)
 
-readers = planc.workload(
+readers = planc.workload(  # :31
     "readers",
     on=db,
     client=postgres.lists,
     clients=6,
-    think=0.005,
+    think=planc.quantity("5ms"),
     mix={"txn": 1.0},
     keys=planc.keys(4, "uniform", name="pages"),
     steps=planc.steps(4, 6, read=1.0),
-)  # :31
+)
 
-readers_of_primary = planc.workload(
+readers_of_primary = planc.workload(  # :40
     "readers_of_primary",
     on=db,
     client=postgres.lists,
     clients=6,
-    think=0.005,
+    think=planc.quantity("5ms"),
     mix={"txn": 1.0},
     keys=planc.keys(4, "uniform", name="pages"),
     steps=planc.steps(4, 6, read=1.0),
     nodes=planc.node(db, "n1"),
-)  # :40
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :50
     PLAN,
     "readers of both disagree about which write came first",
     clusters=[db],
     timeout=90.0,
     needs=["slow"],
-    python=[
-        postgres.lists,
-        postgres.hasty_lists,
-        postgres.registers,
+    user_code=[
         postgres.counters,
+        postgres.hasty_lists,
+        postgres.lists,
+        postgres.registers,
     ],
-)  # :50
+)
 async def test_readers_of_both_disagree_about_which_write_came_first(
     s: planc.Scenario,
 ) -> None:
     async with s.run(readers, careful, hasty, seconds=3.0) as run:  # :54
-        run.at(
+        run.at(  # :55
             0.0,
             planc.slow(
                 planc.links_between(planc.node(db, "n1"), planc.node(db, "n2")),
-                0.1,
+                planc.quantity("100ms"),
             ),
-        )  # :55
+        )
     await s.expect(planc.history(readers).is_not("snapshot-isolated"))  # :58
 
 
-@planc.scenario(
+@planc.scenario(  # :61
     PLAN,
     "readers of the primary agree",
     clusters=[db],
     catches=["lax_isolation"],
     timeout=90.0,
     needs=["slow"],
-    python=[
-        postgres.lists,
-        postgres.hasty_lists,
-        postgres.registers,
+    user_code=[
         postgres.counters,
+        postgres.hasty_lists,
+        postgres.lists,
+        postgres.registers,
     ],
-)  # :61
+)
 async def test_readers_of_the_primary_agree(s: planc.Scenario) -> None:
     async with s.run(readers_of_primary, careful, hasty, seconds=3.0) as run:  # :65
-        run.at(
+        run.at(  # :66
             0.0,
             planc.slow(
                 planc.links_between(planc.node(db, "n1"), planc.node(db, "n2")),
-                0.1,
+                planc.quantity("100ms"),
             ),
-        )  # :66
+        )
     await s.expect(planc.history(readers_of_primary).is_("snapshot-isolated"))  # :69

@@ -4,38 +4,38 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Messages, labels and numbers arrive as they should",
     source="plans/queue/queue.plan",
     owner="mail team",
     tags=["messages"],
     severity="medium",
-    version=2,
-)  # :1
+    version=3,
+)
 
 mailroom = planc.library("systems/mailroom.py")
 
 mail = planc.cluster("mail", planc.nodes(1, mailroom.mailroom))  # :8
 
-senders = planc.workload(
+senders = planc.workload(  # :12
     "senders",
     on=mail,
     client=mailroom.post,
     clients=5,
     rate=40.0,
     mix={"enqueue": 1.0},
-)  # :12
+)
 
-receivers = planc.workload(
+receivers = planc.workload(  # :19
     "receivers",
     on=mail,
     client=mailroom.post,
     clients=3,
     rate=60.0,
     mix={"dequeue": 1.0},
-)  # :19
+)
 
-labelling = planc.workload(
+labelling = planc.workload(  # :26
     "labelling",
     on=mail,
     client=mailroom.labels,
@@ -43,39 +43,39 @@ labelling = planc.workload(
     rate=40.0,
     mix={"add": 1.0},
     keys=planc.keys(3, "uniform"),
-)  # :26
+)
 
-numbering = planc.workload(
+numbering = planc.workload(  # :34
     "numbering",
     on=mail,
     client=mailroom.numbers,
     clients=4,
     mix={"issue": 1.0},
     operations=200,
-)  # :34
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :41
     PLAN,
     "a message that was taken in is handed out, once and in order",
     clusters=[mail],
     catches=["delivers_twice"],
     timeout=60.0,
     needs=["slow"],
-)  # :41
+)
 async def test_a_message_that_was_taken_in_is_handed_out_once_and_in_order(
     s: planc.Scenario,
 ) -> None:
     async with s.run(senders, receivers, seconds=8.0) as run:  # :45
-        run.at(
+        run.at(  # :46
             2.0,
             planc.slow(
                 planc.links_of(planc.all_of(mail)),
-                0.01,
-                jitter=0.005,
+                planc.quantity("10ms"),
+                jitter=planc.quantity("5ms"),
                 seconds=2.0,
             ),
-        )  # :46
+        )
     async with s.run(receivers, seconds=4.0):  # :48
         pass
     await s.expect(planc.history().is_("queue-total"))  # :50
@@ -84,54 +84,54 @@ async def test_a_message_that_was_taken_in_is_handed_out_once_and_in_order(
     await s.expect(planc.history().is_("ordered-per-sender"))  # :53
 
 
-@planc.scenario(
+@planc.scenario(  # :56
     PLAN,
     "labels stay",
     clusters=[mail],
     catches=["forgets_elements"],
     timeout=60.0,
-)  # :56
+)
 async def test_labels_stay(s: planc.Scenario) -> None:
     async with s.run(labelling, seconds=3.0):  # :60
         pass
     await s.expect(planc.history().is_("set-total", model="set"))  # :61
 
 
-@planc.scenario(
+@planc.scenario(  # :64
     PLAN,
     "no number is given out twice",
     clusters=[mail],
     catches=["repeats_ids"],
     timeout=60.0,
-)  # :64
+)
 async def test_no_number_is_given_out_twice(s: planc.Scenario) -> None:
     async with s.run(numbering):  # :68
         pass
     await s.expect(planc.history().is_("unique-ids"))  # :69
 
 
-@planc.scenario(
+@planc.scenario(  # :72
     PLAN,
     "numbers grow, call after call",
     clusters=[mail],
     timeout=60.0,
-)  # :72
+)
 async def test_numbers_grow_call_after_call(s: planc.Scenario) -> None:
     first_number = await s.call(mailroom.numbers, "issue", on=mail)  # :76
     for _ in s.times(3):  # :77
         await s.call(mailroom.numbers, "issue", on=mail)  # :78
     last_number = await s.call(mailroom.numbers, "issue", on=mail)  # :80
     await s.expect(last_number == first_number + 4)  # :81
-    await s.expect(
+    await s.expect(  # :82
         planc.last(
             planc.items([first_number, last_number]),
         )
         == planc.float_(planc.str_(last_number)),
-    )  # :82
-    await s.expect(
+    )
+    await s.expect(  # :83
         planc.both(
             planc.sum_(planc.items([first_number, last_number])) > 0,
             planc.negate(last_number < first_number),
         ),
-    )  # :83
+    )
     await s.stays(planc.all_(planc.nodes_of(mail)["running"]), seconds=1.0)  # :84

@@ -4,20 +4,20 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "The key-value store survives the loss of its leader",
     source="plans/quickstart/first.plan",
     owner="storage team",
     tags=["consensus", "quickstart"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 raft = planc.library("../consensus/systems/raft.py")
 
 store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :9
 
-registers = planc.workload(
+registers = planc.workload(  # :13
     "registers",
     on=store,
     client=raft.roaming_kv,
@@ -25,10 +25,10 @@ registers = planc.workload(
     rate=100.0,
     mix={"read": 0.6, "write": 0.3, "cas": 0.1},
     keys=planc.keys(20, "uniform"),
-)  # :13
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :21
     PLAN,
     "an acknowledged write is never lost",
     clusters=[store],
@@ -36,44 +36,46 @@ registers = planc.workload(
     catches=["ack_before_quorum", "stale_read"],
     timeout=60.0,
     needs=["crash", "partition", "slow"],
-)  # :21
+)
 async def test_an_acknowledged_write_is_never_lost(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :26
     async with s.run(registers, seconds=30.0) as run:  # :27
         run.at(5.0, planc.crash(planc.leader(store), seconds=5.0))  # :28
-        run.at(
+        run.at(  # :29
             15.0,
             planc.partition(planc.leader(store), planc.others(), seconds=5.0),
-        )  # :29
-        run.at(
+        )
+        run.at(  # :30
             22.0,
             planc.slow(
                 planc.links_of(planc.any_of(2, store)),
-                0.08,
-                jitter=0.02,
+                planc.quantity("80ms"),
+                jitter=planc.quantity("20ms"),
                 seconds=3.0,
             ),
-        )  # :30
+        )
         run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :31
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :34
     await s.expect(planc.history().is_("linearizable"))  # :35
     await s.expect(planc.no_acknowledged_write_is_lost())  # :36
-    await s.expect(planc.availability() >= 0.95)  # :37
+    await s.expect(planc.availability() >= planc.quantity("95%"))  # :37
     await s.expect(planc.recovery() < 3.0)  # :38
-    await s.expect(planc.latency("p99", window=planc.outside_faults()) < 0.1)  # :39
+    await s.expect(  # :39
+        planc.latency("p99", window=planc.outside_faults()) < planc.quantity("100ms"),
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :42
     PLAN,
     planc.text(planc.var("size"), " nodes elect one leader"),
     covers=["con-size"],
     timeout=30.0,
-)  # :42
+)
 @planc.for_values("size", [3, 5, 7])  # :42
 async def test_nodes_elect_one_leader(s: planc.Scenario, size: planc.Expr) -> None:
     sized = await s.cluster("sized", planc.nodes(size, raft.raft_kv))  # :46
     await s.eventually(planc.count(planc.leaders(sized)) == 1, within=3.0)  # :50
     await s.stays(planc.count(planc.leaders(sized)) == 1, seconds=2.0)  # :51
-    await s.expect(
+    await s.expect(  # :52
         planc.max_(planc.status_of(planc.nodes_of(sized))["term"]) < 5,
-    )  # :52
+    )

@@ -4,60 +4,60 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "What Redis keeps when the power fails",
     source="plans/redis/durability.plan",
     owner="storage team",
     tags=["redis", "disk"],
     severity="critical",
     about="appendfsync always keeps everything, everysec loses the last second, no loses it all; a full disk refuses writes.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 redis = planc.library("systems/redis.py")
 
 store = planc.cluster("store", planc.nodes(1, redis.journal))  # :10
 
-visits = planc.workload(
+visits = planc.workload(  # :14
     "visits",
     on=store,
     client=redis.sets,
     clients=4,
-    think=0.07,
+    think=planc.quantity("70ms"),
     mix={"add": 1.0},
     keys=planc.keys(1, "uniform"),
-)  # :14
+)
 
 lax = planc.cluster("lax", planc.nodes(1, redis.journal), set={"sync": "no"})  # :22
 
-lax_visits = planc.workload(
+lax_visits = planc.workload(  # :27
     "lax_visits",
     on=lax,
     client=redis.sets,
     clients=4,
-    think=0.07,
+    think=planc.quantity("70ms"),
     mix={"add": 1.0},
     keys=planc.keys(1, "uniform"),
-)  # :27
+)
 
-relaxed = planc.cluster(
+relaxed = planc.cluster(  # :35
     "relaxed",
     planc.nodes(1, redis.journal),
     set={"sync": "everysec"},
-)  # :35
+)
 
-relaxed_visits = planc.workload(
+relaxed_visits = planc.workload(  # :40
     "relaxed_visits",
     on=relaxed,
     client=redis.sets,
     clients=4,
-    think=0.07,
+    think=planc.quantity("70ms"),
     mix={"add": 1.0},
     keys=planc.keys(1, "uniform"),
-)  # :40
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :48
     PLAN,
     "a journal that is synced before the answer keeps everything",
     clusters=[store],
@@ -65,7 +65,7 @@ relaxed_visits = planc.workload(
     timeout=40.0,
     only_on=["local", "docker"],
     needs=["lose_unsynced", "start"],
-)  # :48
+)
 async def test_a_journal_that_is_synced_before_the_answer_keeps_everything(
     s: planc.Scenario,
 ) -> None:
@@ -78,7 +78,7 @@ async def test_a_journal_that_is_synced_before_the_answer_keeps_everything(
     await s.expect(planc.no_acknowledged_write_is_lost())  # :58
 
 
-@planc.scenario(
+@planc.scenario(  # :61
     PLAN,
     "a journal that is never synced loses what was acknowledged",
     clusters=[lax],
@@ -86,7 +86,7 @@ async def test_a_journal_that_is_synced_before_the_answer_keeps_everything(
     timeout=40.0,
     only_on=["local", "docker"],
     needs=["lose_unsynced", "start"],
-)  # :61
+)
 async def test_a_journal_that_is_never_synced_loses_what_was_acknowledged(
     s: planc.Scenario,
 ) -> None:
@@ -99,7 +99,7 @@ async def test_a_journal_that_is_never_synced_loses_what_was_acknowledged(
     await s.expect(planc.some_acknowledged_write_is_lost())  # :71
 
 
-@planc.scenario(
+@planc.scenario(  # :74
     PLAN,
     "a full disk refuses writes until there is room",
     clusters=[relaxed],
@@ -107,7 +107,7 @@ async def test_a_journal_that_is_never_synced_loses_what_was_acknowledged(
     timeout=40.0,
     only_on=["local", "docker"],
     needs=["fill_disk"],
-)  # :74
+)
 async def test_a_full_disk_refuses_writes_until_there_is_room(
     s: planc.Scenario,
 ) -> None:
@@ -117,7 +117,7 @@ async def test_a_full_disk_refuses_writes_until_there_is_room(
     await s.expect(planc.no_acknowledged_write_is_lost())  # :84
 
 
-@planc.scenario(
+@planc.scenario(  # :87
     PLAN,
     "a server that promised to sync first gives up on a full disk, and comes back whole",
     clusters=[store],
@@ -126,16 +126,16 @@ async def test_a_full_disk_refuses_writes_until_there_is_room(
     timeout=40.0,
     only_on=["local", "docker"],
     needs=["fill_disk", "start"],
-)  # :87
+)
 async def test_a_server_that_promised_to_sync_first_gives_up_on_a_full(
     s: planc.Scenario,
 ) -> None:
     async with s.run(visits, seconds=5.0) as run:  # :93
         run.at(1.0, planc.fill_disk(planc.node(store, "n1"), seconds=2.0))  # :94
-        run.at(
+        run.at(  # :95
             2.0,
             planc.do_expect(planc.negate(planc.node(store, "n1")["running"])),
-        )  # :95
+        )
         run.at(4.0, planc.start(planc.node(store, "n1")))  # :96
     await s.eventually(planc.node(store, "n1")["running"], within=5.0)  # :99
     await s.expect(planc.no_acknowledged_write_is_lost())  # :100

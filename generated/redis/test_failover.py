@@ -4,36 +4,36 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Sentinels replace a Redis primary that is gone",
     source="plans/redis/failover.plan",
     owner="storage team",
     tags=["redis", "failover"],
     severity="high",
     about="A primary, two replicas and three sentinels, as real processes on this machine.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 redis = planc.library("systems/redis.py")
 
-store = planc.cluster(
+store = planc.cluster(  # :10
     "store",
     planc.nodes(3, redis.redis),
     planc.nodes(3, redis.sentinel, name="s"),
-)  # :10
+)
 
-sessions = planc.workload(
+sessions = planc.workload(  # :15
     "sessions",
     on=store,
     client=redis.kv,
     clients=4,
-    think=0.1,
+    think=planc.quantity("100ms"),
     mix={"read": 0.5, "write": 0.5},
     keys=planc.keys(10, "uniform"),
-)  # :15
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :23
     PLAN,
     "the primary is killed and a replica takes over",
     clusters=[store],
@@ -42,46 +42,46 @@ sessions = planc.workload(
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["crash"],
-)  # :23
+)
 async def test_the_primary_is_killed_and_a_replica_takes_over(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(
+    await s.wait_until(  # :29
         planc.both(
             planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
         ),
         within=10.0,
-    )  # :29
+    )
     async with s.run(sessions, seconds=9.0) as run:  # :30
         run.at(2.0, planc.crash(planc.node(store, "n1")))  # :31
-        run.at(
+        run.at(  # :32
             2.0,
             planc.do_eventually(
                 planc.status_of(planc.node(store, "s1"))["primary_is"] != "well",
                 within=1.0,
             ),
-        )  # :32
-        run.at(
+        )
+        run.at(  # :33
             3.0,
             planc.do_eventually(planc.count(planc.leaders(store)) == 1, within=5.0),
-        )  # :33
-    await s.eventually(
+        )
+    await s.eventually(  # :37
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
             planc.count(planc.leaders(store)) == 1,
         ),
         within=20.0,
-    )  # :37
-    await s.eventually(
+    )
+    await s.eventually(  # :38
         planc.all_(planc.status_of(planc.followers(store))["linked"]),
         within=5.0,
-    )  # :38
+    )
     await s.expect(planc.recovery() < 5.0)  # :39
-    await s.expect(planc.availability() >= 0.5)  # :40
+    await s.expect(planc.availability() >= planc.quantity("50%"))  # :40
 
 
-@planc.scenario(
+@planc.scenario(  # :43
     PLAN,
     "without a majority of sentinels nobody takes over",
     clusters=[store],
@@ -90,20 +90,20 @@ async def test_the_primary_is_killed_and_a_replica_takes_over(
     timeout=30.0,
     only_on=["local", "docker"],
     needs=["crash"],
-)  # :43
+)
 async def test_without_a_majority_of_sentinels_nobody_takes_over(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(
+    await s.wait_until(  # :49
         planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
         within=10.0,
-    )  # :49
-    await s.wait(2.5)  # :50
+    )
+    await s.wait(planc.quantity("2500ms"))  # :50
     await s.do(planc.crash(planc.node(store, "s2")))  # :51
     await s.do(planc.crash(planc.node(store, "s3")))  # :52
     await s.do(planc.crash(planc.node(store, "n1")))  # :53
-    await s.eventually(
+    await s.eventually(  # :54
         planc.status_of(planc.node(store, "s1"))["primary_is"] != "well",
         within=2.0,
-    )  # :54
+    )
     await s.stays(planc.count(planc.leaders(store)) == 0, seconds=6.0)  # :55

@@ -4,53 +4,53 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "A Redis primary that is cut off together with its clients",
     source="plans/redis/split_brain.plan",
     owner="storage team",
     tags=["redis", "failover", "partitions"],
     severity="critical",
     about="Split brain: what the old primary acknowledges is thrown away when it meets the new one. Counted, and bounded.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 redis = planc.library("systems/redis.py")
 
-store = planc.cluster(
+store = planc.cluster(  # :10
     "store",
     planc.nodes(3, redis.redis),
     planc.nodes(3, redis.sentinel, name="s"),
-)  # :10
+)
 
-visits = planc.workload(
+visits = planc.workload(  # :15
     "visits",
     on=store,
     client=redis.sets,
     clients=6,
-    think=0.02,
+    think=planc.quantity("20ms"),
     mix={"add": 1.0},
     keys=planc.keys(1, "uniform"),
-)  # :15
+)
 
-careful = planc.cluster(
+careful = planc.cluster(  # :23
     "careful",
     planc.nodes(3, redis.redis),
     planc.nodes(3, redis.sentinel, name="s"),
     set={"min_replicas": 1},
-)  # :23
+)
 
-careful_visits = planc.workload(
+careful_visits = planc.workload(  # :29
     "careful_visits",
     on=careful,
     client=redis.sets,
     clients=6,
-    think=0.02,
+    think=planc.quantity("20ms"),
     mix={"add": 1.0},
     keys=planc.keys(1, "uniform"),
-)  # :29
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :37
     PLAN,
     "with the defaults, it goes on acknowledging for as long as it is cut off",
     clusters=[store],
@@ -59,30 +59,30 @@ careful_visits = planc.workload(
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["partition"],
-    python=["losses:lost"],
-)  # :37
+    user_code=["losses:lost"],
+)
 async def test_with_the_defaults_it_goes_on_acknowledging_for_as_long_as(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(
+    await s.wait_until(  # :43
         planc.both(
             planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
         ),
         within=10.0,
-    )  # :43
+    )
     async with s.run(visits, seconds=8.0) as run:  # :44
-        run.at(
+        run.at(  # :45
             1.0,
             planc.partition(planc.node(store, "n1"), planc.others(), seconds=6.0),
-        )  # :45
-    await s.eventually(
+        )
+    await s.eventually(  # :48
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(store))["linked"]),
         ),
         within=20.0,
-    )  # :48
+    )
     kept = await s.call(redis.sets, "read", "visits-0", on=planc.leader(store))  # :49
     lost = await s.python("losses:lost", planc.history(), kept)  # :50
     await s.expect(lost["count"] >= 50)  # :51
@@ -90,7 +90,7 @@ async def test_with_the_defaults_it_goes_on_acknowledging_for_as_long_as(
     await s.expect(planc.some_acknowledged_write_is_lost())  # :53
 
 
-@planc.scenario(
+@planc.scenario(  # :56
     PLAN,
     "a primary that wants to see a replica loses no more than the lag it allows",
     clusters=[careful],
@@ -99,35 +99,35 @@ async def test_with_the_defaults_it_goes_on_acknowledging_for_as_long_as(
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["partition"],
-    python=["losses:lost"],
-)  # :56
+    user_code=["losses:lost"],
+)
 async def test_a_primary_that_wants_to_see_a_replica_loses_no_more_than(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(
+    await s.wait_until(  # :62
         planc.both(
             planc.status_of(planc.node(careful, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(careful, "s1"))["replicas"] == 2,
         ),
         within=10.0,
-    )  # :62
+    )
     async with s.run(careful_visits, seconds=8.0) as run:  # :63
-        run.at(
+        run.at(  # :64
             1.0,
             planc.partition(planc.node(careful, "n1"), planc.others(), seconds=6.0),
-        )  # :64
-    await s.eventually(
+        )
+    await s.eventually(  # :67
         planc.both(
             planc.status_of(planc.node(careful, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(careful))["linked"]),
         ),
         within=20.0,
-    )  # :67
-    kept = await s.call(
+    )
+    kept = await s.call(  # :68
         redis.sets,
         "read",
         "careful_visits-0",
         on=planc.leader(careful),
-    )  # :68
+    )
     lost = await s.python("losses:lost", planc.history(), kept)  # :69
     await s.expect(lost["seconds"] < 3.5)  # :71

@@ -4,53 +4,53 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "A Redis primary that was asleep wakes up and does not know that it was replaced",
     source="plans/redis/two_primaries.plan",
     owner="storage team",
     tags=["redis", "failover"],
     severity="critical",
     about="Sentinel's known weakness: for some seconds two primaries acknowledge writes, and those of the old one are thrown away.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 redis = planc.library("systems/redis.py")
 
-store = planc.cluster(
+store = planc.cluster(  # :10
     "store",
     planc.nodes(3, redis.redis),
     planc.nodes(3, redis.sentinel, name="s"),
-)  # :10
+)
 
-visits = planc.workload(
+visits = planc.workload(  # :15
     "visits",
     on=store,
     client=redis.sets,
     clients=6,
-    think=0.1,
+    think=planc.quantity("100ms"),
     mix={"add": 1.0},
     keys=planc.keys(1, "uniform"),
-)  # :15
+)
 
-careful = planc.cluster(
+careful = planc.cluster(  # :23
     "careful",
     planc.nodes(3, redis.redis),
     planc.nodes(3, redis.sentinel, name="s"),
     set={"min_replicas": 1},
-)  # :23
+)
 
-careful_visits = planc.workload(
+careful_visits = planc.workload(  # :29
     "careful_visits",
     on=careful,
     client=redis.sets,
     clients=6,
-    think=0.1,
+    think=planc.quantity("100ms"),
     mix={"add": 1.0},
     keys=planc.keys(1, "uniform"),
-)  # :29
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :37
     PLAN,
     "with the defaults, acknowledged writes are lost",
     clusters=[store],
@@ -59,31 +59,31 @@ careful_visits = planc.workload(
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["pause"],
-)  # :37
+)
 async def test_with_the_defaults_acknowledged_writes_are_lost(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(
+    await s.wait_until(  # :43
         planc.both(
             planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
         ),
         within=10.0,
-    )  # :43
+    )
     async with s.run(visits, seconds=8.0) as run:  # :44
         run.at(1.0, planc.pause(planc.node(store, "n1"), seconds=4.0))  # :45
-    await s.eventually(
+    await s.eventually(  # :48
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(store))["linked"]),
         ),
         within=20.0,
-    )  # :48
+    )
     await s.expect(planc.count(planc.leaders(store)) == 1)  # :49
     await s.expect(planc.some_acknowledged_write_is_lost())  # :50
 
 
-@planc.scenario(
+@planc.scenario(  # :53
     PLAN,
     "a primary that wants to see a replica keeps what it acknowledged",
     clusters=[careful],
@@ -92,48 +92,48 @@ async def test_with_the_defaults_acknowledged_writes_are_lost(
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["pause", "resume"],
-)  # :53
+)
 async def test_a_primary_that_wants_to_see_a_replica_keeps_what_it(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(
+    await s.wait_until(  # :59
         planc.both(
             planc.status_of(planc.node(careful, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(careful, "s1"))["replicas"] == 2,
         ),
         within=10.0,
-    )  # :59
+    )
     async with s.run(careful_visits, seconds=1.0):  # :60
         pass
-    await s.wait_until(
+    await s.wait_until(  # :61
         planc.min_(
             planc.status_of(planc.followers(careful))["offset"],
         )
         == planc.status_of(planc.node(careful, "n1"))["offset"],
         within=5.0,
-    )  # :61
+    )
     await s.do(planc.pause(planc.node(careful, "n1")))  # :62
-    await s.wait_until(
+    await s.wait_until(  # :63
         planc.status_of(
             planc.node(careful, "s1"),
         )["primary"]
         != planc.node(careful, "n1")["ip"],
         within=20.0,
-    )  # :63
+    )
     await s.do(planc.resume(planc.node(careful, "n1")))  # :64
-    await s.wait_until(
+    await s.wait_until(  # :67
         planc.status_of(planc.node(careful, "n1"))["replicas"] == 0,
         within=5.0,
-    )  # :67
+    )
     await s.expect(planc.count(planc.leaders(careful)) == 2)  # :68
     async with s.run(careful_visits, seconds=3.0):  # :69
         pass
-    await s.eventually(
+    await s.eventually(  # :71
         planc.both(
             planc.status_of(planc.node(careful, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(careful))["linked"]),
         ),
         within=20.0,
-    )  # :71
+    )
     await s.expect(planc.count(planc.leaders(careful)) == 1)  # :72
     await s.expect(planc.no_acknowledged_write_is_lost())  # :73

@@ -4,46 +4,46 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Redis clients that wait for a replica, and operators that do not wait for a failure",
     source="plans/redis/waiting.plan",
     owner="storage team",
     tags=["redis", "failover", "partitions"],
     severity="high",
     about="WAIT 1 after every write, and only what a replica confirmed is counted; SENTINEL FAILOVER under load.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 redis = planc.library("systems/redis.py")
 
-store = planc.cluster(
+store = planc.cluster(  # :10
     "store",
     planc.nodes(3, redis.redis),
     planc.nodes(3, redis.sentinel, name="s"),
-)  # :10
+)
 
-counted = planc.workload(
+counted = planc.workload(  # :15
     "counted",
     on=store,
     client=redis.counted_sets,
     clients=6,
-    think=0.02,
+    think=planc.quantity("20ms"),
     mix={"add": 1.0},
     keys=planc.keys(1, "uniform"),
-)  # :15
+)
 
-handed_over = planc.workload(
+handed_over = planc.workload(  # :23
     "handed_over",
     on=store,
     client=redis.twice_counted_sets,
     clients=6,
-    think=0.02,
+    think=planc.quantity("20ms"),
     mix={"add": 1.0},
     keys=planc.keys(1, "uniform"),
-)  # :23
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :31
     PLAN,
     "what a replica confirmed is not lost",
     clusters=[store],
@@ -51,41 +51,41 @@ handed_over = planc.workload(
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["partition"],
-    python=[redis.counted_sets, "losses:lost"],
-)  # :31
+    user_code=[redis.counted_sets, "losses:lost"],
+)
 async def test_what_a_replica_confirmed_is_not_lost(s: planc.Scenario) -> None:
-    await s.wait_until(
+    await s.wait_until(  # :36
         planc.both(
             planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
         ),
         within=10.0,
-    )  # :36
+    )
     async with s.run(counted, seconds=8.0) as run:  # :37
-        run.at(
+        run.at(  # :38
             1.0,
             planc.partition(planc.node(store, "n1"), planc.others(), seconds=6.0),
-        )  # :38
-    await s.eventually(
+        )
+    await s.eventually(  # :41
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(store))["linked"]),
         ),
         within=20.0,
-    )  # :41
-    kept = await s.call(
+    )
+    kept = await s.call(  # :42
         redis.counted_sets,
         "read",
         "counted-0",
         on=planc.leader(store),
-    )  # :42
+    )
     lost = await s.python("losses:lost", planc.history(), kept)  # :43
     await s.expect(lost["of"] >= 50)  # :44
     await s.expect(lost["count"] == 0)  # :45
     await s.expect(planc.no_acknowledged_write_is_lost())  # :46
 
 
-@planc.scenario(
+@planc.scenario(  # :49
     PLAN,
     "an operator hands the primary's role over, and nothing is lost",
     clusters=[store],
@@ -93,46 +93,46 @@ async def test_what_a_replica_confirmed_is_not_lost(s: planc.Scenario) -> None:
     catches=["unpromotable"],
     timeout=40.0,
     only_on=["local", "docker"],
-    python=[redis.twice_counted_sets, "losses:lost"],
-)  # :49
+    user_code=["losses:lost", redis.twice_counted_sets],
+)
 async def test_an_operator_hands_the_primary_s_role_over_and_nothing_is(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(
+    await s.wait_until(  # :55
         planc.both(
             planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
         ),
         within=10.0,
-    )  # :55
+    )
     async with s.run(handed_over, seconds=8.0) as run:  # :56
-        run.at(
+        run.at(  # :57
             2.0,
             planc.do_call(redis.operator, "failover", on=planc.node(store, "s1")),
-        )  # :57
-    await s.eventually(
+        )
+    await s.eventually(  # :60
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
             planc.count(planc.leaders(store)) == 1,
         ),
         within=10.0,
-    )  # :60
-    await s.expect(
+    )
+    await s.expect(  # :61
         planc.status_of(
             planc.node(store, "s1"),
         )["primary"]
         != planc.node(store, "n1")["ip"],
-    )  # :61
-    await s.eventually(
+    )
+    await s.eventually(  # :62
         planc.all_(planc.status_of(planc.followers(store))["linked"]),
         within=5.0,
-    )  # :62
-    kept = await s.call(
+    )
+    kept = await s.call(  # :63
         redis.twice_counted_sets,
         "read",
         "handed_over-0",
         on=planc.leader(store),
-    )  # :63
+    )
     lost = await s.python("losses:lost", planc.history(), kept)  # :64
     await s.expect(lost["of"] >= 50)  # :65
     await s.expect(planc.no_acknowledged_write_is_lost())  # :66

@@ -4,22 +4,22 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "What one Serf agent says reaches all who live",
     source="plans/serf/broadcast.plan",
     owner="p2p team",
     tags=["p2p", "gossip"],
     severity="high",
     about="Events are gossiped, queries are answered: twenty agents, some of them dead.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 serf = planc.library("systems/serf.py")
 
 town = planc.cluster("town", planc.nodes(20, serf.serf))  # :10
 
 
-@planc.scenario(
+@planc.scenario(  # :14
     PLAN,
     "an event reaches all who live",
     clusters=[town],
@@ -28,29 +28,29 @@ town = planc.cluster("town", planc.nodes(20, serf.serf))  # :10
     timeout=120.0,
     only_on=["local", "docker"],
     needs=["crash"],
-)  # :14
+)
 async def test_an_event_reaches_all_who_live(s: planc.Scenario) -> None:
-    await s.wait_until(
+    await s.wait_until(  # :20
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
         within=40.0,
-    )  # :20
+    )
     await s.do(planc.crash(planc.node(town, "n3")))  # :21
-    await s.exec(
+    await s.exec(  # :22
         planc.text(
             "serf event -rpc-addr=",
             planc.node(town, "n1")["ip"],
             ":7373 -coalesce=false the-shop-is-open",
         ),
         on=planc.node(town, "n1"),
-    )  # :22
+    )
     for n in await s.each(planc.running(town)):  # :23
-        await s.eventually(
+        await s.eventually(  # :24
             planc.contains(planc.log_of(n), "user-event: the-shop-is-open"),
             within=40.0,
-        )  # :24
+        )
 
 
-@planc.scenario(
+@planc.scenario(  # :28
     PLAN,
     "with 30% of the agents dead, the others know it and still hear each other",
     clusters=[town],
@@ -59,33 +59,33 @@ async def test_an_event_reaches_all_who_live(s: planc.Scenario) -> None:
     timeout=120.0,
     only_on=["local", "docker"],
     needs=["crash"],
-)  # :28
+)
 async def test_with_30_of_the_agents_dead_the_others_know_it_and_still(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(
+    await s.wait_until(  # :34
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
         within=40.0,
-    )  # :34
+    )
     await s.do(planc.crash(planc.any_of(6, town)))  # :35
-    await s.eventually(
+    await s.eventually(  # :36
         planc.min_(planc.status_of(planc.running(town))["failed"]) == 6,
         within=25.0,
-    )  # :36
-    await s.expect(
+    )
+    await s.expect(  # :37
         planc.min_(planc.status_of(planc.running(town))["alive"]) == 14,
-    )  # :37
+    )
     teller = s.let("teller", planc.any_of(1, planc.running(town)))  # :38
-    await s.exec(
+    await s.exec(  # :39
         planc.text(
             "serf event -rpc-addr=",
             teller["ip"],
             ":7373 -coalesce=false we-are-fourteen",
         ),
         on=teller,
-    )  # :39
+    )
     for n in await s.each(planc.running(town)):  # :40
-        await s.eventually(
+        await s.eventually(  # :41
             planc.contains(planc.log_of(n), "user-event: we-are-fourteen"),
             within=40.0,
-        )  # :41
+        )

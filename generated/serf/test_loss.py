@@ -4,22 +4,22 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Twenty Serf agents on a network that loses one packet in twenty",
     source="plans/serf/loss.plan",
     owner="p2p team",
     tags=["p2p", "gossip"],
     severity="high",
     about="Loss must make no agent believe that another one is dead, and keep nobody from hearing of one that is.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 serf = planc.library("systems/serf.py")
 
 town = planc.cluster("town", planc.nodes(20, serf.serf))  # :10
 
 
-@planc.scenario(
+@planc.scenario(  # :14
     PLAN,
     "under loss who died is noticed by all, and no live agent is declared dead",
     clusters=[town],
@@ -28,30 +28,30 @@ town = planc.cluster("town", planc.nodes(20, serf.serf))  # :10
     timeout=120.0,
     only_on=["local", "docker"],
     needs=["crash", "drop"],
-    python=["agents:declared_dead"],
-)  # :14
+    user_code=["agents:declared_dead"],
+)
 async def test_under_loss_who_died_is_noticed_by_all_and_no_live_agent_is(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(
+    await s.wait_until(  # :20
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
         within=40.0,
-    )  # :20
+    )
     async with s.over(35.0) as run:  # :21
-        run.do(planc.drop(planc.links_of(town), 0.05))  # :22
+        run.do(planc.drop(planc.links_of(town), planc.quantity("5%")))  # :22
         run.at(10.0, planc.crash(planc.node(town, "n7")))  # :23
-        run.at(
+        run.at(  # :24
             10.0,
             planc.do_eventually(
                 planc.min_(planc.status_of(planc.running(town))["failed"]) == 1,
                 within=25.0,
             ),
-        )  # :24
+        )
     dead = await s.python("agents:declared_dead", planc.log_of(town))  # :26
     await s.expect(dead == ["n7"])  # :27
 
 
-@planc.scenario(
+@planc.scenario(  # :30
     PLAN,
     "under loss an event reaches all",
     clusters=[town],
@@ -60,23 +60,23 @@ async def test_under_loss_who_died_is_noticed_by_all_and_no_live_agent_is(
     timeout=120.0,
     only_on=["local", "docker"],
     needs=["drop"],
-)  # :30
+)
 async def test_under_loss_an_event_reaches_all(s: planc.Scenario) -> None:
-    await s.wait_until(
+    await s.wait_until(  # :36
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
         within=40.0,
-    )  # :36
-    await s.do(planc.drop(planc.links_of(town), 0.05))  # :37
-    await s.exec(
+    )
+    await s.do(planc.drop(planc.links_of(town), planc.quantity("5%")))  # :37
+    await s.exec(  # :38
         planc.text(
             "serf event -rpc-addr=",
             planc.node(town, "n1")["ip"],
             ":7373 -coalesce=false the-shop-is-open",
         ),
         on=planc.node(town, "n1"),
-    )  # :38
+    )
     for n in await s.each(planc.nodes_of(town)):  # :39
-        await s.eventually(
+        await s.eventually(  # :40
             planc.contains(planc.log_of(n), "user-event: the-shop-is-open"),
             within=40.0,
-        )  # :40
+        )

@@ -4,43 +4,43 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Twenty Serf agents know who is there",
     source="plans/serf/membership.plan",
     owner="p2p team",
     tags=["p2p", "gossip"],
     severity="high",
     about="Serf from Debian, twenty agents as real processes on this machine, each on a host of its own.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 serf = planc.library("systems/serf.py")
 
 town = planc.cluster("town", planc.nodes(20, serf.serf))  # :10
 
 
-@planc.scenario(
+@planc.scenario(  # :14
     PLAN,
     planc.text("all ", planc.var("size"), " agents find each other"),
     covers=["p2p-connect", "p2p-discovery"],
     catches=["hermit"],
     timeout=60.0,
     only_on=["local", "docker"],
-)  # :14
+)
 @planc.for_values("size", [2, 20])  # :14
 async def test_all_agents_find_each_other(s: planc.Scenario, size: planc.Expr) -> None:
     place = await s.cluster("place", planc.nodes(size, serf.serf))  # :20
-    await s.eventually(
+    await s.eventually(  # :24
         planc.min_(planc.status_of(planc.nodes_of(place))["alive"]) == size,
         within=40.0,
-    )  # :24
-    await s.stays(
+    )
+    await s.stays(  # :25
         planc.min_(planc.status_of(planc.nodes_of(place))["alive"]) == size,
         seconds=3.0,
-    )  # :25
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :28
     PLAN,
     "a killed agent is noticed by all, and nobody else is declared dead",
     clusters=[town],
@@ -49,25 +49,25 @@ async def test_all_agents_find_each_other(s: planc.Scenario, size: planc.Expr) -
     timeout=120.0,
     only_on=["local", "docker"],
     needs=["crash"],
-    python=["agents:declared_dead"],
-)  # :28
+    user_code=["agents:declared_dead"],
+)
 async def test_a_killed_agent_is_noticed_by_all_and_nobody_else_is(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(
+    await s.wait_until(  # :34
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
         within=40.0,
-    )  # :34
+    )
     await s.do(planc.crash(planc.node(town, "n7")))  # :35
-    await s.eventually(
+    await s.eventually(  # :36
         planc.min_(planc.status_of(planc.running(town))["failed"]) == 1,
         within=25.0,
-    )  # :36
+    )
     dead = await s.python("agents:declared_dead", planc.log_of(town))  # :37
     await s.expect(dead == ["n7"])  # :38
 
 
-@planc.scenario(
+@planc.scenario(  # :41
     PLAN,
     "an agent that comes back is known again by its name",
     clusters=[town],
@@ -76,24 +76,24 @@ async def test_a_killed_agent_is_noticed_by_all_and_nobody_else_is(
     timeout=120.0,
     only_on=["local", "docker"],
     needs=["crash", "start"],
-)  # :41
+)
 async def test_an_agent_that_comes_back_is_known_again_by_its_name(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(
+    await s.wait_until(  # :47
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
         within=40.0,
-    )  # :47
+    )
     await s.do(planc.crash(planc.node(town, "n7")))  # :48
-    await s.wait_until(
+    await s.wait_until(  # :49
         planc.min_(planc.status_of(planc.running(town))["failed"]) == 1,
         within=40.0,
-    )  # :49
+    )
     await s.do(planc.start(planc.node(town, "n7")))  # :50
-    await s.eventually(
+    await s.eventually(  # :51
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
         within=20.0,
-    )  # :51
-    await s.expect(
+    )
+    await s.expect(  # :52
         planc.max_(planc.status_of(planc.nodes_of(town))["failed"]) == 0,
-    )  # :52
+    )

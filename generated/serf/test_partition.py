@@ -4,26 +4,26 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "A Serf town that is divided and becomes one again",
     source="plans/serf/partition.plan",
     owner="p2p team",
     tags=["p2p", "gossip"],
     severity="high",
     about="Twenty agents in two halves: each half mourns the other, and both merge when the network is whole.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 serf = planc.library("systems/serf.py")
 
-town = planc.cluster(
+town = planc.cluster(  # :10
     "town",
     planc.nodes(10, serf.serf, zone="east"),
     planc.nodes(10, serf.serf, zone="west"),
-)  # :10
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :15
     PLAN,
     "each half counts itself, and both become one",
     clusters=[town],
@@ -32,28 +32,28 @@ town = planc.cluster(
     timeout=150.0,
     only_on=["local", "docker"],
     needs=["partition"],
-)  # :15
+)
 async def test_each_half_counts_itself_and_both_become_one(s: planc.Scenario) -> None:
-    await s.wait_until(
+    await s.wait_until(  # :21
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
         within=40.0,
-    )  # :21
-    await s.do(
+    )
+    await s.do(  # :22
         planc.partition(planc.zone("east", town), planc.zone("west", town)),
-    )  # :22
-    await s.eventually(
+    )
+    await s.eventually(  # :23
         planc.max_(planc.status_of(planc.nodes_of(town))["alive"]) == 10,
         within=60.0,
-    )  # :23
-    await s.stays(
+    )
+    await s.stays(  # :24
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 10,
         seconds=2.0,
-    )  # :24
+    )
     await s.do(planc.heal())  # :25
-    await s.eventually(
+    await s.eventually(  # :26
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
         within=40.0,
-    )  # :26
-    await s.expect(
+    )
+    await s.expect(  # :27
         planc.max_(planc.status_of(planc.nodes_of(town))["failed"]) == 0,
-    )  # :27
+    )

@@ -4,24 +4,24 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "The shop keeps selling when prices are hard to get",
     source="plans/shop/shop.plan",
     owner="shop team",
     tags=["web", "security"],
     severity="high",
-    version=2,
-)  # :1
+    version=3,
+)
 
 shop = planc.library("systems/shop.py")
 
-billing = planc.mock(
+billing = planc.mock(  # :10
     "billing",
     [
         planc.route(
             "GET",
             "/price",
-            planc.reply(200, json={"price": 3}, after=0.02),
+            planc.reply(200, json={"price": 3}, after=planc.quantity("20ms")),
             planc.reply(503, probability=0.3),
             planc.reply(200, text="{ price: soon", probability=0.1),
         ),
@@ -31,25 +31,25 @@ billing = planc.mock(
             planc.reply(200, text="3.5", headers={"Cache-Control": "no-store"}),
         ),
     ],
-)  # :10
+)
 
-front = planc.cluster(
+front = planc.cluster(  # :15
     "front",
     planc.nodes(1, shop.shop, name="shop1"),
     set={"billing": billing["url"]},
-)  # :15
+)
 
-shoppers = planc.workload(
+shoppers = planc.workload(  # :20
     "shoppers",
     on=front,
     client=shop.counter,
     clients=4,
     rate=planc.ramp(10.0, 40.0, over=5.0),
     mix={"price": 1.0},
-)  # :20
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :27
     PLAN,
     planc.text(
         "role ",
@@ -65,8 +65,8 @@ shoppers = planc.workload(
     mocks=[billing],
     catches=["trusts_all"],
     timeout=20.0,
-)  # :27
-@planc.cases(
+)
+@planc.cases(  # :27
     ["role", "method", "path", "status"],
     [
         ("admin", "GET", "/items/1", 200),
@@ -76,7 +76,7 @@ shoppers = planc.workload(
         ("viewer", "GET", "/items/1", 200),
         ("viewer", "DELETE", "/items/1", 403),
     ],
-)  # :27
+)
 async def test_role_with_on_gets(
     s: planc.Scenario,
     role: planc.Expr,
@@ -85,31 +85,31 @@ async def test_role_with_on_gets(
     status: planc.Expr,
 ) -> None:
     token = await s.call(shop.counter, "issue", role)  # :39
-    reply = await s.http(
+    reply = await s.http(  # :40
         method,
         planc.text(planc.url(front, "http"), path),
         headers={"Authorization": planc.text("Bearer ", token)},
         timeout=2.0,
-    )  # :40
+    )
     await s.expect(reply["status"] == status)  # :41
     await s.expect(planc.contains(reply["headers"]["content-type"], "json"))  # :42
 
 
-@planc.scenario(
+@planc.scenario(  # :45
     PLAN,
     "nobody comes in without a token",
     clusters=[front],
     mocks=[billing],
     timeout=20.0,
-)  # :45
+)
 async def test_nobody_comes_in_without_a_token(s: planc.Scenario) -> None:
-    reply = await s.http(
+    reply = await s.http(  # :49
         "GET",
         planc.text(planc.url(front, "http"), "/items/1"),
         headers={"Authorization": "Bearer forged"},
-    )  # :49
+    )
     await s.expect(reply["status"] == 401)  # :50
-    await s.expect(
+    await s.expect(  # :51
         planc.matches_schema(
             reply["json"],
             {
@@ -118,11 +118,11 @@ async def test_nobody_comes_in_without_a_token(s: planc.Scenario) -> None:
                 "properties": {"error": {"type": "string"}},
             },
         ),
-    )  # :51
+    )
     await s.expect(planc.matches(planc.lower(reply["text"]), "who are you"))  # :56
 
 
-@planc.scenario(
+@planc.scenario(  # :59
     PLAN,
     "a price is shown although the price service fails",
     clusters=[front],
@@ -130,7 +130,7 @@ async def test_nobody_comes_in_without_a_token(s: planc.Scenario) -> None:
     covers=["ft-degrade", "mod-mock"],
     catches=["fails_with_dependency"],
     timeout=40.0,
-)  # :59
+)
 async def test_a_price_is_shown_although_the_price_service_fails(
     s: planc.Scenario,
 ) -> None:
@@ -138,6 +138,8 @@ async def test_a_price_is_shown_although_the_price_service_fails(
         pass
     await s.expect(planc.len_(billing["requests"]) > 50)  # :66
     await s.expect(planc.error_rate() == 0.0)  # :67
-    await s.expect(planc.latency("p95", of="price", on=shoppers) < 0.5)  # :68
+    await s.expect(  # :68
+        planc.latency("p95", of="price", on=shoppers) < planc.quantity("500ms"),
+    )
     last = await s.call(shop.counter, "price")  # :69
     await s.expect(last["price"] == 3)  # :70

@@ -4,14 +4,14 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "SQLite lets transactions happen one after the other",
     source="plans/sqlite/sqlite.plan",
     tags=["sqlite", "isolation"],
     severity="medium",
     about="A database that is a file needs no server: the node is the folder that it lies in.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 anomalies = planc.library("../anomalies/systems/anomalies.py")
 
@@ -19,7 +19,7 @@ folder = planc.service("folder", folder="plans/sqlite", command="sleep 1000")  #
 
 disk = planc.cluster("disk", planc.nodes(1, folder))  # :14
 
-lists = planc.client(
+lists = planc.client(  # :18
     "lists",
     over="sql",
     python="sqlite3:connect",
@@ -33,9 +33,9 @@ lists = planc.client(
             "read",
             ["k"],
             planc.query(
-                planc.text(
+                planc.sql(
                     "select json_group_array(v) as v from lists where k = ",
-                    planc.var("k"),
+                    planc.param("k"),
                 ),
             ),
             returns=planc.json_(planc.var("rows")[0]["v"]),
@@ -44,11 +44,11 @@ lists = planc.client(
             "append",
             ["k", "v"],
             planc.query(
-                planc.text(
+                planc.sql(
                     "insert into lists values (",
-                    planc.var("k"),
+                    planc.param("k"),
                     ", ",
-                    planc.var("v"),
+                    planc.param("v"),
                     ")",
                 ),
             ),
@@ -59,9 +59,9 @@ lists = planc.client(
         "database": planc.text(planc.var("node")["data"], "/lists.db"),
         "timeout": 0.3,
     },
-)  # :18
+)
 
-transactions = planc.workload(
+transactions = planc.workload(  # :26
     "transactions",
     on=disk,
     client=lists,
@@ -70,15 +70,15 @@ transactions = planc.workload(
     keys=planc.keys(4, "uniform"),
     steps=planc.steps(1, 4, read=0.6, append=0.4),
     operations=400,
-)  # :26
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :35
     PLAN,
     "transactions are serializable",
     clusters=[disk],
-    python=[lists],
-)  # :35
+    user_code=[lists],
+)
 async def test_transactions_are_serializable(s: planc.Scenario) -> None:
     await s.call(lists, "create")  # :36
     async with s.run(transactions):  # :37
@@ -86,11 +86,11 @@ async def test_transactions_are_serializable(s: planc.Scenario) -> None:
     await s.expect(planc.history().is_("serializable"))  # :38
 
 
-@planc.scenario(
+@planc.scenario(  # :41
     PLAN,
     "none of the known anomalies happens",
     clusters=[disk],
-    python=[lists],
-)  # :41
+    user_code=[lists],
+)
 async def test_none_of_the_known_anomalies_happens(s: planc.Scenario) -> None:
     await s.play(anomalies.anomalies, lists)  # :42

@@ -4,68 +4,71 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Objects are safe while they move between tiers",
     source="plans/storage/moves.plan",
     owner="storage team",
     tags=["storage", "tiers"],
     severity="critical",
     about="Moves meet load, crashes, loss of power, a damaged index, and a tier that is away.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 tiers = planc.library("systems/tiers.py")
 
-store = planc.cluster(
+store = planc.cluster(  # :10
     "store",
     planc.nodes(1, tiers.tiered, name="gate"),
     planc.nodes(1, tiers.shelf, name="fast"),
     planc.nodes(1, tiers.shelf, name="slow"),
     planc.nodes(1, tiers.shelf, name="tape"),
-)  # :10
+)
 
-traffic = planc.workload(
+traffic = planc.workload(  # :17
     "traffic",
     on=store,
     client=tiers.objects,
     clients=6,
-    think=0.05,
+    think=planc.quantity("50ms"),
     mix={"read": 0.6, "write": 0.4},
     keys=planc.keys(3, "uniform", name="album"),
-)  # :17
+)
 
 
 def slow_motion() -> planc.Action:  # :26
-    return planc.fault(
+    return planc.fault(  # :26
         "slow_motion",
-        planc.slow(planc.links_of(planc.node(store, "gate")), 0.05),  # :27
-        planc.slow_disk(store, 0.05),  # :28
-    )  # :26
+        planc.slow(  # :27
+            planc.links_of(planc.node(store, "gate")),
+            planc.quantity("50ms"),
+        ),
+        planc.slow_disk(store, planc.quantity("50ms")),  # :28
+    )
 
 
-moments = planc.let(
+moments = planc.let(  # :31
     "moments",
     [
-        0.025,
-        0.075,
-        0.125,
-        0.175,
-        0.225,
-        0.275,
-        0.325,
-        0.375,
-        0.425,
-        0.475,
-        0.525,
-        0.575,
-        0.625,
-        0.675,
-        0.725,
+        planc.quantity("25ms"),
+        planc.quantity("75ms"),
+        planc.quantity("125ms"),
+        planc.quantity("175ms"),
+        planc.quantity("225ms"),
+        planc.quantity("275ms"),
+        planc.quantity("325ms"),
+        planc.quantity("375ms"),
+        planc.quantity("425ms"),
+        planc.quantity("475ms"),
+        planc.quantity("525ms"),
+        planc.quantity("575ms"),
+        planc.quantity("625ms"),
+        planc.quantity("675ms"),
+        planc.quantity("725ms"),
     ],
-)  # :31
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :33
     PLAN,
     "objects are read and written while they move",
     clusters=[store],
@@ -73,43 +76,48 @@ moments = planc.let(
     catches=["moves_unlocked"],
     timeout=60.0,
     needs=["slow"],
-)  # :33
+)
 async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -> None:
     async with s.run(traffic, seconds=1.0):  # :38
         pass
-    async with s.run(
+    async with s.run(  # :39
         traffic,
         until=planc.status_of(planc.node(store, "gate"))["moves"] > 25,
         seconds=30.0,
-    ) as run:  # :39
-        run.do(planc.slow(planc.links_of(planc.node(store, "slow")), 0.02))  # :40
-        run.do(
+    ) as run:
+        run.do(  # :40
+            planc.slow(
+                planc.links_of(planc.node(store, "slow")),
+                planc.quantity("20ms"),
+            ),
+        )
+        run.do(  # :41
             planc.repeat_every(
-                0.2,
-                planc.for_each(
+                planc.quantity("200ms"),
+                planc.for_each(  # :42
                     "key",
                     ["album-0", "album-1", "album-2"],
                     lambda key: planc.sequence(
-                        planc.pick(
+                        planc.pick(  # :43
                             1,
-                            planc.weight(
+                            planc.weight(  # :44
                                 1,
                                 planc.do_call(tiers.objects, "move", key, "fast"),
-                            ),  # :44
-                            planc.weight(
+                            ),
+                            planc.weight(  # :45
                                 1,
                                 planc.do_call(tiers.objects, "move", key, "slow"),
-                            ),  # :45
-                        ),  # :43
+                            ),
+                        ),
                     ),
-                ),  # :42
+                ),
             ),
-        )  # :41
+        )
     await s.expect(planc.history().is_("linearizable"))  # :51
-    await s.expect(planc.availability() == 1.0)  # :52
+    await s.expect(planc.availability() == planc.quantity("100%"))  # :52
 
 
-@planc.scenario(
+@planc.scenario(  # :55
     PLAN,
     planc.text(
         "whenever ",
@@ -123,8 +131,8 @@ async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -
     catches=["deletes_first", "never_sweeps"],
     timeout=300.0,
     needs=["crash", "lose_unsynced", "slow", "slow_disk"],
-)  # :55
-@planc.cases(
+)
+@planc.cases(  # :55
     ["machine", "place", "ends"],
     [
         ("the gate", 0, "crashes"),
@@ -134,7 +142,7 @@ async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -
         ("the old tier", 1, "loses its power"),
         ("the new tier", 2, "loses its power"),
     ],
-)  # :55
+)
 async def test_whenever_during_a_move_nothing_is_lost_and_nothing_left_over(
     s: planc.Scenario,
     machine: planc.Expr,
@@ -152,20 +160,20 @@ async def test_whenever_during_a_move_nothing_is_lost_and_nothing_left_over(
         else:
             await s.do(planc.lose_unsynced(planc.nodes_of(store)[place]))  # :77
         await s.do(planc.heal())  # :79
-        await s.eventually(
+        await s.eventually(  # :80
             planc.answers(
                 planc.do_call(tiers.objects, "read", key),
                 planc.var("value") == "precious",
             ),
             within=10.0,
-        )  # :80
-        await s.eventually(
+        )
+        await s.eventually(  # :81
             planc.status_of(planc.node(store, "fast"))["blobs"] + planc.status_of(planc.node(store, "slow"))["blobs"] + planc.status_of(planc.node(store, "tape"))["blobs"] == planc.status_of(planc.node(store, "gate"))["objects"],
             within=10.0,
-        )  # :81  # fmt: skip
+        )  # fmt: skip
 
 
-@planc.scenario(
+@planc.scenario(  # :85
     PLAN,
     "an index that is damaged or gone is made anew from what the tiers have",
     clusters=[store],
@@ -173,7 +181,7 @@ async def test_whenever_during_a_move_nothing_is_lost_and_nothing_left_over(
     catches=["begins_anew"],
     timeout=60.0,
     needs=["delete", "flip_bits", "restart", "truncate"],
-)  # :85
+)
 async def test_an_index_that_is_damaged_or_gone_is_made_anew_from_what_the(
     s: planc.Scenario,
 ) -> None:
@@ -194,7 +202,7 @@ async def test_an_index_that_is_damaged_or_gone_is_made_anew_from_what_the(
     await s.expect(planc.history().is_("linearizable"))  # :102
 
 
-@planc.scenario(
+@planc.scenario(  # :105
     PLAN,
     "while a tier is away the others serve, and what it has comes back with it",
     clusters=[store],
@@ -202,7 +210,7 @@ async def test_an_index_that_is_damaged_or_gone_is_made_anew_from_what_the(
     catches=["silence_is_no"],
     timeout=60.0,
     needs=["crash"],
-)  # :105
+)
 async def test_while_a_tier_is_away_the_others_serve_and_what_it_has_comes(
     s: planc.Scenario,
 ) -> None:
@@ -210,4 +218,4 @@ async def test_while_a_tier_is_away_the_others_serve_and_what_it_has_comes(
         run.at(2.0, planc.crash(planc.node(store, "fast"), seconds=2.0))  # :111
     await s.expect(planc.history().is_("linearizable"))  # :114
     await s.expect(planc.no_acknowledged_write_is_lost())  # :115
-    await s.expect(planc.availability(of="write") > 0.95)  # :116
+    await s.expect(planc.availability(of="write") > planc.quantity("95%"))  # :116

@@ -4,32 +4,32 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Large blocks are written and read fast",
     source="plans/storage/speed.plan",
     owner="storage team",
     tags=["storage", "speed", "exclusive"],
     severity="medium",
     about="The replicated store on real processes: what it does in a second, and what is left of that while machines fail.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 volumes = planc.library("systems/volumes.py")
 
 store = planc.cluster("store", planc.nodes(4, volumes.volume))  # :10
 
-first_blocks = planc.workload(
+first_blocks = planc.workload(  # :14
     "first_blocks",
     on=store,
     client=volumes.blocks,
     clients=2,
     mix={"write": 1.0},
     keys=planc.keys(20, "sequential", name="large"),
-    values=planc.sized(1048576),
+    values=planc.sized(planc.quantity("1MiB")),
     operations=20,
-)  # :14
+)
 
-large = planc.workload(
+large = planc.workload(  # :23
     "large",
     on=store,
     client=volumes.blocks,
@@ -37,11 +37,11 @@ large = planc.workload(
     rate=60.0,
     mix={"read": 0.9, "write": 0.1},
     keys=planc.keys(20, "uniform"),
-    values=planc.sized(1048576),
-)  # :23
+    values=planc.sized(planc.quantity("1MiB")),
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :32
     PLAN,
     "more than 50 MB in a second, and while machines fail more than 10 MB",
     clusters=[store],
@@ -50,7 +50,7 @@ large = planc.workload(
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["crash", "pause"],
-)  # :32
+)
 async def test_more_than_50_mb_in_a_second_and_while_machines_fail_more(
     s: planc.Scenario,
 ) -> None:
@@ -59,15 +59,20 @@ async def test_more_than_50_mb_in_a_second_and_while_machines_fail_more(
     async with s.run(large, seconds=15.0) as run:  # :39
         run.at(6.0, planc.crash(planc.any_of(1, store), seconds=2.0))  # :40
         run.at(11.0, planc.pause(planc.any_of(1, store), seconds=1.0))  # :41
-    await s.expect(
+    await s.expect(  # :44
         planc.throughput_in_bytes(on=large, window=planc.outside_faults()) >= 50000000,
-    )  # :44
-    await s.expect(
-        planc.latency("p95", on=large, window=planc.outside_faults()) < 0.1,
-    )  # :45
-    await s.expect(
+    )
+    await s.expect(  # :45
+        planc.latency(
+            "p95",
+            on=large,
+            window=planc.outside_faults(),
+        )
+        < planc.quantity("100ms"),
+    )
+    await s.expect(  # :46
         planc.throughput_in_bytes(on=large, window=planc.during_faults()) >= 10000000,
-    )  # :46
-    await s.expect(
+    )
+    await s.expect(  # :48
         planc.max_(planc.status_of(planc.nodes_of(store))["amplification"]) < 1.5,
-    )  # :48
+    )

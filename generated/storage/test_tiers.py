@@ -4,27 +4,27 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Objects lie where it pays",
     source="plans/storage/tiers.plan",
     owner="storage team",
     tags=["storage", "tiers"],
     severity="medium",
     about="A tiered object store: what is read often lies on a fast machine, the rest on a cheap one.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 tiers = planc.library("systems/tiers.py")
 
-store = planc.cluster(
+store = planc.cluster(  # :10
     "store",
     planc.nodes(1, tiers.tiered, name="gate"),
     planc.nodes(1, tiers.shelf, name="fast"),
     planc.nodes(1, tiers.shelf, name="slow"),
     planc.nodes(1, tiers.shelf, name="tape"),
-)  # :10
+)
 
-readers = planc.workload(
+readers = planc.workload(  # :17
     "readers",
     on=store,
     client=tiers.objects,
@@ -32,36 +32,36 @@ readers = planc.workload(
     mix={"read": 1.0},
     keys=planc.keys(1, "uniform", name="album"),
     operations=500,
-)  # :17
+)
 
-steady = planc.workload(
+steady = planc.workload(  # :26
     "steady",
     on=store,
     client=tiers.objects,
-    rate=0.5,
+    rate=planc.quantity("30/min"),
     mix={"read": 1.0},
     keys=planc.keys(1, "uniform", name="steady"),
-)  # :26
+)
 
-sudden = planc.workload(
+sudden = planc.workload(  # :33
     "sudden",
     on=store,
     client=tiers.objects,
     rate=3.0,
     mix={"read": 1.0},
     keys=planc.keys(1, "uniform", name="sudden"),
-)  # :33
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :40
     PLAN,
     planc.text("settings are refused that have ", planc.var("mistake")),
     clusters=[store],
     covers=["st-config"],
     catches=["any_thresholds"],
     timeout=20.0,
-)  # :40
-@planc.cases(
+)
+@planc.cases(  # :40
     ["mistake", "tiers", "hot", "cold", "says"],
     [
         ("no tier", [], 10, 1, "there has to be a tier"),
@@ -95,7 +95,7 @@ sudden = planc.workload(
             "hot .5. has to be more",
         ),
     ],
-)  # :40
+)
 async def test_settings_are_refused_that_have(
     s: planc.Scenario,
     mistake: planc.Expr,
@@ -104,23 +104,23 @@ async def test_settings_are_refused_that_have(
     cold: planc.Expr,
     says: planc.Expr,
 ) -> None:
-    reply = await s.http(
+    reply = await s.http(  # :53
         "PUT",
         planc.text(planc.url(planc.node(store, "gate"), "http"), "/settings"),
         json=planc.record({"tiers": tiers, "hot": hot, "cold": cold, "window": 10}),
-    )  # :53
+    )
     await s.expect(reply["status"] == 400)  # :54
     await s.expect(planc.matches(reply["json"]["error"], says))  # :55
 
 
-@planc.scenario(
+@planc.scenario(  # :58
     PLAN,
     "each read is counted, however many come at once",
     clusters=[store],
     covers=["st-access"],
     catches=["counts_late"],
     timeout=60.0,
-)  # :58
+)
 async def test_each_read_is_counted_however_many_come_at_once(
     s: planc.Scenario,
 ) -> None:
@@ -131,14 +131,14 @@ async def test_each_read_is_counted_however_many_come_at_once(
     await s.expect(use["reads"] == 500)  # :66
 
 
-@planc.scenario(
+@planc.scenario(  # :69
     PLAN,
     "what is read often moves up, what is hardly read moves down, what is between them stays",
     clusters=[store],
     covers=["st-promote"],
     catches=["one_threshold"],
     timeout=120.0,
-)  # :69
+)
 async def test_what_is_read_often_moves_up_what_is_hardly_read_moves_down(
     s: planc.Scenario,
 ) -> None:
@@ -146,36 +146,36 @@ async def test_what_is_read_often_moves_up_what_is_hardly_read_moves_down(
     await s.call(tiers.objects, "write", "sudden-0", "read all of a sudden")  # :75
     async with s.run(steady, seconds=30.0):  # :76
         pass
-    await s.expect(
+    await s.expect(  # :77
         planc.answers(
             planc.do_call(tiers.objects, "use", "steady-0"),
             planc.var("value")["tier"] == "fast",
         ),
-    )  # :77
-    await s.expect(
+    )
+    await s.expect(  # :78
         planc.answers(
             planc.do_call(tiers.objects, "use", "sudden-0"),
             planc.var("value")["tier"] == "tape",
         ),
-    )  # :78
+    )
     async with s.run(steady, sudden, seconds=10.0):  # :80
         pass
-    await s.expect(
+    await s.expect(  # :81
         planc.answers(
             planc.do_call(tiers.objects, "use", "steady-0"),
             planc.var("value")["tier"] == "fast",
         ),
-    )  # :81
-    await s.expect(
+    )
+    await s.expect(  # :82
         planc.answers(
             planc.do_call(tiers.objects, "use", "sudden-0"),
             planc.var("value")["tier"] == "fast",
         ),
-    )  # :82
+    )
     await s.expect(planc.status_of(planc.node(store, "gate"))["moves"] == 4)  # :83
 
 
-@planc.scenario(
+@planc.scenario(  # :86
     PLAN,
     planc.text(
         "10 bytes at ",
@@ -191,15 +191,15 @@ async def test_what_is_read_often_moves_up_what_is_hardly_read_moves_down(
     covers=["st-cost"],
     catches=["floating_money"],
     timeout=20.0,
-)  # :86
-@planc.cases(
+)
+@planc.cases(  # :86
     ["storing", "reading", "reads", "total"],
     [
         ("10000000", "0.1", 0, "0.1"),
         ("10000000", "0.1", 2, "0.3"),
         ("20000000", "0.7", 1, "0.9"),
     ],
-)  # :86
+)
 async def test_10_bytes_at_for_a_gb_read_times_at_cost(
     s: planc.Scenario,
     storing: planc.Expr,
@@ -207,7 +207,7 @@ async def test_10_bytes_at_for_a_gb_read_times_at_cost(
     reads: planc.Expr,
     total: planc.Expr,
 ) -> None:
-    await s.http(
+    await s.http(  # :96
         "PUT",
         planc.text(planc.url(planc.node(store, "gate"), "http"), "/settings"),
         json=planc.record(
@@ -224,14 +224,14 @@ async def test_10_bytes_at_for_a_gb_read_times_at_cost(
                 "window": 10,
             },
         ),
-    )  # :96
+    )
     await s.call(tiers.objects, "write", "a", "0123456789")  # :99
     if await s.when(reads > 0):  # :100
         for _ in s.times(reads):  # :101
             await s.call(tiers.objects, "read", "a")  # :102
-    await s.expect(
+    await s.expect(  # :105
         planc.answers(
             planc.do_call(tiers.objects, "cost"),
             planc.var("value")["total"] == total,
         ),
-    )  # :105
+    )

@@ -4,31 +4,31 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Three copies outlive machines, cuts and flipped bits",
     source="plans/storage/volumes.plan",
     owner="storage team",
     tags=["storage", "replication"],
     severity="critical",
     about="A replicated store of blocks without a leader, on machines that are all alike.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 volumes = planc.library("systems/volumes.py")
 
 store = planc.cluster("store", planc.nodes(5, volumes.volume))  # :10
 
-traffic = planc.workload(
+traffic = planc.workload(  # :14
     "traffic",
     on=store,
     client=volumes.blocks,
     clients=5,
-    think=0.05,
+    think=planc.quantity("50ms"),
     mix={"read": 0.6, "write": 0.4},
     keys=planc.keys(10, "uniform"),
-)  # :14
+)
 
-archive = planc.workload(
+archive = planc.workload(  # :22
     "archive",
     on=store,
     client=volumes.blocks,
@@ -36,23 +36,23 @@ archive = planc.workload(
     mix={"write": 1.0},
     keys=planc.keys(40, "sequential", name="shelf"),
     operations=40,
-)  # :22
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :30
     PLAN,
     "the larger part of a divided store writes, and cut in two halves neither does",
     covers=["st-partition"],
     catches=["two_will_do"],
     timeout=60.0,
     needs=["partition"],
-)  # :30
+)
 async def test_the_larger_part_of_a_divided_store_writes_and_cut_in_two(
     s: planc.Scenario,
 ) -> None:
     store = await s.cluster("store", planc.nodes(4, volumes.volume))  # :35
     await s.do(planc.partition(planc.node(store, "n1"), planc.others()))  # :39
-    await s.expect(
+    await s.expect(  # :40
         planc.fails(
             planc.do_call(
                 volumes.blocks,
@@ -62,34 +62,34 @@ async def test_the_larger_part_of_a_divided_store_writes_and_cut_in_two(
                 on=planc.node(store, "n1"),
             ),
         ),
-    )  # :40
-    await s.call(
+    )
+    await s.call(  # :41
         volumes.blocks,
         "write",
         "a",
         "majority",
         on=planc.node(store, "n4"),
-    )  # :41
+    )
     await s.do(planc.heal())  # :42
-    await s.eventually(
+    await s.eventually(  # :43
         planc.answers(
             planc.do_call(volumes.blocks, "read", "a", on=planc.node(store, "n1")),
             planc.var("value") == "majority",
         ),
         within=5.0,
-    )  # :43
-    await s.do(
+    )
+    await s.do(  # :45
         planc.partition(
             planc.group(planc.node(store, "n1"), planc.node(store, "n2")),
             planc.group(planc.node(store, "n3"), planc.node(store, "n4")),
         ),
-    )  # :45
+    )
     for n in await s.each(planc.nodes_of(store)):  # :46
-        await s.expect(
+        await s.expect(  # :47
             planc.fails(planc.do_call(volumes.blocks, "write", "a", "half", on=n)),
-        )  # :47
+        )
     await s.do(planc.heal())  # :49
-    await s.eventually(
+    await s.eventually(  # :50
         planc.succeeds(
             planc.do_call(
                 volumes.blocks,
@@ -100,10 +100,10 @@ async def test_the_larger_part_of_a_divided_store_writes_and_cut_in_two(
             ),
         ),
         within=5.0,
-    )  # :50
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :53
     PLAN,
     "under load machines are cut off and come back",
     clusters=[store],
@@ -111,23 +111,23 @@ async def test_the_larger_part_of_a_divided_store_writes_and_cut_in_two(
     catches=["asks_one"],
     timeout=60.0,
     needs=["isolate", "partition"],
-)  # :53
+)
 async def test_under_load_machines_are_cut_off_and_come_back(s: planc.Scenario) -> None:
     async with s.run(traffic, seconds=12.0) as run:  # :58
-        run.at(
+        run.at(  # :59
             1.0,
             planc.partition(planc.any_of(2, store), planc.others(), seconds=4.0),
-        )  # :59
-        run.at(
+        )
+        run.at(  # :60
             6.0,
             planc.partition(planc.any_of(2, store), planc.others(), seconds=3.0),
-        )  # :60
+        )
         run.at(10.0, planc.isolate(planc.any_of(1, store), seconds=1.0))  # :61
     await s.expect(planc.history().is_("linearizable"))  # :64
     await s.expect(planc.no_acknowledged_write_is_lost())  # :65
 
 
-@planc.scenario(
+@planc.scenario(  # :68
     PLAN,
     planc.text(planc.var("lost"), " of five machines fail at once"),
     clusters=[store],
@@ -135,7 +135,7 @@ async def test_under_load_machines_are_cut_off_and_come_back(s: planc.Scenario) 
     catches=["two_will_do"],
     timeout=60.0,
     needs=["crash"],
-)  # :68
+)
 @planc.for_values("lost", [1, 2])  # :68
 async def test_of_five_machines_fail_at_once(
     s: planc.Scenario,
@@ -148,10 +148,10 @@ async def test_of_five_machines_fail_at_once(
         pass
     await s.expect(planc.history().is_("linearizable"))  # :76
     await s.expect(planc.no_acknowledged_write_is_lost())  # :77
-    await s.expect(planc.availability() >= 0.95)  # :78
+    await s.expect(planc.availability() >= planc.quantity("95%"))  # :78
 
 
-@planc.scenario(
+@planc.scenario(  # :81
     PLAN,
     "machines fail one after the other, until too few are left",
     clusters=[store],
@@ -159,24 +159,24 @@ async def test_of_five_machines_fail_at_once(
     catches=["never_mends"],
     timeout=120.0,
     needs=["crash", "start"],
-)  # :81
+)
 async def test_machines_fail_one_after_the_other_until_too_few_are_left(
     s: planc.Scenario,
 ) -> None:
     async with s.run(archive):  # :86
         pass
     await s.do(planc.crash(planc.node(store, "n1")))  # :87
-    await s.eventually(
+    await s.eventually(  # :88
         planc.sum_(planc.status_of(planc.running(store))["copies"]) == 120,
         within=10.0,
-    )  # :88
+    )
     await s.do(planc.crash(planc.node(store, "n2")))  # :89
-    await s.eventually(
+    await s.eventually(  # :90
         planc.sum_(planc.status_of(planc.running(store))["copies"]) == 120,
         within=10.0,
-    )  # :90
+    )
     await s.do(planc.crash(planc.node(store, "n3")))  # :91
-    await s.expect(
+    await s.expect(  # :92
         planc.fails(
             planc.do_call(
                 volumes.blocks,
@@ -186,41 +186,41 @@ async def test_machines_fail_one_after_the_other_until_too_few_are_left(
                 on=planc.node(store, "n4"),
             ),
         ),
-    )  # :92
+    )
     await s.do(planc.start(planc.node(store, "n1")))  # :93
     await s.expect(planc.no_acknowledged_write_is_lost())  # :94
 
 
-@planc.scenario(
+@planc.scenario(  # :97
     PLAN,
     "a machine that joins takes its share",
     covers=["st-rereplicate"],
     catches=["hoards"],
     timeout=60.0,
     needs=["start"],
-)  # :97
+)
 async def test_a_machine_that_joins_takes_its_share(s: planc.Scenario) -> None:
-    store = await s.cluster(
+    store = await s.cluster(  # :102
         "store",
         planc.nodes(4, volumes.volume),
         planc.nodes(1, volumes.volume, name="late", spare=True),
-    )  # :102
+    )
     async with s.run(archive):  # :107
         pass
-    await s.expect(
+    await s.expect(  # :108
         planc.sum_(planc.status_of(planc.running(store))["copies"]) == 120,
-    )  # :108
+    )
     await s.do(planc.start(planc.node(store, "late")))  # :109
-    await s.eventually(
+    await s.eventually(  # :110
         planc.both(
             planc.status_of(planc.node(store, "late"))["copies"] >= 12,
             planc.sum_(planc.status_of(planc.running(store))["copies"]) == 120,
         ),
         within=10.0,
-    )  # :110
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :113
     PLAN,
     "flipped bits are noticed, and repaired from another machine",
     clusters=[store],
@@ -228,16 +228,16 @@ async def test_a_machine_that_joins_takes_its_share(s: planc.Scenario) -> None:
     catches=["trusts_disks"],
     timeout=60.0,
     needs=["corrupt", "flip_bits"],
-)  # :113
+)
 async def test_flipped_bits_are_noticed_and_repaired_from_another_machine(
     s: planc.Scenario,
 ) -> None:
     async with s.run(archive):  # :118
         pass
     await s.do(planc.flip_bits("blocks/*", planc.node(store, "n1"), count=40))  # :119
-    await s.do(planc.corrupt(planc.links_of(store), 0.02))  # :120
+    await s.do(planc.corrupt(planc.links_of(store), planc.quantity("2%")))  # :120
     await s.expect(planc.no_acknowledged_write_is_lost())  # :121
-    await s.eventually(
+    await s.eventually(  # :122
         planc.sum_(planc.status_of(planc.nodes_of(store))["damaged"]) == 0,
         within=10.0,
-    )  # :122
+    )

@@ -4,93 +4,99 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "A program is started, told, asked and watched",
     source="plans/toolbox/toolbox.plan",
     owner="test tools",
     tags=["local"],
     severity="low",
     about="What only real processes can show: commands, environments, files, memory.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 greeter = planc.library("systems/greeter.py")
 
-door = planc.cluster(
+door = planc.cluster(  # :10
     "door",
     planc.nodes(2, greeter.greeter),
     set={"greeting": "good morning"},
-)  # :10
+)
 
-guests = planc.workload(
+guests = planc.workload(  # :15
     "guests",
     on=door,
     client=greeter.guest,
     clients=4,
-    think=0.2,
+    think=planc.quantity("200ms"),
     mix={"greet": 1.0},
-)  # :15
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :22
     PLAN,
     "it greets by name",
     clusters=[door],
     catches=["rude", "grumpy"],
     timeout=60.0,
     only_on=["local", "docker"],
-)  # :22
+)
 async def test_it_greets_by_name(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.running(door)) == 2, within=5.0)  # :27
     said = await s.call(greeter.guest, "greet", on=planc.node(door, "n1"))  # :28
     await s.expect(said == "good morning, n1 of door!")  # :29
     await s.expect(planc.contains(planc.upper(said), "MORNING"))  # :30
     await s.expect(planc.file(planc.node(door, "n1"), "was-set-up") == "n1")  # :31
-    await s.expect(
+    await s.expect(  # :32
         planc.json_(
             planc.file(planc.node(door, "n2"), "greeter.json"),
         )["name"]
         == "n2 of door",
-    )  # :32
+    )
     await s.expect(planc.unbase64(planc.base64("hello")) == "hello")  # :33
-    await s.expect(
+    await s.expect(  # :34
         planc.endpoint(
             planc.node(door, "n1"),
             "http",
         )
         == planc.text(planc.node(door, "n1")["ip"], ":8080"),
-    )  # :34
-    listed = await s.exec(
+    )
+    listed = await s.exec(  # :36
         planc.text("ls ", planc.node(door, "n1")["data"]),
         on=planc.node(door, "n1"),
-    )  # :36
+    )
     await s.expect(listed["exit"] == 0)  # :37
     await s.expect(planc.contains(listed["output"], "greeter.json"))  # :38
-    echoed = await s.call(
+    echoed = await s.call(  # :39
         greeter.shell,
         "say",
         "twice",
         on=planc.node(door, "n1"),
-    )  # :39
+    )
     await s.expect(planc.contains(planc.text_of(echoed), "twice"))  # :40
 
 
-@planc.scenario(
+@planc.scenario(  # :43
     PLAN,
     "greeting costs neither memory nor files",
     clusters=[door],
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["memory_growth", "open_files_of", "restart"],
-)  # :43
+)
 async def test_greeting_costs_neither_memory_nor_files(s: planc.Scenario) -> None:
     async with s.run(guests, seconds=6.0) as run:  # :48
         run.at(3.0, planc.restart(planc.node(door, "n2")))  # :49
     await s.expect(planc.throughput() >= 8.0)  # :52
     await s.expect(planc.metric(planc.node(door, "n1"), "greetings_total") > 0)  # :53
-    await s.expect(planc.memory(planc.node(door, "n1")) < 200000000)  # :54
+    await s.expect(  # :54
+        planc.memory(planc.node(door, "n1")) < planc.quantity("200MB"),
+    )
     await s.expect(planc.open_files(planc.node(door, "n1")) < 200)  # :55
-    await s.expect(planc.memory_growth(planc.node(door, "n1")) < 52428800)  # :56
+    await s.expect(  # :56
+        planc.memory_growth(planc.node(door, "n1")) < planc.quantity("50MiB"),
+    )
     await s.expect(planc.open_files_of(planc.node(door, "n1")) < 200)  # :57
-    await s.expect(planc.error_rate(window=planc.after_heal()) < 0.05)  # :58
+    await s.expect(  # :58
+        planc.error_rate(window=planc.after_heal()) < planc.quantity("5%"),
+    )
     await s.expect(planc.distinct(planc.sorted_([3, 1, 3])) == [1, 3])  # :59

@@ -4,52 +4,52 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Kleppmann 2016, Jepsen etcd 3.4.3: a lock does not exclude a holder that was asleep",
     source="plans/track_record/etcd_lock.plan",
     owner="storage team",
     tags=["track-record", "etcd", "lock"],
     severity="critical",
     about="https://jepsen.io/analyses/etcd-3.4.3 and https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html",
-    version=2,
-)  # :1
+    version=3,
+)
 
 etcd_versions = planc.library("systems/etcd_versions.py")
 locker = planc.library("systems/locker.py")
 
-trusting = planc.cluster(
+trusting = planc.cluster(  # :11
     "trusting",
     planc.nodes(1, etcd_versions.etcd_3_5_1, name="etcd"),
     planc.nodes(3, locker.locker, name="w"),
-)  # :11
+)
 
-fenced = planc.cluster(
+fenced = planc.cluster(  # :16
     "fenced",
     planc.nodes(1, etcd_versions.etcd_3_5_1, name="etcd"),
     planc.nodes(3, locker.locker, name="w"),
     set={"fenced": True},
-)  # :16
+)
 
-counting = planc.workload(
+counting = planc.workload(  # :22
     "counting",
     on=trusting,
     client=locker.numbers,
     clients=6,
-    think=0.05,
+    think=planc.quantity("50ms"),
     mix={"increment": 0.6, "read": 0.4},
-)  # :22
+)
 
-fenced_counting = planc.workload(
+fenced_counting = planc.workload(  # :29
     "fenced_counting",
     on=fenced,
     client=locker.numbers,
     clients=6,
-    think=0.05,
+    think=planc.quantity("50ms"),
     mix={"increment": 0.6, "read": 0.4},
-)  # :29
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :36
     PLAN,
     "who sleeps with the lock in hand overwrites what others counted",
     clusters=[trusting],
@@ -57,7 +57,7 @@ fenced_counting = planc.workload(
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["pause"],
-)  # :36
+)
 async def test_who_sleeps_with_the_lock_in_hand_overwrites_what_others(
     s: planc.Scenario,
 ) -> None:
@@ -68,7 +68,7 @@ async def test_who_sleeps_with_the_lock_in_hand_overwrites_what_others(
     await s.expect(planc.history().is_not("counter-total"))  # :47
 
 
-@planc.scenario(
+@planc.scenario(  # :50
     PLAN,
     "control: who shows the lock when it writes, cannot",
     clusters=[fenced],
@@ -76,7 +76,7 @@ async def test_who_sleeps_with_the_lock_in_hand_overwrites_what_others(
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["pause"],
-)  # :50
+)
 async def test_control_who_shows_the_lock_when_it_writes_cannot(
     s: planc.Scenario,
 ) -> None:

@@ -4,42 +4,42 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "etcd's documentation: serializable reads may be stale",
     source="plans/track_record/etcd_reads.plan",
     owner="storage team",
     tags=["track-record", "etcd", "reads"],
     severity="high",
     about="https://etcd.io/docs/v3.5/learning/api_guarantees/: serializable reads answer from a member's own state, without asking the others.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 etcd = planc.library("../etcd/systems/etcd.py")
 
 store = planc.cluster("store", planc.nodes(3, etcd.etcd))  # :10
 
-serializable = planc.workload(
+serializable = planc.workload(  # :14
     "serializable",
     on=store,
     client=etcd.weak_kv,
     clients=6,
-    think=0.06,
+    think=planc.quantity("60ms"),
     mix={"read": 0.7, "write": 0.3},
     keys=planc.keys(4, "uniform"),
-)  # :14
+)
 
-linearizable = planc.workload(
+linearizable = planc.workload(  # :22
     "linearizable",
     on=store,
     client=etcd.kv,
     clients=6,
-    think=0.06,
+    think=planc.quantity("60ms"),
     mix={"read": 0.7, "write": 0.3},
     keys=planc.keys(4, "uniform"),
-)  # :22
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :30
     PLAN,
     "a member that is cut off answers with what it last heard",
     clusters=[store],
@@ -47,26 +47,26 @@ linearizable = planc.workload(
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["partition"],
-)  # :30
+)
 async def test_a_member_that_is_cut_off_answers_with_what_it_last_heard(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :35
     async with s.run(serializable, seconds=8.0) as run:  # :36
-        run.at(
+        run.at(  # :37
             2.0,
             planc.partition(
                 planc.any_of(1, planc.followers(store)),
                 planc.others(),
                 seconds=4.0,
             ),
-        )  # :37
+        )
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :40
     await s.expect(planc.history().is_not("linearizable"))  # :41
     await s.expect(planc.no_acknowledged_write_is_lost())  # :42
 
 
-@planc.scenario(
+@planc.scenario(  # :45
     PLAN,
     "control: linearizable reads of the same schedule are up to date",
     clusters=[store],
@@ -74,20 +74,20 @@ async def test_a_member_that_is_cut_off_answers_with_what_it_last_heard(
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["partition"],
-)  # :45
+)
 async def test_control_linearizable_reads_of_the_same_schedule_are_up_to(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :50
     async with s.run(linearizable, seconds=8.0) as run:  # :51
-        run.at(
+        run.at(  # :52
             2.0,
             planc.partition(
                 planc.any_of(1, planc.followers(store)),
                 planc.others(),
                 seconds=4.0,
             ),
-        )  # :52
+        )
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :55
     await s.expect(planc.history().is_("linearizable"))  # :56
     await s.expect(planc.no_acknowledged_write_is_lost())  # :57

@@ -4,15 +4,15 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "etcd issue 14370: a member alone acknowledges what is not in its log yet",
     source="plans/track_record/etcd_single_member.plan",
     owner="storage team",
     tags=["track-record", "etcd", "disk"],
     severity="critical",
     about="https://github.com/etcd-io/etcd/issues/14370, mended in 3.5.5 and 3.4.21. A slow disk makes the window as wide as a sync.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 etcd_versions = planc.library("systems/etcd_versions.py")
 
@@ -22,45 +22,45 @@ debian = planc.cluster("debian", planc.nodes(1, etcd_versions.etcd_3_4_23))  # :
 
 mended = planc.cluster("mended", planc.nodes(1, etcd_versions.etcd_3_5_21))  # :20
 
-on_wheel = planc.workload(
+on_wheel = planc.workload(  # :24
     "on_wheel",
     on=wheel,
     client=etcd_versions.keys,
     clients=4,
-    think=0.02,
+    think=planc.quantity("20ms"),
     mix={"write": 1.0},
     keys=planc.keys(1000, "sequential"),
-)  # :24
+)
 
-on_debian = planc.workload(
+on_debian = planc.workload(  # :32
     "on_debian",
     on=debian,
     client=etcd_versions.keys,
     clients=4,
-    think=0.02,
+    think=planc.quantity("20ms"),
     mix={"write": 1.0},
     keys=planc.keys(1000, "sequential"),
-)  # :32
+)
 
-on_mended = planc.workload(
+on_mended = planc.workload(  # :40
     "on_mended",
     on=mended,
     client=etcd_versions.keys,
     clients=4,
-    think=0.02,
+    think=planc.quantity("20ms"),
     mix={"write": 1.0},
     keys=planc.keys(1000, "sequential"),
-)  # :40
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :48
     PLAN,
     "etcd 3.5.1 acknowledges, and the power takes it",
     clusters=[wheel],
     timeout=40.0,
     only_on=["local"],
     needs=["lose_unsynced", "slow_disk"],
-)  # :48
+)
 async def test_etcd_3_5_1_acknowledges_and_the_power_takes_it(
     s: planc.Scenario,
 ) -> None:
@@ -71,21 +71,21 @@ async def test_etcd_3_5_1_acknowledges_and_the_power_takes_it(
     async with s.run(on_wheel, seconds=2.0) as run:  # :55
         run.at(1.0, planc.lose_unsynced(planc.node(wheel, "n1")))  # :56
     await s.do(planc.heal())  # :58
-    await s.eventually(
+    await s.eventually(  # :60
         planc.status_of(planc.node(wheel, "n1"))["leads"],
         within=15.0,
-    )  # :60
+    )
     await s.expect(planc.some_acknowledged_write_is_lost())  # :61
 
 
-@planc.scenario(
+@planc.scenario(  # :64
     PLAN,
     "control: etcd 3.4.23 acknowledges what it has synced",
     clusters=[debian],
     timeout=40.0,
     only_on=["local"],
     needs=["lose_unsynced", "slow_disk"],
-)  # :64
+)
 async def test_control_etcd_3_4_23_acknowledges_what_it_has_synced(
     s: planc.Scenario,
 ) -> None:
@@ -96,21 +96,21 @@ async def test_control_etcd_3_4_23_acknowledges_what_it_has_synced(
     async with s.run(on_debian, seconds=2.0) as run:  # :71
         run.at(1.0, planc.lose_unsynced(planc.node(debian, "n1")))  # :72
     await s.do(planc.heal())  # :74
-    await s.eventually(
+    await s.eventually(  # :76
         planc.status_of(planc.node(debian, "n1"))["leads"],
         within=15.0,
-    )  # :76
+    )
     await s.expect(planc.no_acknowledged_write_is_lost())  # :77
 
 
-@planc.scenario(
+@planc.scenario(  # :80
     PLAN,
     "control: etcd 3.5.21, too",
     clusters=[mended],
     timeout=40.0,
     only_on=["local"],
     needs=["lose_unsynced", "slow_disk"],
-)  # :80
+)
 async def test_control_etcd_3_5_21_too(s: planc.Scenario) -> None:
     async with s.run(on_mended, seconds=1.0):  # :84
         pass
@@ -119,8 +119,8 @@ async def test_control_etcd_3_5_21_too(s: planc.Scenario) -> None:
     async with s.run(on_mended, seconds=2.0) as run:  # :87
         run.at(1.0, planc.lose_unsynced(planc.node(mended, "n1")))  # :88
     await s.do(planc.heal())  # :90
-    await s.eventually(
+    await s.eventually(  # :92
         planc.status_of(planc.node(mended, "n1"))["leads"],
         within=15.0,
-    )  # :92
+    )
     await s.expect(planc.no_acknowledged_write_is_lost())  # :93

@@ -4,15 +4,15 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "etcd issue 13766: a member that was killed skips what the others have applied",
     source="plans/track_record/etcd_skipped.plan",
     owner="storage team",
     tags=["track-record", "etcd", "replicas"],
     severity="critical",
     about="https://github.com/etcd-io/etcd/issues/13766, 3.5.0 to 3.5.2: an index is stored before what it stands for.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 etcd_members = planc.library("systems/etcd_members.py")
 
@@ -22,151 +22,160 @@ debian = planc.cluster("debian", planc.nodes(3, etcd_members.member_3_4_23))  # 
 
 mended = planc.cluster("mended", planc.nodes(3, etcd_members.member_3_5_21))  # :20
 
-puts_wheel = planc.workload(
+puts_wheel = planc.workload(  # :24
     "puts_wheel",
     on=wheel,
     client=etcd_members.puts,
     clients=8,
-    think=0.01,
+    think=planc.quantity("10ms"),
     mix={"write": 1.0},
     keys=planc.keys(100, "uniform"),
-)  # :24
+)
 
-audits_wheel = planc.workload(
+audits_wheel = planc.workload(  # :32
     "audits_wheel",
     on=wheel,
     client=etcd_members.operator,
     clients=9,
     mix={"hash": 1.0},
-)  # :32
+)
 
-puts_debian = planc.workload(
+puts_debian = planc.workload(  # :38
     "puts_debian",
     on=debian,
     client=etcd_members.puts,
     clients=8,
-    think=0.01,
+    think=planc.quantity("10ms"),
     mix={"write": 1.0},
     keys=planc.keys(100, "uniform"),
-)  # :38
+)
 
-audits_debian = planc.workload(
+audits_debian = planc.workload(  # :46
     "audits_debian",
     on=debian,
     client=etcd_members.operator,
     clients=9,
     mix={"hash": 1.0},
-)  # :46
+)
 
-puts_mended = planc.workload(
+puts_mended = planc.workload(  # :52
     "puts_mended",
     on=mended,
     client=etcd_members.puts,
     clients=8,
-    think=0.01,
+    think=planc.quantity("10ms"),
     mix={"write": 1.0},
     keys=planc.keys(100, "uniform"),
-)  # :52
+)
 
-audits_mended = planc.workload(
+audits_mended = planc.workload(  # :60
     "audits_mended",
     on=mended,
     client=etcd_members.operator,
     clients=9,
     mix={"hash": 1.0},
-)  # :60
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :66
     PLAN,
     "etcd 3.5.1 has applied as much as the others, and holds less",
     clusters=[wheel],
     timeout=90.0,
     only_on=["local", "docker"],
     needs=["crash", "slow_disk"],
-)  # :66
+)
 async def test_etcd_3_5_1_has_applied_as_much_as_the_others_and_holds_less(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(wheel)) == 1, within=10.0)  # :70
     victim = s.let("victim", planc.any_of(1, planc.followers(wheel)))  # :71
     async with s.run(puts_wheel, audits_wheel, seconds=25.0) as run:  # :72
-        run.at(0.5, planc.slow_disk(victim, 0.05, seconds=24.0))  # :73
-        run.at(
+        run.at(  # :73
+            planc.quantity("500ms"),
+            planc.slow_disk(victim, planc.quantity("50ms"), seconds=24.0),
+        )
+        run.at(  # :74
             2.0,
             planc.repeat_every(
-                2.5,
-                planc.crash(victim, seconds=0.3),  # :75
+                planc.quantity("2500ms"),
+                planc.crash(victim, seconds=planc.quantity("300ms")),  # :75
             ),
-        )  # :74
+        )
     await s.wait_until(planc.count(planc.leaders(wheel)) == 1, within=10.0)  # :78
-    await s.eventually(
+    await s.eventually(  # :79
         planc.same(planc.status_of(planc.nodes_of(wheel))["applied"]),
         within=20.0,
-    )  # :79
-    await s.expect(
+    )
+    await s.expect(  # :80
         planc.status_of(
             victim,
         )["revision"]
         < planc.status_of(planc.leader(wheel))["revision"],
-    )  # :80
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :83
     PLAN,
     "control: etcd 3.4.23 holds as much",
     clusters=[debian],
     timeout=90.0,
     only_on=["local", "docker"],
     needs=["crash", "slow_disk"],
-)  # :83
+)
 async def test_control_etcd_3_4_23_holds_as_much(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(debian)) == 1, within=10.0)  # :87
     victim = s.let("victim", planc.any_of(1, planc.followers(debian)))  # :88
     async with s.run(puts_debian, audits_debian, seconds=25.0) as run:  # :89
-        run.at(0.5, planc.slow_disk(victim, 0.05, seconds=24.0))  # :90
-        run.at(
+        run.at(  # :90
+            planc.quantity("500ms"),
+            planc.slow_disk(victim, planc.quantity("50ms"), seconds=24.0),
+        )
+        run.at(  # :91
             2.0,
             planc.repeat_every(
-                2.5,
-                planc.crash(victim, seconds=0.3),  # :92
+                planc.quantity("2500ms"),
+                planc.crash(victim, seconds=planc.quantity("300ms")),  # :92
             ),
-        )  # :91
+        )
     await s.wait_until(planc.count(planc.leaders(debian)) == 1, within=10.0)  # :95
-    await s.eventually(
+    await s.eventually(  # :96
         planc.same(planc.status_of(planc.nodes_of(debian))["applied"]),
         within=20.0,
-    )  # :96
-    await s.expect(
+    )
+    await s.expect(  # :97
         planc.same(planc.status_of(planc.nodes_of(debian))["revision"]),
-    )  # :97
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :100
     PLAN,
     "control: etcd 3.5.21, too",
     clusters=[mended],
     timeout=90.0,
     only_on=["local", "docker"],
     needs=["crash", "slow_disk"],
-)  # :100
+)
 async def test_control_etcd_3_5_21_too(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(mended)) == 1, within=10.0)  # :104
     victim = s.let("victim", planc.any_of(1, planc.followers(mended)))  # :105
     async with s.run(puts_mended, audits_mended, seconds=25.0) as run:  # :106
-        run.at(0.5, planc.slow_disk(victim, 0.05, seconds=24.0))  # :107
-        run.at(
+        run.at(  # :107
+            planc.quantity("500ms"),
+            planc.slow_disk(victim, planc.quantity("50ms"), seconds=24.0),
+        )
+        run.at(  # :108
             2.0,
             planc.repeat_every(
-                2.5,
-                planc.crash(victim, seconds=0.3),  # :109
+                planc.quantity("2500ms"),
+                planc.crash(victim, seconds=planc.quantity("300ms")),  # :109
             ),
-        )  # :108
+        )
     await s.wait_until(planc.count(planc.leaders(mended)) == 1, within=10.0)  # :112
-    await s.eventually(
+    await s.eventually(  # :113
         planc.same(planc.status_of(planc.nodes_of(mended))["applied"]),
         within=20.0,
-    )  # :113
-    await s.expect(
+    )
+    await s.expect(  # :114
         planc.same(planc.status_of(planc.nodes_of(mended))["revision"]),
-    )  # :114
+    )

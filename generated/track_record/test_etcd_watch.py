@@ -4,15 +4,15 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "etcd issue 18089: a watch is not told of the DELETE that history was compacted at",
     source="plans/track_record/etcd_watch.plan",
     owner="storage team",
     tags=["track-record", "etcd", "watch"],
     severity="critical",
     about="https://github.com/etcd-io/etcd/issues/18089, found in June and mended in August 2024. Caches keep what has been deleted.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 etcd_versions = planc.library("systems/etcd_versions.py")
 
@@ -23,90 +23,90 @@ debian = planc.cluster("debian", planc.nodes(1, etcd_versions.etcd_3_4_23))  # :
 mended = planc.cluster("mended", planc.nodes(1, etcd_versions.etcd_3_5_21))  # :20
 
 
-@planc.scenario(
+@planc.scenario(  # :24
     PLAN,
     "etcd 3.5.1 drops the DELETE",
     clusters=[wheel],
     timeout=40.0,
     only_on=["local", "docker"],
-    python=[etcd_versions.watcher],
-)  # :24
+    user_code=[etcd_versions.watcher],
+)
 async def test_etcd_3_5_1_drops_the_delete(s: planc.Scenario) -> None:
     await s.call(etcd_versions.keys, "write", "pod", "first", on=wheel)  # :28
     deleted = await s.call(etcd_versions.keys, "delete", "pod", on=wheel)  # :29
     await s.call(etcd_versions.keys, "write", "pod", "second", on=wheel)  # :30
     await s.call(etcd_versions.keys, "compact", deleted, on=wheel)  # :31
-    told = await s.call(
+    told = await s.call(  # :32
         etcd_versions.watcher,
         "watch",
         "pod",
         deleted,
         "second",
         on=wheel,
-    )  # :32
+    )
     await s.expect(planc.len_(told) == 1)  # :33
     await s.expect(told[0]["value"] == "second")  # :34
 
 
-@planc.scenario(
+@planc.scenario(  # :37
     PLAN,
     "etcd 3.4.23 drops the DELETE",
     clusters=[debian],
     timeout=40.0,
     only_on=["local", "docker"],
-    python=[etcd_versions.watcher],
-)  # :37
+    user_code=[etcd_versions.watcher],
+)
 async def test_etcd_3_4_23_drops_the_delete(s: planc.Scenario) -> None:
     await s.call(etcd_versions.keys, "write", "pod", "first", on=debian)  # :41
     deleted = await s.call(etcd_versions.keys, "delete", "pod", on=debian)  # :42
     await s.call(etcd_versions.keys, "write", "pod", "second", on=debian)  # :43
     await s.call(etcd_versions.keys, "compact", deleted, on=debian)  # :44
-    told = await s.call(
+    told = await s.call(  # :45
         etcd_versions.watcher,
         "watch",
         "pod",
         deleted,
         "second",
         on=debian,
-    )  # :45
+    )
     await s.expect(planc.len_(told) == 1)  # :46
     await s.expect(told[0]["value"] == "second")  # :47
 
 
-@planc.scenario(
+@planc.scenario(  # :50
     PLAN,
     "control: etcd 3.5.21 tells it",
     clusters=[mended],
     timeout=40.0,
     only_on=["local", "docker"],
-    python=[etcd_versions.watcher],
-)  # :50
+    user_code=[etcd_versions.watcher],
+)
 async def test_control_etcd_3_5_21_tells_it(s: planc.Scenario) -> None:
     await s.call(etcd_versions.keys, "write", "pod", "first", on=mended)  # :54
     deleted = await s.call(etcd_versions.keys, "delete", "pod", on=mended)  # :55
     await s.call(etcd_versions.keys, "write", "pod", "second", on=mended)  # :56
     await s.call(etcd_versions.keys, "compact", deleted, on=mended)  # :57
-    told = await s.call(
+    told = await s.call(  # :58
         etcd_versions.watcher,
         "watch",
         "pod",
         deleted,
         "second",
         on=mended,
-    )  # :58
+    )
     await s.expect(planc.len_(told) == 2)  # :59
     await s.expect(told[0]["type"] == "DELETE")  # :60
     await s.expect(told[0]["revision"] == deleted)  # :61
 
 
-@planc.scenario(
+@planc.scenario(  # :64
     PLAN,
     "control: etcd 3.5.1 tells a DELETE that is newer than what was compacted",
     clusters=[wheel],
     timeout=40.0,
     only_on=["local", "docker"],
-    python=[etcd_versions.watcher],
-)  # :64
+    user_code=[etcd_versions.watcher],
+)
 async def test_control_etcd_3_5_1_tells_a_delete_that_is_newer_than_what(
     s: planc.Scenario,
 ) -> None:
@@ -114,14 +114,14 @@ async def test_control_etcd_3_5_1_tells_a_delete_that_is_newer_than_what(
     deleted = await s.call(etcd_versions.keys, "delete", "pod", on=wheel)  # :69
     await s.call(etcd_versions.keys, "write", "pod", "second", on=wheel)  # :70
     await s.call(etcd_versions.keys, "compact", deleted - 1, on=wheel)  # :71
-    told = await s.call(
+    told = await s.call(  # :72
         etcd_versions.watcher,
         "watch",
         "pod",
         deleted,
         "second",
         on=wheel,
-    )  # :72
+    )
     await s.expect(planc.len_(told) == 2)  # :73
     await s.expect(told[0]["type"] == "DELETE")  # :74
     await s.expect(told[0]["revision"] == deleted)  # :75

@@ -4,46 +4,46 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Jepsen NATS 2.12.1: JetStream acknowledges what it syncs two minutes later",
     source="plans/track_record/nats_sync.plan",
     owner="messaging team",
     tags=["track-record", "nats", "disk"],
     severity="critical",
     about="https://jepsen.io/analyses/nats-2.12.1 and https://github.com/nats-io/nats-server/issues/7564; two minutes is the default.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 nats = planc.library("../nats/systems/nats.py")
 
-by_default = planc.cluster(
+by_default = planc.cluster(  # :10
     "by_default",
     planc.nodes(3, nats.nats),
     set={"sync": "2m"},
-)  # :10
+)
 
 synced = planc.cluster("synced", planc.nodes(3, nats.nats))  # :15
 
-shop = planc.workload(
+shop = planc.workload(  # :19
     "shop",
     on=by_default,
     client=nats.orders,
     clients=6,
-    think=0.1,
+    think=planc.quantity("100ms"),
     mix={"add": 1.0},
-)  # :19
+)
 
-synced_shop = planc.workload(
+synced_shop = planc.workload(  # :26
     "synced_shop",
     on=synced,
     client=nats.orders,
     clients=6,
-    think=0.1,
+    think=planc.quantity("100ms"),
     mix={"add": 1.0},
-)  # :26
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :33
     PLAN,
     "the power fails in the whole room, and acknowledged messages are gone",
     clusters=[by_default],
@@ -51,8 +51,8 @@ synced_shop = planc.workload(
     timeout=60.0,
     only_on=["local"],
     needs=["lose_unsynced"],
-    python=[nats.orders],
-)  # :33
+    user_code=[nats.orders],
+)
 async def test_the_power_fails_in_the_whole_room_and_acknowledged_messages(
     s: planc.Scenario,
 ) -> None:
@@ -64,7 +64,7 @@ async def test_the_power_fails_in_the_whole_room_and_acknowledged_messages(
     await s.expect(planc.some_acknowledged_write_is_lost())  # :45
 
 
-@planc.scenario(
+@planc.scenario(  # :48
     PLAN,
     "control: servers that sync before they acknowledge keep them",
     clusters=[synced],
@@ -72,8 +72,8 @@ async def test_the_power_fails_in_the_whole_room_and_acknowledged_messages(
     timeout=60.0,
     only_on=["local"],
     needs=["lose_unsynced"],
-    python=[nats.orders],
-)  # :48
+    user_code=[nats.orders],
+)
 async def test_control_servers_that_sync_before_they_acknowledge_keep_them(
     s: planc.Scenario,
 ) -> None:

@@ -4,76 +4,82 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Redis' documentation: appendfsync everysec can lose a second of writes",
     source="plans/track_record/redis_journal.plan",
     owner="storage team",
     tags=["track-record", "redis", "disk"],
     severity="high",
     about="https://redis.io/docs/latest/operate/oss_and_stack/management/persistence/#append-only-file",
-    version=2,
-)  # :1
+    version=3,
+)
 
 redis = planc.library("../redis/systems/redis.py")
 
-relaxed = planc.cluster(
+relaxed = planc.cluster(  # :12
     "relaxed",
     planc.nodes(1, redis.journal),
     set={"sync": "everysec"},
-)  # :12
+)
 
 strict = planc.cluster("strict", planc.nodes(1, redis.journal))  # :17
 
-relaxed_visits = planc.workload(
+relaxed_visits = planc.workload(  # :21
     "relaxed_visits",
     on=relaxed,
     client=redis.sets,
     clients=4,
-    think=0.005,
+    think=planc.quantity("5ms"),
     mix={"add": 1.0},
     keys=planc.keys(1, "uniform"),
-)  # :21
+)
 
-strict_visits = planc.workload(
+strict_visits = planc.workload(  # :29
     "strict_visits",
     on=strict,
     client=redis.sets,
     clients=4,
-    think=0.005,
+    think=planc.quantity("5ms"),
     mix={"add": 1.0},
     keys=planc.keys(1, "uniform"),
-)  # :29
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :37
     PLAN,
     "what was written since the last sync is gone with the power",
     clusters=[relaxed],
     timeout=40.0,
     only_on=["local"],
     needs=["lose_unsynced", "start"],
-)  # :37
+)
 async def test_what_was_written_since_the_last_sync_is_gone_with_the_power(
     s: planc.Scenario,
 ) -> None:
     async with s.run(relaxed_visits, seconds=4.0) as run:  # :41
-        run.at(2.5, planc.lose_unsynced(planc.node(relaxed, "n1")))  # :42
+        run.at(  # :42
+            planc.quantity("2500ms"),
+            planc.lose_unsynced(planc.node(relaxed, "n1")),
+        )
         run.at(3.0, planc.start(planc.node(relaxed, "n1")))  # :43
     await s.expect(planc.some_acknowledged_write_is_lost())  # :46
 
 
-@planc.scenario(
+@planc.scenario(  # :49
     PLAN,
     "control: appendfsync always keeps what was acknowledged",
     clusters=[strict],
     timeout=40.0,
     only_on=["local"],
     needs=["lose_unsynced", "start"],
-)  # :49
+)
 async def test_control_appendfsync_always_keeps_what_was_acknowledged(
     s: planc.Scenario,
 ) -> None:
     async with s.run(strict_visits, seconds=4.0) as run:  # :53
-        run.at(2.5, planc.lose_unsynced(planc.node(strict, "n1")))  # :54
+        run.at(  # :54
+            planc.quantity("2500ms"),
+            planc.lose_unsynced(planc.node(strict, "n1")),
+        )
         run.at(3.0, planc.start(planc.node(strict, "n1")))  # :55
     await s.expect(planc.no_acknowledged_write_is_lost())  # :58

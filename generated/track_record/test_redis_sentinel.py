@@ -4,46 +4,46 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Redis' documentation, Jepsen 2013: Sentinel loses acknowledged writes",
     source="plans/track_record/redis_sentinel.plan",
     owner="storage team",
     tags=["track-record", "redis", "failover"],
     severity="critical",
     about="https://aphyr.com/posts/283-call-me-maybe-redis and https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/",
-    version=2,
-)  # :1
+    version=3,
+)
 
 redis = planc.library("../redis/systems/redis.py")
 
-store = planc.cluster(
+store = planc.cluster(  # :10
     "store",
     planc.nodes(3, redis.redis),
     planc.nodes(3, redis.sentinel, name="s"),
-)  # :10
+)
 
-visits = planc.workload(
+visits = planc.workload(  # :15
     "visits",
     on=store,
     client=redis.sets,
     clients=6,
-    think=0.05,
+    think=planc.quantity("50ms"),
     mix={"add": 1.0},
     keys=planc.keys(1, "uniform"),
-)  # :15
+)
 
-counted = planc.workload(
+counted = planc.workload(  # :23
     "counted",
     on=store,
     client=redis.counted_sets,
     clients=6,
-    think=0.05,
+    think=planc.quantity("50ms"),
     mix={"add": 1.0},
     keys=planc.keys(1, "uniform"),
-)  # :23
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :31
     PLAN,
     "a primary that was paused past down-after-milliseconds acknowledges, and forgets",
     clusters=[store],
@@ -51,30 +51,30 @@ counted = planc.workload(
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["pause"],
-)  # :31
+)
 async def test_a_primary_that_was_paused_past_down_after_milliseconds(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(
+    await s.wait_until(  # :36
         planc.both(
             planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
         ),
         within=10.0,
-    )  # :36
+    )
     async with s.run(visits, seconds=8.0) as run:  # :37
         run.at(1.0, planc.pause(planc.node(store, "n1"), seconds=4.0))  # :38
-    await s.eventually(
+    await s.eventually(  # :41
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(store))["linked"]),
         ),
         within=20.0,
-    )  # :41
+    )
     await s.expect(planc.some_acknowledged_write_is_lost())  # :42
 
 
-@planc.scenario(
+@planc.scenario(  # :45
     PLAN,
     "control: of what WAIT saw on a replica, nothing is lost",
     clusters=[store],
@@ -82,25 +82,25 @@ async def test_a_primary_that_was_paused_past_down_after_milliseconds(
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["pause"],
-    python=[redis.counted_sets],
-)  # :45
+    user_code=[redis.counted_sets],
+)
 async def test_control_of_what_wait_saw_on_a_replica_nothing_is_lost(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(
+    await s.wait_until(  # :50
         planc.both(
             planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
         ),
         within=10.0,
-    )  # :50
+    )
     async with s.run(counted, seconds=8.0) as run:  # :51
         run.at(1.0, planc.pause(planc.node(store, "n1"), seconds=4.0))  # :52
-    await s.eventually(
+    await s.eventually(  # :55
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(store))["linked"]),
         ),
         within=20.0,
-    )  # :55
+    )
     await s.expect(planc.no_acknowledged_write_is_lost())  # :56

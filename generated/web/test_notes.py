@@ -4,87 +4,89 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Notes stay readable and up to date on three replicas",
     source="plans/web/notes.plan",
     owner="web team",
     tags=["web", "quickstart"],
     severity="high",
     about="A Starlette application behind uvicorn, simulated as it is.",
-    version=2,
-)  # :1
+    version=3,
+)
 
 notes = planc.library("systems/notes.py")
 
-replicas = planc.cluster(
+replicas = planc.cluster(  # :10
     "replicas",
     planc.nodes(3, notes.notes),
-    links=planc.links(0.002, jitter=0.001),
-)  # :10
+    links=planc.links(planc.quantity("2ms"), jitter=planc.quantity("1ms")),
+)
 
-readers_and_writers = planc.workload(
+readers_and_writers = planc.workload(  # :15
     "readers_and_writers",
     on=replicas,
     client=notes.notebook,
     clients=6,
-    think=0.05,
+    think=planc.quantity("50ms"),
     mix={"read": 0.75, "write": 0.25},
     keys=planc.keys(1, "uniform"),
-)  # :15
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :23
     PLAN,
     "with one replica cut off, notes are read and written",
     clusters=[replicas],
     catches=["alone_is_enough"],
     timeout=60.0,
     needs=["isolate", "slow"],
-)  # :23
+)
 async def test_with_one_replica_cut_off_notes_are_read_and_written(
     s: planc.Scenario,
 ) -> None:
     async with s.run(readers_and_writers, seconds=8.0) as run:  # :27
         run.at(1.0, planc.isolate(planc.any_of(1, replicas), seconds=3.0))  # :28
-        run.at(
+        run.at(  # :29
             5.0,
             planc.slow(
                 planc.links_of(planc.any_of(1, replicas)),
-                0.06,
-                jitter=0.04,
+                planc.quantity("60ms"),
+                jitter=planc.quantity("40ms"),
                 seconds=2.0,
             ),
-        )  # :29
+        )
     await s.expect(planc.history().is_("linearizable"))  # :32
     await s.expect(planc.no_acknowledged_write_is_lost())  # :33
-    await s.expect(planc.availability() >= 0.6)  # :34
-    await s.expect(planc.availability(window=planc.after_heal()) >= 0.9)  # :35
+    await s.expect(planc.availability() >= planc.quantity("60%"))  # :34
+    await s.expect(  # :35
+        planc.availability(window=planc.after_heal()) >= planc.quantity("90%"),
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :38
     PLAN,
     "two readers never see a note go back in time",
     clusters=[replicas],
     catches=["no_write_back"],
     timeout=60.0,
     needs=["slow"],
-)  # :38
+)
 async def test_two_readers_never_see_a_note_go_back_in_time(s: planc.Scenario) -> None:
     async with s.run(readers_and_writers, seconds=8.0) as run:  # :42
-        run.do(
+        run.do(  # :43
             planc.slow(
                 planc.links_to(
                     planc.node(replicas, "n1"),
                     planc.group(planc.node(replicas, "n2"), planc.node(replicas, "n3")),
                 ),
-                0.2,
-                jitter=0.02,
+                planc.quantity("200ms"),
+                jitter=planc.quantity("20ms"),
             ),
-        )  # :43
+        )
     await s.expect(planc.history().is_("linearizable"))  # :46
 
 
-@planc.scenario(
+@planc.scenario(  # :49
     PLAN,
     planc.text(
         planc.var("method"),
@@ -95,8 +97,8 @@ async def test_two_readers_never_see_a_note_go_back_in_time(s: planc.Scenario) -
     ),
     clusters=[replicas],
     timeout=20.0,
-)  # :49
-@planc.cases(
+)
+@planc.cases(  # :49
     ["method", "path", "status"],
     [
         ("GET", "/health", 200),
@@ -104,15 +106,15 @@ async def test_two_readers_never_see_a_note_go_back_in_time(s: planc.Scenario) -
         ("GET", "/elsewhere", 404),
         ("DELETE", "/notes/one", 405),
     ],
-)  # :49
+)
 async def test_gets(
     s: planc.Scenario,
     method: planc.Expr,
     path: planc.Expr,
     status: planc.Expr,
 ) -> None:
-    reply = await s.http(
+    reply = await s.http(  # :59
         method,
         planc.text(planc.url(planc.any_of(1, replicas), "http"), path),
-    )  # :59
+    )
     await s.expect(reply["status"] == status)  # :60

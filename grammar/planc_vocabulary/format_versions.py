@@ -30,9 +30,9 @@ TRENDS = 2
 """trends.sqlite, as SQLite's `user_version`. A database of version 1 has the value 0."""
 BASELINE = 2
 """A file in `.planc/baselines`."""
-MODULE = 2
+MODULE = 3
 """A generated module. Since version 2, operations declare their semantics. Since version 3, source
-marks are on the first line of a statement, and modules use `param`, `user_code` and unit functions.
+marks are on the first line of a statement, and modules use `param`, `user_code` and `quantity`.
 """
 
 

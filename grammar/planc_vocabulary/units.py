@@ -7,7 +7,9 @@ percentage is a fraction. Sizes are decimal or binary: `1MB` is 1,000,000 bytes 
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass
+from decimal import Decimal
 
 from planc_vocabulary.type_names import TypeName
 
@@ -79,3 +81,26 @@ UNIT_MISSPELLINGS: dict[str, str] = {
     **dict.fromkeys(("percent", "pct"), "%"),
 }
 """Common spellings of units from other tools, mapped to the spelling of the plan language."""
+
+_QUANTITY = re.compile(r"(?P<number>-?\d+(?:\.\d+)?(?:e[-+]?\d+)?)(?P<unit>.+)")
+
+
+def to_si(value: int | float, unit: str) -> int | float:
+    """Convert with decimal arithmetic, so that 0.1ms equals the literal 0.0001.
+
+    Sizes become integers, and all other quantities become floats.
+    """
+    found = UNITS[unit]
+    if unit.startswith("/"):
+        return float(Decimal(str(value)) / Decimal(round(1 / found.factor)))
+    exact = Decimal(str(value)) * Decimal(str(found.factor))
+    return int(exact) if found.type == "size" else float(exact)
+
+
+def parse_quantity(text: str) -> int | float:
+    """Return the SI value of a quantity such as "80ms". Raises ValueError for invalid input."""
+    match = _QUANTITY.fullmatch(text)
+    if match is None or match["unit"] not in UNITS:
+        raise ValueError(f"{text!r} is not a number with a unit, such as '80ms'")
+    number = match["number"]
+    return to_si(int(number) if number.lstrip("-").isdigit() else float(number), match["unit"])

@@ -197,6 +197,7 @@ from planc_runtime.plan.faults import (
 )
 from planc_runtime.plan.faults import stop_nodes as _stop_nodes
 from planc_runtime.plan.library_loader import library
+from planc_runtime.plan.module_notation import param, quantity, sql
 from planc_runtime.plan.node_targets import (
     all_of,
     any_of,
@@ -398,6 +399,7 @@ __all__ = [
     "or_none",
     "others",
     "outside_faults",
+    "param",
     "partition",
     "partition_one_way",
     "pause",
@@ -406,6 +408,7 @@ __all__ = [
     "plan",
     "plant",
     "python",
+    "quantity",
     "query",
     "ramp",
     "reached",
@@ -440,6 +443,7 @@ __all__ = [
     "some_acknowledged_write_is_lost",
     "sorted_",
     "spares",
+    "sql",
     "staleness",
     "start",
     "status",

@@ -19,6 +19,7 @@ from planc.emit.python_tree import (
     List,
     Negative,
     Operation,
+    Quantity,
     Subscript,
     Tuple,
     Variable,
@@ -35,6 +36,7 @@ leaves: st.SearchStrategy[Code] = st.one_of(
     ),
     names.map(Variable),
     st.just(planc("others")),
+    st.just(Quantity(0.08, "80ms")),
 )
 
 
@@ -98,7 +100,7 @@ def test_a_call_that_fits_with_its_comment_stays_on_its_line() -> None:
 
     assert len(short) == 1
     assert len(short[0]) == 88
-    assert long == ["await s.do(planc.crash(", '    "' + "x" * 49 + '",', "))  # a_longer.plan:1"]
+    assert long == ["await s.do(planc.crash(  # a_longer.plan:1", '    "' + "x" * 49 + '",', "))"]
 
 
 def test_what_no_bracket_can_hold_is_left_to_itself() -> None:

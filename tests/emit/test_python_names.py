@@ -67,19 +67,19 @@ def test_names_of_tests(title: str, made: str) -> None:
 def test_a_name_is_given_once() -> None:
     names = Names()
 
-    assert names.give("a#kv", "kv") == "kv"
-    assert names.give("b#kv", "kv") == "kv_2"
-    assert names.give("a#kv", "kv") == "kv"
+    assert names.allocate("a#kv", "kv") == "kv"
+    assert names.allocate("b#kv", "kv") == "kv_2"
+    assert names.allocate("a#kv", "kv") == "kv"
 
 
 def test_a_function_may_hide_only_what_it_does_not_need() -> None:
     module = Names()
-    module.give("a#store", "store")
-    module.give("a#size", "size")
+    module.allocate("a#store", "store")
+    module.allocate("a#size", "size")
 
     local = module.inside(["a#store"])
 
-    assert local.give("size", "size") == "size"
-    assert local.give("store", "store") == "store_2"
-    assert local.block().give("size", "size") == "size"
-    assert local.block().give("other", "size") == "size_2"
+    assert local.allocate("size", "size") == "size"
+    assert local.allocate("store", "store") == "store_2"
+    assert local.block().allocate("size", "size") == "size"
+    assert local.block().allocate("other", "size") == "size_2"

@@ -1,4 +1,4 @@
-"""The runtime finds the plan's line of every statement and of every action inside one."""
+"""Tests that the runtime maps every generated statement and nested action to its plan line."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ ACTIONS = re.compile(r"crash|partition|skew|together|pick|repeat|fault|heal|paus
 
 
 def calls(tree: ast.Module) -> Iterator[ast.expr | ast.stmt]:
-    """Yield what may ask for its line: statements, and actions inside them that begin a line."""
+    """Yield the statements, and the nested actions that can have their own source mark."""
     for node in ast.walk(tree):
         if isinstance(
             node, ast.Expr | ast.Assign | ast.Return | ast.AsyncWith | ast.For | ast.If
@@ -27,10 +27,8 @@ def calls(tree: ast.Module) -> Iterator[ast.expr | ast.stmt]:
 
 
 def expected(lines: list[str], node: ast.expr | ast.stmt) -> tuple[str, int] | None:
-    """Read the comment behind a node: in the last line of it, or of its header."""
-    body = getattr(node, "body", None)
-    last = body[0].lineno - 1 if isinstance(body, list) else node.end_lineno
-    match = COMMENT.search(lines[(last or node.lineno) - 1])
+    """Read the source mark of a node, which is on its first line."""
+    match = COMMENT.search(lines[node.lineno - 1])
     return (match[1] or "", int(match[2])) if match else None
 
 
@@ -45,3 +43,9 @@ def test_every_line_is_found(module: Path) -> None:
             assert found.comment_for(node.lineno) == wanted, ast.unparse(node)[:80]
             checked += 1
     assert checked > 0
+
+
+@pytest.mark.parametrize("module", MODULES, ids=lambda path: path.stem)
+def test_no_mark_follows_a_closing_bracket_line(module: Path) -> None:
+    lines = module.read_text("utf-8").splitlines()
+    assert [line for line in lines if line.lstrip()[:1] in ")]}" and COMMENT.search(line)] == []

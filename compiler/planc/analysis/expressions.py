@@ -16,6 +16,7 @@ from planc.analysis.types import describe_type, fits
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.vocabulary import LATENCY_STATS, MEASURES, UNITS
+from planc_vocabulary.units import to_si
 
 PERCENTILE = re.compile(r"p(\d{1,2}(\.\d+)?|100)")
 PEER_WORDS = ("name", "ip", "ip6", "index", "zone")
@@ -93,7 +94,7 @@ class ExpressionResolver(ResolverBase):
             return self.placeholder(node.span)
         if not numbers.is_sane(value):
             return self.literal(node, UNITS[unit].type, value, f"{value}{unit}")
-        found = numbers.to_si(value, unit)
+        found = to_si(value, unit)
         return self.literal(node, UNITS[unit].type, found, f"{value}{unit}")
 
     def template(self, node: n.Text, scope: Scope) -> m.Expression:

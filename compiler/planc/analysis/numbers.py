@@ -7,24 +7,11 @@ from decimal import Decimal
 from typing import Any
 
 from planc import model as m
-from planc.vocabulary import UNITS
 
 LARGEST = 2**63
 """The largest accepted magnitude, which is about that of a 64-bit integer. More is a typing
 error.
 """
-
-
-def to_si(value: int | float, unit: str) -> int | float:
-    """Convert with decimal arithmetic, so that 0.1ms equals the literal 0.0001.
-
-    Sizes become integers, and all other quantities become floats.
-    """
-    found = UNITS[unit]
-    if unit.startswith("/"):
-        return float(Decimal(str(value)) / Decimal(round(1 / found.factor)))
-    exact = Decimal(str(value)) * Decimal(str(found.factor))
-    return int(exact) if found.type == "size" else float(exact)
 
 
 def is_sane(value: int | float) -> bool:

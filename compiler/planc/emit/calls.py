@@ -27,7 +27,7 @@ def request(exprs: Expressions, node: m.Probe | m.Action) -> Code:
         case m.TcpLine(text=text):
             return planc("line", exprs.lower(text))
         case m.SqlQuery(texts=texts):
-            return planc("query", *map(exprs.lower, texts))
+            return planc("query", *map(exprs.sql, texts))
         case m.SqlTransaction(operations=operations):
             return planc("transaction", *map(Constant, operations))
         case m.ProtocolRequest(form=form, arguments=arguments):

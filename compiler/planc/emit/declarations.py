@@ -23,6 +23,7 @@ from planc.emit.python_tree import (
     strings,
 )
 from planc.emit.source_marks import SourceMarks
+from planc.emit.units import literal
 from planc_vocabulary import infer_from_names
 
 Pairs = tuple[tuple[str, m.Expression], ...]
@@ -88,9 +89,7 @@ class Declarations:
 
     def ready(self, node: m.Ready) -> Call:
         has = self.exprs.options(has=node.has)
-        return planc(
-            "ready", request(self.exprs, node.probe), *has, constant("within", node.within)
-        )
+        return planc("ready", request(self.exprs, node.probe), *has, *durations(within=node.within))
 
     def status(self, node: m.Status) -> Call:
         return planc(
@@ -98,11 +97,11 @@ class Declarations:
         )
 
     def metrics(self, node: m.Metrics) -> Call:
-        every = constants({"every": node.every})
+        every = durations(every=node.every)
         return planc("metrics", request(self.exprs, node.request), *every)
 
     def stop(self, node: m.Stop) -> Call:
-        after = [constant("kill_after", node.kill_after)] if node.kill_after is not None else []
+        after = durations(kill_after=node.kill_after)
         return planc("stop", Constant(node.signal), *after)
 
     def plant(self, node: m.PlantedBug) -> Call:
@@ -120,10 +119,14 @@ class Declarations:
         found += self.pairs("set", node.settings)
         if node.links is not None:
             links = node.links
-            options = {"jitter": links.jitter or None, "loss": links.loss, "rate": links.rate}
-            code = planc("links", Constant(links.delay), *constants(options))
-            found.append(keyword("links", code))
-        found += constants({"retransmit": node.retransmit})
+            options = durations(jitter=links.jitter or None)
+            options += quantities("percent", loss=links.loss) + quantities(
+                "bandwidth", rate=links.rate
+            )
+            found.append(
+                keyword("links", planc("links", literal(links.delay, "duration"), *options))
+            )
+        found += durations(retransmit=node.retransmit)
         return found + self.actions.after_ready(node.after_ready)
 
     def nodes(self, member: m.Nodes) -> Call:
@@ -147,7 +150,9 @@ class Declarations:
         for word, statuses in (("ok_on", node.ok_on), ("absent_on", node.absent_on)):
             found += [keyword(word, strings(tuple(map(str, statuses))))] if statuses else []
         found += self.exprs.options(absent_when=node.absent_when)
-        found += constants({"timeout": node.timeout, "route": node.route, "lease": node.lease})
+        found += durations(timeout=node.timeout, lease=node.lease) + constants(
+            {"route": node.route}
+        )
         found += [keyword("headers", headers(self.exprs, node.headers))] if node.headers else []
         found += self.pairs("connect", node.connect)
         found += self.exprs.options(isolation=node.isolation)
@@ -261,12 +266,12 @@ class Declarations:
             planc(
                 "turn",
                 Constant(each.session),
-                self.exprs.lower(each.query),
+                self.exprs.sql(each.query),
                 *self.exprs.options(returns=each.returns),
             )
             for each in node.turns
         ]
-        given = List(positional(*(self.exprs.lower(each) for each in node.given)))
+        given = List(positional(*(self.exprs.sql(each) for each in node.given)))
         found = [keyword("given", given)] if node.given else []
         return planc("interleaving", Constant(node.title), *turns, *found)
 
@@ -288,6 +293,19 @@ class Declarations:
 
 def constant(name: str, value: Value) -> Argument:
     return keyword(name, Constant(value))
+
+
+def durations(**seconds: float | None) -> list[Argument]:
+    return quantities("duration", **seconds)
+
+
+def quantities(type_name: str, **values: float | None) -> list[Argument]:
+    """Return keyword arguments with units for the values that are not None."""
+    return [
+        keyword(name, literal(value, type_name))
+        for name, value in values.items()
+        if value is not None
+    ]
 
 
 def constants(values: Mapping[str, Value]) -> list[Argument]:

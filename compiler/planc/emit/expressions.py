@@ -7,6 +7,7 @@ from planc.analysis.numbers import fold
 from planc.emit.python_names import Names
 from planc.emit.python_tree import (
     Argument,
+    Call,
     Code,
     Constant,
     Dict,
@@ -20,6 +21,7 @@ from planc.emit.python_tree import (
     planc,
     positional,
 )
+from planc.emit.units import literal
 
 RENAMED = {
     "nodes": "nodes_of",
@@ -89,13 +91,13 @@ class Expressions:
     def number(self, expression: m.Expression) -> Code:
         """Lower a numeric setting, and inline its value if it is constant."""
         if isinstance(expression, m.Reference) and expression.known:
-            return Constant(expression.value)
+            return literal(expression.value, expression.type)
         return self.lower(expression)
 
     def lower(self, expression: m.Expression) -> Code:
         match expression:
-            case m.Constant(value=value):
-                return Constant(value)
+            case m.Constant(value=value, written=written):
+                return literal(value, expression.type, written)
             case m.Reference():
                 return self.reference(expression)
             case m.NodeReference(cluster=cluster, name=name):
@@ -141,6 +143,22 @@ class Expressions:
     def part(self, part: str | m.Expression) -> Code:
         return Constant(part) if isinstance(part, str) else self.lower(part)
 
+    def sql(self, statement: m.Expression) -> Code:
+        """Lower an SQL statement, whose interpolated values are bound parameters."""
+        if not isinstance(statement, m.Template):
+            return self.lower(statement)
+        return planc("sql", *map(self.sql_part, statement.parts))
+
+    def sql_part(self, part: str | m.Expression) -> Code:
+        code = self.part(part)
+        match code:
+            case Constant(value=str()):
+                # A constant string is part of the SQL, also if it was written in braces.
+                return code
+            case Call(function=Code(flat="planc.var")):
+                return planc("param", *code.arguments)
+        return planc("param", code)
+
     def member(self, value: m.Expression, field: str) -> Code:
         owner = self.operand(value)
         if value.type in ("nodes", "cluster") and field in _OF_NODES:
@@ -172,7 +190,7 @@ class Expressions:
         middle, width = self.number(center), self.number(spread)
         if isinstance(middle, Constant) and isinstance(width, Constant):
             low, high = (fold(op, middle.value, width.value) for op in "-+")
-            return planc("between", Constant(low), Constant(high))
+            return planc("between", literal(low, center.type), literal(high, center.type))
         return planc("between", Operation("-", middle, width), Operation("+", middle, width))
 
     # --- calls ----------------------------------------------------------------------------------

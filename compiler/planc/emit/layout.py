@@ -19,6 +19,7 @@ from planc.emit.python_tree import (
     Method,
     Negative,
     Operation,
+    Quantity,
     Subscript,
 )
 
@@ -39,8 +40,9 @@ class Statement:
 def lay_out(statement: Statement, depth: int = 0) -> list[str]:
     """Return the lines of a statement, indented by `depth` levels."""
     printer = _Printer()
-    tail = statement.after + _trailing(statement.comment)
-    lines = printer.print(statement.expression, INDENT * depth, statement.before, tail)
+    lines = printer.print_with_comment(
+        statement.expression, INDENT * depth, statement.before, statement.after, statement.comment
+    )
     if printer.unstable:
         lines[-1] += "  # fmt: skip"
     return lines
@@ -65,6 +67,16 @@ def _trailing(comment: str | None) -> str:
 class _Printer:
     def __init__(self) -> None:
         self.unstable = False
+
+    def print_with_comment(
+        self, code: Code, indent: str, before: str, after: str, comment: str | None
+    ) -> list[str]:
+        """Print code with its comment, which follows the opening bracket if the code is split."""
+        tail = _trailing(comment)
+        one_line = not code.must_break and fits(indent + before + code.flat + after + tail)
+        if one_line or not isinstance(code, Bracketed) or not code.arguments:
+            return self.print(code, indent, before, after + tail)
+        return self.bracketed(code, indent, before, after, tail)
 
     def print(self, code: Code, indent: str, before: str, after: str) -> list[str]:
         if not code.must_break:
@@ -91,10 +103,12 @@ class _Printer:
         self.unstable = self.unstable or _could_be_split(code)
         return [indent + before + code.flat + after]
 
-    def bracketed(self, code: Bracketed, indent: str, before: str, after: str) -> list[str]:
+    def bracketed(
+        self, code: Bracketed, indent: str, before: str, after: str, comment: str = ""
+    ) -> list[str]:
         # The comma of a one-element tuple is not a magic trailing comma.
         self.unstable = self.unstable or code.closing == ",)"
-        lines = [indent + before + code.opening]
+        lines = [indent + before + code.opening + comment]
         self.unstable = self.unstable or not fits(lines[0])
         for argument in code.arguments:
             lines += self.argument(argument, indent + INDENT)
@@ -102,8 +116,9 @@ class _Printer:
         return [*lines, indent + closing + after]
 
     def argument(self, argument: Argument, indent: str) -> list[str]:
-        tail = "," + _trailing(argument.comment)
-        return self.print(argument.value, indent, argument.before, tail)
+        return self.print_with_comment(
+            argument.value, indent, argument.before, ",", argument.comment
+        )
 
     def operation(self, code: Operation, indent: str, before: str, after: str) -> list[str]:
         """Break the line before the operator.
@@ -131,4 +146,4 @@ def can_break(code: Code) -> bool:
 
 
 def _could_be_split(code: Code) -> bool:
-    return isinstance(code, Operation | Subscript | Negative | Call)
+    return isinstance(code, Operation | Subscript | Negative | Call | Quantity)

@@ -213,7 +213,7 @@ class _PlanModule(_Module):
         if words := needs(self.plan, node):
             arguments.append(keyword("needs", strings(words)))
         if run := user_code(self.plan, node):
-            arguments.append(keyword("python", List(positional(*map(self.run, run)))))
+            arguments.append(keyword("user_code", List(positional(*map(self.run, run)))))
         return planc("scenario", *arguments)
 
     def run(self, function: str | m.Client) -> Code:
@@ -272,4 +272,4 @@ def signature(head: str, parameters: list[str], returns: str, comment: str | Non
     line = f"{head}({', '.join(parameters)}) -> {returns}:{tail}"
     if fits(line) or not parameters:
         return [line]
-    return [f"{head}(", *(f"    {each}," for each in parameters), f") -> {returns}:{tail}"]
+    return [f"{head}({tail}", *(f"    {each}," for each in parameters), f") -> {returns}:"]

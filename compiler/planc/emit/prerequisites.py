@@ -1,6 +1,4 @@
-"""Prerequisites of a scenario, which its decorator lists so that the runtime can check them
-early.
-"""
+"""Prerequisites of a scenario, which its decorator lists for the runtime to check early."""
 
 from __future__ import annotations
 
@@ -32,7 +30,11 @@ def user_code(plan: m.Plan, scenario: m.Scenario) -> tuple[str | m.Client, ...]:
                 client = _client(plan, key)
                 if client is not None and client.python is not None:
                     found[client.key] = client
-    return tuple(found.values())
+    return tuple(sorted(found.values(), key=_sort_key))
+
+
+def _sort_key(code: str | m.Client) -> tuple[str, ...]:
+    return (code,) if isinstance(code, str) else (code.name, code.key)
 
 
 def _after_ready(plan: m.Plan, scenario: m.Scenario) -> tuple[m.AfterReady | None, ...]:

@@ -37,6 +37,16 @@ class Constant(Code):
         self.value = value
 
 
+class Quantity(Constant):
+    """A number that is printed with its unit. The call evaluates to exactly `value`."""
+
+    __slots__ = ()
+
+    def __init__(self, value: int | float, written: str) -> None:
+        super().__init__(value)
+        self.flat = f"planc.quantity({literals.string(written)})"
+
+
 class Variable(Code):
     """A Python name, or an attribute of `planc`, `s` or `run`, from the emitter's name tables."""
 

@@ -1,10 +1,12 @@
-"""Units of amounts in generated modules."""
+"""Units of amounts in generated modules: literals with units, and the units of table columns."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 from planc import model as m
+from planc.emit.python_tree import Constant, Quantity
+from planc_vocabulary import units
 
 UNITS = {
     "duration": "s",
@@ -14,6 +16,39 @@ UNITS = {
     "bandwidth": "bit/s",
 }
 """The runtime's name for the base unit of each type."""
+_READABLE = {
+    "duration": ("s", "ms", "us", "ns"),
+    "percent": ("%",),
+    "size": ("GiB", "MiB", "KiB", "B"),
+    "bandwidth": ("Gbit/s", "Mbit/s", "Kbit/s", "bit/s"),
+}
+"""The units for values that have no source text, the largest first."""
+
+
+def literal(value: m.Scalar, type_name: str, written: str = "") -> Constant:
+    """Lower a constant. An amount keeps its unit, unless that is the base unit of its type.
+
+    A spelling is used only if the runtime converts it to exactly the same number.
+    """
+    if not isinstance(value, int | float) or type_name not in UNITS or not value:
+        return Constant(value)
+    for text in _spellings(value, type_name, written):
+        try:
+            exact = repr(units.parse_quantity(text)) == repr(value)
+        except ValueError:
+            continue
+        if exact:
+            unit = units.UNITS[text.lstrip("-+.0123456789e")]
+            return Constant(value) if unit.factor == 1 else Quantity(value, text)
+    return Constant(value)
+
+
+def _spellings(value: float, type_name: str, written: str) -> Iterator[str]:
+    yield written
+    for unit in _READABLE.get(type_name, ()):
+        number = value / units.UNITS[unit].factor
+        if abs(number) >= 1 or unit == "%":
+            yield f"{number:g}{unit}"
 
 
 def unit_of(values: Iterable[m.Expression]) -> str:

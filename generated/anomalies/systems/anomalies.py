@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-anomalies = planc.schedule(
+anomalies = planc.schedule(  # :5
     "anomalies",
     planc.interleaving(
         "dirty write",
@@ -392,9 +392,9 @@ anomalies = planc.schedule(
             "insert into member values ('credit', 0), ('due', 0)",
         ],
     ),
-)  # :5
+)
 
-locks = planc.schedule(
+locks = planc.schedule(  # :280
     "locks",
     planc.interleaving(
         "lost update of rows read for update",
@@ -496,4 +496,4 @@ locks = planc.schedule(
             "insert into shelf values ('bolt', 100)",
         ],
     ),
-)  # :280
+)

@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-beanstalkd = planc.service(
+beanstalkd = planc.service(  # :4
     "beanstalkd",
     folder="plans/beanstalkd/systems",
     command=planc.text(
@@ -30,9 +30,9 @@ beanstalkd = planc.service(
             params={"sync_ms": 60000},
         ),
     },
-)  # :4
+)
 
-jobs = planc.client(
+jobs = planc.client(  # :18
     "jobs",
     over="python",
     folder="plans/beanstalkd/systems",
@@ -40,4 +40,4 @@ jobs = planc.client(
     port="jobs",
     operations=[planc.operation("enqueue", ["v"]), planc.operation("dequeue", [])],
     timeout=2.0,
-)  # :18
+)

@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-cache = planc.service(
+cache = planc.service(  # :3
     "cache",
     folder="plans/cache/systems",
     python="mini_redis:main",
@@ -12,9 +12,9 @@ cache = planc.service(
     ready=planc.ready(planc.log_line("cache \\w+ serves"), within=5.0),
     stop=planc.stop("SIGTERM", kill_after=1.0),
     plants={"forgets_the_sum": planc.plant("an increment that begins at zero")},
-)  # :3
+)
 
-cached = planc.client(
+cached = planc.client(  # :12
     "cached",
     over="redis",
     port="redis",
@@ -45,13 +45,13 @@ cached = planc.client(
     ],
     unknown_on=["timeout", "connection lost"],
     timeout=1.0,
-)  # :12
+)
 
-pinger = planc.client(
+pinger = planc.client(  # :21
     "pinger",
     over="python",
     folder="plans/cache/systems",
     python="checks:Pinger",
     port="redis",
     operations=[planc.operation("ping", [])],
-)  # :21
+)

@@ -4,14 +4,14 @@
 
 import planc_runtime.api as planc
 
-raft_kv = planc.service(
+raft_kv = planc.service(  # :4
     "raft_kv",
     folder="plans/consensus/systems",
     python="raft_kv.server:main",
     ports={"http": 8000},
     params={
-        "election_timeout": 0.3,
-        "heartbeat": 0.05,
+        "election_timeout": planc.quantity("300ms"),
+        "heartbeat": planc.quantity("50ms"),
         "request_timeout": 1.0,
         "snapshot_every": 1000,
         "batch": 64,
@@ -106,9 +106,9 @@ raft_kv = planc.service(
             "counts majorities of the cluster as it was at the beginning",
         ),
     },
-)  # :4
+)
 
-kv = planc.client(
+kv = planc.client(  # :56
     "kv",
     over="http",
     port="http",
@@ -142,9 +142,9 @@ kv = planc.client(
     fail_on=["4xx"],
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=1.5,
-)  # :56
+)
 
-roaming_kv = planc.client(
+roaming_kv = planc.client(  # :66
     "roaming_kv",
     over="http",
     port="http",
@@ -179,9 +179,9 @@ roaming_kv = planc.client(
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=1.5,
     route="any",
-)  # :66
+)
 
-forwarding_kv = planc.client(
+forwarding_kv = planc.client(  # :77
     "forwarding_kv",
     over="http",
     port="http",
@@ -216,9 +216,9 @@ forwarding_kv = planc.client(
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=2.0,
     route="any",
-)  # :77
+)
 
-weak_kv = planc.client(
+weak_kv = planc.client(  # :88
     "weak_kv",
     over="http",
     port="http",
@@ -253,9 +253,9 @@ weak_kv = planc.client(
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=1.5,
     route="any",
-)  # :88
+)
 
-admin = planc.client(
+admin = planc.client(  # :99
     "admin",
     over="http",
     port="http",
@@ -293,4 +293,4 @@ admin = planc.client(
     ],
     timeout=5.0,
     route="leader",
-)  # :99
+)

@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-etcd = planc.service(
+etcd = planc.service(  # :4
     "etcd",
     folder="plans/etcd/systems",
     command=planc.text(
@@ -74,7 +74,10 @@ etcd = planc.service(
             },
         ),
     ),
-    metrics=planc.metrics(planc.http("GET", "/metrics", port="client"), every=0.5),
+    metrics=planc.metrics(
+        planc.http("GET", "/metrics", port="client"),
+        every=planc.quantity("500ms"),
+    ),
     roles={"leader": planc.var("status")["leader"] == planc.var("status")["member"]},
     stop=planc.stop("SIGTERM", kill_after=5.0),
     plants={
@@ -102,9 +105,9 @@ etcd = planc.service(
             params={"quota_bytes": 0},
         ),
     },
-)  # :4
+)
 
-kv = planc.client(
+kv = planc.client(  # :44
     "kv",
     over="http",
     port="client",
@@ -175,9 +178,9 @@ kv = planc.client(
     unknown_on=["timeout", "connection lost", "429", "5xx"],
     timeout=2.0,
     route="any",
-)  # :44
+)
 
-weak_kv = planc.client(
+weak_kv = planc.client(  # :58
     "weak_kv",
     over="http",
     port="client",
@@ -212,9 +215,9 @@ weak_kv = planc.client(
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=2.0,
     route="any",
-)  # :58
+)
 
-operator = planc.client(
+operator = planc.client(  # :67
     "operator",
     over="http",
     port="client",
@@ -259,4 +262,4 @@ operator = planc.client(
     ],
     timeout=5.0,
     route="any",
-)  # :67
+)

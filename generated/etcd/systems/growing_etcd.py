@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-member = planc.service(
+member = planc.service(  # :5
     "member",
     folder="plans/etcd/systems",
     command=planc.text(
@@ -104,9 +104,9 @@ member = planc.service(
             args="--backend-batch-limit 1",
         ),
     },
-)  # :5
+)
 
-membership = planc.client(
+membership = planc.client(  # :29
     "membership",
     over="http",
     port="client",
@@ -128,4 +128,4 @@ membership = planc.client(
         ),
     ],
     timeout=5.0,
-)  # :29
+)

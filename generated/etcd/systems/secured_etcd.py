@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-secured_etcd = planc.service(
+secured_etcd = planc.service(  # :4
     "secured_etcd",
     folder="plans/etcd/systems",
     command=planc.text(
@@ -92,9 +92,9 @@ secured_etcd = planc.service(
             ),
         ),
     },
-)  # :4
+)
 
-operator = planc.client(
+operator = planc.client(  # :34
     "operator",
     over="http",
     port="client",
@@ -152,9 +152,9 @@ operator = planc.client(
         ),
         planc.operation("enable", [], planc.http("POST", "/v3/auth/enable", json={})),
     ],
-)  # :34
+)
 
-session = planc.client(
+session = planc.client(  # :44
     "session",
     over="http",
     port="client",
@@ -172,9 +172,9 @@ session = planc.client(
             returns=planc.var("json")["token"],
         ),
     ],
-)  # :44
+)
 
-kv = planc.client(
+kv = planc.client(  # :48
     "kv",
     over="http",
     port="client",
@@ -246,9 +246,9 @@ kv = planc.client(
     route="any",
     headers={"Authorization": planc.text(planc.var("token"))},
     token=planc.token(session, "enter", "alice", "in wonderland"),
-)  # :48
+)
 
-stranger = planc.client(
+stranger = planc.client(  # :62
     "stranger",
     over="http",
     port="client",
@@ -264,9 +264,9 @@ stranger = planc.client(
             returns=planc.or_none(planc.decode(planc.var("json")["kvs"][0]["value"])),
         ),
     ],
-)  # :62
+)
 
-latecomer = planc.client(
+latecomer = planc.client(  # :66
     "latecomer",
     over="http",
     port="client",
@@ -283,9 +283,9 @@ latecomer = planc.client(
         ),
     ],
     tls=planc.tls(version="1.1"),
-)  # :66
+)
 
-member = planc.client(
+member = planc.client(  # :72
     "member",
     over="http",
     port="client",
@@ -302,4 +302,4 @@ member = planc.client(
         ),
     ],
     tls=planc.tls(name="alice", shows="mutual"),
-)  # :72
+)

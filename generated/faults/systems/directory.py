@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-directory = planc.service(
+directory = planc.service(  # :3
     "directory",
     folder="plans/faults/systems",
     python="directory:main",
@@ -14,9 +14,9 @@ directory = planc.service(
         has=planc.var("code") == 200,
         within=5.0,
     ),
-)  # :3
+)
 
-caller = planc.client(
+caller = planc.client(  # :9
     "caller",
     over="http",
     port="http",
@@ -30,4 +30,4 @@ caller = planc.client(
     ],
     fail_on=["503"],
     timeout=1.0,
-)  # :9
+)

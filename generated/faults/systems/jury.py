@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-juror = planc.service(
+juror = planc.service(  # :3
     "juror",
     folder="plans/faults/systems",
     python="jury:main",
@@ -27,9 +27,9 @@ juror = planc.service(
         "silence": planc.http("POST", "/hooks/silence", port="http"),
         "corrupt_messages": planc.http("POST", "/hooks/corrupt_messages", port="http"),
     },
-)  # :3
+)
 
-clerk = planc.client(
+clerk = planc.client(  # :19
     "clerk",
     over="http",
     port="http",
@@ -49,4 +49,4 @@ clerk = planc.client(
     ],
     timeout=10.0,
     route="any",
-)  # :19
+)

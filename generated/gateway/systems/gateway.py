@@ -4,14 +4,14 @@
 
 import planc_runtime.api as planc
 
-gateway = planc.service(
+gateway = planc.service(  # :3
     "gateway",
     folder="plans/gateway/systems",
     python="gateway.app:main",
     ports={"http": 8080},
     params={
         "office": "",
-        "key_grace": 900.0,
+        "key_grace": planc.quantity("15min"),
         "rate": 20,
         "exchange": "http://127.0.0.1:1",
         "recovery": "immediate",
@@ -97,9 +97,9 @@ gateway = planc.service(
             "does not give back the place of a report for which there was no memory",
         ),
     },
-)  # :3
+)
 
-secure_gateway = planc.service(
+secure_gateway = planc.service(  # :52
     "secure_gateway",
     folder="plans/gateway/systems",
     python="gateway.app:main",
@@ -125,9 +125,9 @@ secure_gateway = planc.service(
             "goes on with its old certificate until it is started anew",
         ),
     },
-)  # :52
+)
 
-exchange = planc.service(
+exchange = planc.service(  # :68
     "exchange",
     folder="plans/gateway/systems",
     python="exchange:main",
@@ -142,9 +142,9 @@ exchange = planc.service(
         within=20.0,
     ),
     stop=planc.stop("SIGTERM", kill_after=3.0),
-)  # :68
+)
 
-office = planc.service(
+office = planc.service(  # :77
     "office",
     folder="plans/gateway/systems",
     python="office:main",
@@ -154,9 +154,9 @@ office = planc.service(
         planc.module("starlette", wheel="starlette"),
     ],
     stop=planc.stop("SIGTERM", kill_after=3.0),
-)  # :77
+)
 
-door = planc.client(
+door = planc.client(  # :85
     "door",
     over="http",
     port="http",
@@ -184,9 +184,9 @@ door = planc.client(
             returns=planc.var("json"),
         ),
     ],
-)  # :85
+)
 
-session = planc.client(
+session = planc.client(  # :90
     "session",
     over="http",
     port="http",
@@ -204,9 +204,9 @@ session = planc.client(
             returns=planc.var("json")["token"],
         ),
     ],
-)  # :90
+)
 
-operator = planc.client(
+operator = planc.client(  # :94
     "operator",
     over="http",
     port="http",
@@ -221,9 +221,9 @@ operator = planc.client(
     ],
     headers={"Authorization": planc.text("Bearer ", planc.var("token"))},
     token=planc.token(session, "token", "admin"),
-)  # :94
+)
 
-archive = planc.client(
+archive = planc.client(  # :101
     "archive",
     over="http",
     port="http",
@@ -246,9 +246,9 @@ archive = planc.client(
     ],
     headers={"Authorization": planc.text("Bearer ", planc.var("token"))},
     token=planc.token(session, "token", "admin"),
-)  # :101
+)
 
-editor = planc.client(
+editor = planc.client(  # :107
     "editor",
     over="http",
     port="http",
@@ -271,9 +271,9 @@ editor = planc.client(
     ],
     headers={"Authorization": planc.text("Bearer ", planc.var("token"))},
     token=planc.token(session, "token", "editor"),
-)  # :107
+)
 
-guest = planc.client(
+guest = planc.client(  # :114
     "guest",
     over="http",
     port="http",
@@ -312,9 +312,9 @@ guest = planc.client(
     ],
     headers={"Authorization": planc.text("Bearer ", planc.var("token"))},
     token=planc.token(session, "token", "editor"),
-)  # :114
+)
 
-clerk = planc.client(
+clerk = planc.client(  # :121
     "clerk",
     over="http",
     port="http",
@@ -328,9 +328,9 @@ clerk = planc.client(
         ),
     ],
     timeout=1.0,
-)  # :121
+)
 
-refusable_clerk = planc.client(
+refusable_clerk = planc.client(  # :128
     "refusable_clerk",
     over="http",
     port="http",
@@ -350,59 +350,59 @@ refusable_clerk = planc.client(
         ),
     ],
     timeout=1.0,
-)  # :128
+)
 
-anybody = planc.client(
+anybody = planc.client(  # :134
     "anybody",
     over="http",
     port="https",
     operations=[planc.operation("health", [], planc.http("GET", "/health"))],
-)  # :134
+)
 
-with_tls_1_3 = planc.client(
+with_tls_1_3 = planc.client(  # :138
     "with_tls_1_3",
     over="http",
     port="https",
     operations=[planc.operation("health", [], planc.http("GET", "/health"))],
     tls=planc.tls(version="1.3"),
-)  # :138
+)
 
-with_tls_1_2 = planc.client(
+with_tls_1_2 = planc.client(  # :143
     "with_tls_1_2",
     over="http",
     port="https",
     operations=[planc.operation("health", [], planc.http("GET", "/health"))],
     tls=planc.tls(version="1.2"),
-)  # :143
+)
 
-with_tls_1_1 = planc.client(
+with_tls_1_1 = planc.client(  # :148
     "with_tls_1_1",
     over="http",
     port="https",
     operations=[planc.operation("health", [], planc.http("GET", "/health"))],
     tls=planc.tls(version="1.1"),
-)  # :148
+)
 
-colleague = planc.client(
+colleague = planc.client(  # :153
     "colleague",
     over="http",
     port="https",
     operations=[planc.operation("health", [], planc.http("GET", "/health"))],
     tls=planc.tls(shows="mutual"),
-)  # :153
+)
 
-latecomer = planc.client(
+latecomer = planc.client(  # :158
     "latecomer",
     over="http",
     port="https",
     operations=[planc.operation("health", [], planc.http("GET", "/health"))],
     tls=planc.tls(shows="expired"),
-)  # :158
+)
 
-stranger = planc.client(
+stranger = planc.client(  # :163
     "stranger",
     over="http",
     port="https",
     operations=[planc.operation("health", [], planc.http("GET", "/health"))],
     tls=planc.tls(shows="foreign"),
-)  # :163
+)

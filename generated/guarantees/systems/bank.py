@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-bank = planc.service(
+bank = planc.service(  # :3
     "bank",
     folder="plans/guarantees/systems",
     python="bank:main",
@@ -25,9 +25,9 @@ bank = planc.service(
         ),
         "reads_between": planc.plant("shows balances in the middle of a transfer"),
     },
-)  # :3
+)
 
-counter = planc.client(
+counter = planc.client(  # :15
     "counter",
     over="http",
     port="http",
@@ -66,4 +66,4 @@ counter = planc.client(
     fail_on=["409"],
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=2.0,
-)  # :15
+)

@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-events = planc.service(
+events = planc.service(  # :3
     "events",
     folder="plans/guarantees/systems",
     python="events:main",
@@ -26,9 +26,9 @@ events = planc.service(
         "tells_twice": planc.plant("tells a watcher the last event again"),
         "newest_first": planc.plant("tells the newest event first"),
     },
-)  # :3
+)
 
-keys = planc.client(
+keys = planc.client(  # :16
     "keys",
     over="http",
     port="http",
@@ -47,13 +47,13 @@ keys = planc.client(
     fail_on=["409"],
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=2.0,
-)  # :16
+)
 
-watcher = planc.client(
+watcher = planc.client(  # :23
     "watcher",
     over="python",
     folder="plans/guarantees/systems",
     python="events:Watcher",
     port="http",
     operations=[planc.operation("watch", [])],
-)  # :23
+)

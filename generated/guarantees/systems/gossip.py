@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-gossip = planc.service(
+gossip = planc.service(  # :3
     "gossip",
     folder="plans/guarantees/systems",
     python="gossip:main",
@@ -28,9 +28,9 @@ gossip = planc.service(
         ),
         "gives_up": planc.plant("never talks again to a node that once did not answer"),
     },
-)  # :3
+)
 
-labels = planc.client(
+labels = planc.client(  # :16
     "labels",
     over="http",
     port="http",
@@ -56,9 +56,9 @@ labels = planc.client(
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=2.0,
-)  # :16
+)
 
-likes = planc.client(
+likes = planc.client(  # :23
     "likes",
     over="http",
     port="http",
@@ -82,4 +82,4 @@ likes = planc.client(
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=2.0,
-)  # :23
+)

@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-ids = planc.service(
+ids = planc.service(  # :3
     "ids",
     folder="plans/guarantees/systems",
     python="ids:main",
@@ -25,9 +25,9 @@ ids = planc.service(
             "gives old moments out again when the clock is set back",
         ),
     },
-)  # :3
+)
 
-numbers = planc.client(
+numbers = planc.client(  # :15
     "numbers",
     over="http",
     port="http",
@@ -42,4 +42,4 @@ numbers = planc.client(
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=2.0,
     route="any",
-)  # :15
+)

@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-leaks = planc.service(
+leaks = planc.service(  # :3
     "leaks",
     folder="plans/guarantees/systems",
     python="leaks:main",
@@ -23,9 +23,9 @@ leaks = planc.service(
         "keeps_every_visit": planc.plant("remembers every visit for ever"),
         "leaves_files_open": planc.plant("closes a file only every other time"),
     },
-)  # :3
+)
 
-visitor = planc.client(
+visitor = planc.client(  # :15
     "visitor",
     over="http",
     port="http",
@@ -43,4 +43,4 @@ visitor = planc.client(
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=5.0,
-)  # :15
+)

@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-locks = planc.service(
+locks = planc.service(  # :3
     "locks",
     folder="plans/guarantees/systems",
     python="locks:main",
@@ -26,9 +26,9 @@ locks = planc.service(
         "counts_anew": planc.plant("begins its tokens anew with every release"),
         "takes_old_tokens": planc.plant("takes writes of leases that are over"),
     },
-)  # :3
+)
 
-keys = planc.client(
+keys = planc.client(  # :19
     "keys",
     over="http",
     port="http",
@@ -66,9 +66,9 @@ keys = planc.client(
     fail_on=["409"],
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=2.0,
-)  # :19
+)
 
-files = planc.client(
+files = planc.client(  # :27
     "files",
     over="http",
     port="http",
@@ -94,4 +94,4 @@ files = planc.client(
     fail_on=["409"],
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=2.0,
-)  # :27
+)

@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-permits = planc.service(
+permits = planc.service(  # :3
     "permits",
     folder="plans/guarantees/systems",
     python="permits:main",
@@ -25,9 +25,9 @@ permits = planc.service(
         ),
         "takes_anything_back": planc.plant("takes back more than it handed out"),
     },
-)  # :3
+)
 
-turnstile = planc.client(
+turnstile = planc.client(  # :15
     "turnstile",
     over="http",
     port="http",
@@ -48,4 +48,4 @@ turnstile = planc.client(
     fail_on=["409"],
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=2.0,
-)  # :15
+)

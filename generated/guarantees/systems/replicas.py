@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-replicas = planc.service(
+replicas = planc.service(  # :3
     "replicas",
     folder="plans/guarantees/systems",
     python="replicas:main",
@@ -27,9 +27,9 @@ replicas = planc.service(
             "applies what it fetched the wrong way round",
         ),
     },
-)  # :3
+)
 
-kv = planc.client(
+kv = planc.client(  # :15
     "kv",
     over="http",
     port="http",
@@ -52,4 +52,4 @@ kv = planc.client(
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=5.0,
-)  # :15
+)

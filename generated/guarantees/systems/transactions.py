@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-transactions = planc.service(
+transactions = planc.service(  # :3
     "transactions",
     folder="plans/guarantees/systems",
     python="transactions:main",
@@ -29,9 +29,9 @@ transactions = planc.service(
             "reads what is not committed and may never be",
         ),
     },
-)  # :3
+)
 
-sql = planc.client(
+sql = planc.client(  # :17
     "sql",
     over="http",
     port="http",
@@ -50,4 +50,4 @@ sql = planc.client(
     fail_on=["409"],
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=2.0,
-)  # :17
+)

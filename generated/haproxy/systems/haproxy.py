@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-balancer = planc.service(
+balancer = planc.service(  # :4
     "balancer",
     folder="plans/haproxy/systems",
     command=planc.text("haproxy -db -f ", planc.var("node")["data"], "/haproxy.cfg"),
@@ -115,23 +115,25 @@ balancer = planc.service(
             params={"hash": "map-based"},
         ),
     },
-)  # :4
+)
 
-backend = planc.service(
+backend = planc.service(  # :80
     "backend",
     folder="plans/haproxy/systems",
     python="backend:main",
     ports={"http": 8000, "agent": 8001},
-    params={"think": [0.005, 0.005, 0.005]},
+    params={
+        "think": [planc.quantity("5ms"), planc.quantity("5ms"), planc.quantity("5ms")],
+    },
     ready=planc.ready(planc.http("GET", "/health", port="http"), within=5.0),
     stop=planc.stop("SIGTERM", kill_after=1.0),
     plants={
         "boasts": planc.plant("tells the balancer that it is free and fast, always"),
         "never_ill": planc.plant("says that it is well, whatever it is"),
     },
-)  # :80
+)
 
-web = planc.client(
+web = planc.client(  # :92
     "web",
     over="http",
     port="front",
@@ -155,9 +157,9 @@ web = planc.client(
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=4.0,
-)  # :92
+)
 
-nurse = planc.client(
+nurse = planc.client(  # :100
     "nurse",
     over="http",
     port="http",
@@ -184,4 +186,4 @@ nurse = planc.client(
             returns=planc.var("json"),
         ),
     ],
-)  # :100
+)

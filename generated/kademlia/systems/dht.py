@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-dht = planc.service(
+dht = planc.service(  # :4
     "dht",
     folder="plans/kademlia/systems",
     python="dht:main",
@@ -22,9 +22,9 @@ dht = planc.service(
         ),
         "joins_once": planc.plant("looks for the others once, and never again"),
     },
-)  # :4
+)
 
-directory = planc.client(
+directory = planc.client(  # :19
     "directory",
     over="tcp",
     port="lines",
@@ -49,4 +49,4 @@ directory = planc.client(
     unknown_on=["timeout", "connection lost"],
     timeout=20.0,
     route="any",
-)  # :19
+)

@@ -4,12 +4,12 @@
 
 import planc_runtime.api as planc
 
-hypervisor = planc.service(
+hypervisor = planc.service(  # :4
     "hypervisor",
     folder="plans/machines/systems",
     python="agent:main",
     ports={"http": 8000},
-    params={"memory": 268435456},
+    params={"memory": planc.quantity("256MiB")},
     needs=[
         planc.binary("qemu-system-x86_64", package="qemu-system-x86"),
         planc.module("uvicorn", wheel="uvicorn"),
@@ -41,9 +41,9 @@ hypervisor = planc.service(
         "lets_run": planc.plant("lets the QEMU of a machine run that is removed"),
         "shares_disks": planc.plant("gives a clone the same disk"),
     },
-)  # :4
+)
 
-control = planc.client(
+control = planc.client(  # :29
     "control",
     over="http",
     port="http",
@@ -128,4 +128,4 @@ control = planc.client(
     fail_on=["409"],
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=40.0,
-)  # :29
+)

@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-vm = planc.service(
+vm = planc.service(  # :3
     "vm",
     folder="plans/machines/systems",
     python="vm:main",
@@ -16,9 +16,9 @@ vm = planc.service(
     ),
     roles={"running": planc.var("status")["state"] == "running"},
     plants={"resumes_the_stopped": planc.plant("resumes a machine that was stopped")},
-)  # :3
+)
 
-control = planc.client(
+control = planc.client(  # :13
     "control",
     over="http",
     port="http",
@@ -51,4 +51,4 @@ control = planc.client(
     fail_on=["409"],
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=2.0,
-)  # :13
+)

@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-mariadb = planc.service(
+mariadb = planc.service(  # :4
     "mariadb",
     folder="plans/mariadb/systems",
     command=planc.text(
@@ -42,9 +42,9 @@ mariadb = planc.service(
             params={"flush": 0},
         ),
     },
-)  # :4
+)
 
-registers = planc.client(
+registers = planc.client(  # :22
     "registers",
     over="sql",
     python="pymysql:connect",
@@ -59,7 +59,7 @@ registers = planc.client(
             "read",
             ["k"],
             planc.query(
-                planc.text("select v from registers where k = ", planc.var("k")),
+                planc.sql("select v from registers where k = ", planc.param("k")),
             ),
             returns=planc.or_none(planc.var("rows")[0]["v"]),
         ),
@@ -67,11 +67,11 @@ registers = planc.client(
             "write",
             ["k", "v"],
             planc.query(
-                planc.text(
+                planc.sql(
                     "replace into registers values (",
-                    planc.var("k"),
+                    planc.param("k"),
                     ", ",
-                    planc.var("v"),
+                    planc.param("v"),
                     ")",
                 ),
             ),
@@ -84,9 +84,9 @@ registers = planc.client(
         "user": "planc",
         "database": "planc",
     },
-)  # :22
+)
 
-sessions = planc.client(
+sessions = planc.client(  # :30
     "sessions",
     over="sql",
     python="pymysql:connect",
@@ -97,4 +97,4 @@ sessions = planc.client(
         "user": "planc",
         "database": "planc",
     },
-)  # :30
+)

@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-store = planc.service(
+store = planc.service(  # :5
     "store",
     folder="plans/mesh/systems",
     command=planc.text(
@@ -41,9 +41,9 @@ store = planc.service(
             params={"when_full": "allkeys-random"},
         ),
     },
-)  # :5
+)
 
-api = planc.service(
+api = planc.service(  # :26
     "api",
     folder="plans/mesh/systems",
     python="mesh.api:main",
@@ -85,9 +85,9 @@ api = planc.service(
         "clips": planc.plant("cuts texts off after 64 KiB"),
         "numbers_by_clock": planc.plant("numbers tasks by the millisecond"),
     },
-)  # :26
+)
 
-agent = planc.service(
+agent = planc.service(  # :49
     "agent",
     folder="plans/mesh/systems",
     python="mesh.agent:main",
@@ -115,9 +115,9 @@ agent = planc.service(
         "stays_listed": planc.plant("says once that it is there, for ever"),
         "naps": planc.plant("sleeps for a moment after every task"),
     },
-)  # :49
+)
 
-visitor = planc.client(
+visitor = planc.client(  # :69
     "visitor",
     over="python",
     folder="plans/mesh/systems",
@@ -126,9 +126,9 @@ visitor = planc.client(
     operations=[planc.operation("add", ["element"]), planc.operation("read", [])],
     timeout=3.0,
     route="each",
-)  # :69
+)
 
-operator = planc.client(
+operator = planc.client(  # :77
     "operator",
     over="redis",
     port="redis",
@@ -145,9 +145,9 @@ operator = planc.client(
         ),
     ],
     timeout=2.0,
-)  # :77
+)
 
-desk = planc.client(
+desk = planc.client(  # :83
     "desk",
     over="http",
     port="http",
@@ -201,4 +201,4 @@ desk = planc.client(
     unknown_on=["timeout", "connection lost", "5xx"],
     ok_on=["202"],
     timeout=3.0,
-)  # :83
+)

@@ -4,12 +4,20 @@
 
 import planc_runtime.api as planc
 
-worker = planc.service(
+worker = planc.service(  # :3
     "worker",
     folder="plans/models/systems",
     python="models.worker:main",
     ports={"work": 8080},
-    params={"room": [10000000, 10000000, 10000000, 10000000], "step": 0.3},
+    params={
+        "room": [
+            planc.quantity("10MB"),
+            planc.quantity("10MB"),
+            planc.quantity("10MB"),
+            planc.quantity("10MB"),
+        ],
+        "step": planc.quantity("300ms"),
+    },
     needs=[
         planc.module("uvicorn", wheel="uvicorn"),
         planc.module("starlette", wheel="starlette"),
@@ -23,9 +31,9 @@ worker = planc.service(
     plants={
         "does_steps_again": planc.plant("does a step again for whoever asks again"),
     },
-)  # :3
+)
 
-coordinator = planc.service(
+coordinator = planc.service(  # :16
     "coordinator",
     folder="plans/models/systems",
     python="models.coordinator:main",
@@ -67,9 +75,9 @@ coordinator = planc.service(
         "renames_for_all": planc.plant("shows old clients a field under its new name"),
         "forgets_who_came": planc.plant("does not know its own tokens after a restart"),
     },
-)  # :16
+)
 
-library = planc.client(
+library = planc.client(  # :43
     "library",
     over="http",
     port="api",
@@ -124,9 +132,9 @@ library = planc.client(
         ),
     ],
     timeout=15.0,
-)  # :43
+)
 
-features = planc.client(
+features = planc.client(  # :53
     "features",
     over="http",
     port="api",
@@ -147,9 +155,9 @@ features = planc.client(
             ),
         ),
     ],
-)  # :53
+)
 
-old_reader = planc.client(
+old_reader = planc.client(  # :59
     "old_reader",
     over="http",
     port="api",
@@ -173,9 +181,9 @@ old_reader = planc.client(
             returns=planc.var("json")["count"],
         ),
     ],
-)  # :59
+)
 
-office = planc.client(
+office = planc.client(  # :64
     "office",
     over="http",
     port="api",
@@ -212,9 +220,9 @@ office = planc.client(
             returns=planc.var("json"),
         ),
     ],
-)  # :64
+)
 
-reader = planc.client(
+reader = planc.client(  # :70
     "reader",
     over="http",
     port="api",
@@ -226,4 +234,4 @@ reader = planc.client(
             returns=planc.var("json")["times"],
         ),
     ],
-)  # :70
+)

@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-mosquitto = planc.service(
+mosquitto = planc.service(  # :3
     "mosquitto",
     folder="plans/mosquitto/systems",
     command=planc.text("mosquitto -c ", planc.var("node")["data"], "/mosquitto.conf"),
@@ -40,9 +40,9 @@ mosquitto = planc.service(
             params={"saves_after": 1800},
         ),
     },
-)  # :3
+)
 
-retained = planc.client(
+retained = planc.client(  # :27
     "retained",
     over="exec",
     folder="plans/mosquitto/systems",
@@ -94,4 +94,4 @@ retained = planc.client(
         ),
     ],
     tls=planc.tls(name="sensor", shows="mutual"),
-)  # :27
+)

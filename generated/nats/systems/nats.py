@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-nats = planc.service(
+nats = planc.service(  # :4
     "nats",
     folder="plans/nats/systems",
     command=planc.text("nats-server -c ", planc.var("node")["data"], "/nats.conf"),
@@ -83,9 +83,9 @@ nats = planc.service(
             params={"routes": False},
         ),
     },
-)  # :4
+)
 
-orders = planc.client(
+orders = planc.client(  # :34
     "orders",
     over="python",
     folder="plans/nats/systems",
@@ -98,9 +98,9 @@ orders = planc.client(
     ],
     timeout=15.0,
     route="any",
-)  # :34
+)
 
-fleeting = planc.client(
+fleeting = planc.client(  # :43
     "fleeting",
     over="python",
     folder="plans/nats/systems",
@@ -113,4 +113,4 @@ fleeting = planc.client(
     ],
     timeout=15.0,
     route="any",
-)  # :43
+)

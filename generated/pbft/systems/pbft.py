@@ -4,12 +4,12 @@
 
 import planc_runtime.api as planc
 
-replica = planc.service(
+replica = planc.service(  # :4
     "replica",
     folder="plans/pbft/systems",
     python="pbft.server:main",
     ports={"http": 8000, "votes": 7000},
-    params={"patience": 0.5},
+    params={"patience": planc.quantity("500ms")},
     needs=[
         planc.module("cryptography", wheel="cryptography"),
         planc.module("uvicorn", wheel="uvicorn"),
@@ -57,9 +57,9 @@ replica = planc.service(
         "silence": planc.http("POST", "/hooks/silence", port="http"),
         "corrupt_messages": planc.http("POST", "/hooks/corrupt_messages", port="http"),
     },
-)  # :4
+)
 
-registers = planc.client(
+registers = planc.client(  # :38
     "registers",
     over="python",
     folder="plans/pbft/systems",
@@ -68,9 +68,9 @@ registers = planc.client(
     operations=[planc.operation("read", ["k"]), planc.operation("write", ["k", "v"])],
     timeout=3.0,
     route="any",
-)  # :38
+)
 
-registers_of_seven = planc.client(
+registers_of_seven = planc.client(  # :46
     "registers_of_seven",
     over="python",
     folder="plans/pbft/systems",
@@ -79,4 +79,4 @@ registers_of_seven = planc.client(
     operations=[planc.operation("read", ["k"]), planc.operation("write", ["k", "v"])],
     timeout=3.0,
     route="any",
-)  # :46
+)

@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-peer = planc.service(
+peer = planc.service(  # :4
     "peer",
     folder="plans/peers/systems",
     python="mailbox_api:main",
@@ -28,9 +28,9 @@ peer = planc.service(
         "spells_out": planc.plant("sends two letters for each byte"),
         "hasty": planc.plant("gives up on a peer that is silent for 0.3 s"),
     },
-)  # :4
+)
 
-letters = planc.client(
+letters = planc.client(  # :21
     "letters",
     over="http",
     port="http",
@@ -49,4 +49,4 @@ letters = planc.client(
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=10.0,
-)  # :21
+)

@@ -6,7 +6,7 @@ import planc_runtime.api as planc
 
 programs = planc.let("programs", "/usr/lib/postgresql/15/bin")  # :4
 
-registers = planc.client(
+registers = planc.client(  # :39
     "registers",
     over="sql",
     python="psycopg:connect",
@@ -24,7 +24,7 @@ registers = planc.client(
             "read",
             ["k"],
             planc.query(
-                planc.text("select v from registers where k = ", planc.var("k")),
+                planc.sql("select v from registers where k = ", planc.param("k")),
             ),
             returns=planc.or_none(planc.var("rows")[0]["v"]),
         ),
@@ -32,11 +32,11 @@ registers = planc.client(
             "write",
             ["k", "v"],
             planc.query(
-                planc.text(
+                planc.sql(
                     "insert into registers values (",
-                    planc.var("k"),
+                    planc.param("k"),
                     ", ",
-                    planc.var("v"),
+                    planc.param("v"),
                     ") on conflict (k) do update set v = excluded.v",
                 ),
             ),
@@ -50,9 +50,9 @@ registers = planc.client(
         "dbname": "postgres",
         "target_session_attrs": "read-write",
     },
-)  # :39
+)
 
-lists = planc.client(
+lists = planc.client(  # :48
     "lists",
     over="sql",
     python="psycopg:connect",
@@ -66,18 +66,18 @@ lists = planc.client(
         planc.operation(
             "read",
             ["k"],
-            planc.query(planc.text("select v from lists where k = ", planc.var("k"))),
+            planc.query(planc.sql("select v from lists where k = ", planc.param("k"))),
             returns=planc.or_none(planc.var("rows")[0]["v"]),
         ),
         planc.operation(
             "append",
             ["k", "v"],
             planc.query(
-                planc.text(
+                planc.sql(
                     "insert into lists values (",
-                    planc.var("k"),
+                    planc.param("k"),
                     ", array[",
-                    planc.var("v"),
+                    planc.param("v"),
                     "]::int[]) on conflict (k) do update set v = lists.v || excluded.v",
                 ),
             ),
@@ -90,9 +90,9 @@ lists = planc.client(
         "user": "postgres",
         "dbname": "postgres",
     },
-)  # :48
+)
 
-counters = planc.client(
+counters = planc.client(  # :63
     "counters",
     over="sql",
     python="psycopg:connect",
@@ -107,9 +107,9 @@ counters = planc.client(
             "read",
             ["k"],
             planc.query(
-                planc.text(
+                planc.sql(
                     "select coalesce(max(n), 0) as n from counters where k = ",
-                    planc.var("k"),
+                    planc.param("k"),
                 ),
             ),
             returns=planc.var("rows")[0]["n"],
@@ -118,15 +118,15 @@ counters = planc.client(
             "increment",
             ["k"],
             planc.query(
-                planc.text(
+                planc.sql(
                     "select coalesce(max(n), 0) as n from counters where k = ",
-                    planc.var("k"),
+                    planc.param("k"),
                 ),
-                planc.text(
+                planc.sql(
                     "insert into counters values (",
-                    planc.var("k"),
+                    planc.param("k"),
                     ", ",
-                    planc.var("rows")[0]["n"] + 1,
+                    planc.param(planc.var("rows")[0]["n"] + 1),
                     ") on conflict (k) do update set n = excluded.n",
                 ),
             ),
@@ -138,9 +138,9 @@ counters = planc.client(
         "user": "postgres",
         "dbname": "postgres",
     },
-)  # :63
+)
 
-postgres = planc.service(
+postgres = planc.service(  # :6
     "postgres",
     folder="plans/postgres/systems",
     command=planc.text(
@@ -226,9 +226,9 @@ postgres = planc.service(
         planc.do_call(lists, "create", on=node),  # :33
         planc.do_call(counters, "create", on=node),  # :34
     ),
-)  # :6
+)
 
-hasty_lists = planc.client(
+hasty_lists = planc.client(  # :57
     "hasty_lists",
     over="sql",
     python="psycopg:connect",
@@ -238,11 +238,11 @@ hasty_lists = planc.client(
             "append",
             ["k", "v"],
             planc.query(
-                planc.text(
+                planc.sql(
                     "insert into lists values (",
-                    planc.var("k"),
+                    planc.param("k"),
                     ", array[",
-                    planc.var("v"),
+                    planc.param("v"),
                     "]::int[]) on conflict (k) do update set v = lists.v || excluded.v",
                 ),
             ),
@@ -255,9 +255,9 @@ hasty_lists = planc.client(
         "dbname": "postgres",
         "options": "-c synchronous_commit=local",
     },
-)  # :57
+)
 
-sessions = planc.client(
+sessions = planc.client(  # :72
     "sessions",
     over="sql",
     python="psycopg:connect",
@@ -268,9 +268,9 @@ sessions = planc.client(
         "user": "postgres",
         "dbname": "postgres",
     },
-)  # :72
+)
 
-admin = planc.client(
+admin = planc.client(  # :76
     "admin",
     over="sql",
     python="psycopg:connect",
@@ -282,4 +282,4 @@ admin = planc.client(
         "user": "postgres",
         "dbname": "postgres",
     },
-)  # :76
+)

@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-mailroom = planc.service(
+mailroom = planc.service(  # :3
     "mailroom",
     folder="plans/queue/systems",
     python="mailroom:main",
@@ -16,9 +16,9 @@ mailroom = planc.service(
         "forgets_elements": planc.plant("keeps ten elements of a set"),
         "repeats_ids": planc.plant("gives a number to two callers"),
     },
-)  # :3
+)
 
-post = planc.client(
+post = planc.client(  # :14
     "post",
     over="tcp",
     port="lines",
@@ -41,9 +41,9 @@ post = planc.client(
     ],
     unknown_on=["timeout", "connection lost"],
     timeout=1.0,
-)  # :14
+)
 
-labels = planc.client(
+labels = planc.client(  # :21
     "labels",
     over="tcp",
     port="lines",
@@ -62,9 +62,9 @@ labels = planc.client(
     ],
     unknown_on=["timeout", "connection lost"],
     timeout=1.0,
-)  # :21
+)
 
-numbers = planc.client(
+numbers = planc.client(  # :28
     "numbers",
     over="tcp",
     port="lines",
@@ -79,4 +79,4 @@ numbers = planc.client(
     ],
     timeout=1.0,
     route="each",
-)  # :28
+)

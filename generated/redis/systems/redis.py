@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-redis = planc.service(
+redis = planc.service(  # :4
     "redis",
     folder="plans/redis/systems",
     command=planc.text(
@@ -59,9 +59,9 @@ redis = planc.service(
             params={"priority": 0},
         ),
     },
-)  # :4
+)
 
-journal = planc.service(
+journal = planc.service(  # :30
     "journal",
     folder="plans/redis/systems",
     command=planc.text(
@@ -85,9 +85,9 @@ journal = planc.service(
             params={"sync": "everysec"},
         ),
     },
-)  # :30
+)
 
-sentinel = planc.service(
+sentinel = planc.service(  # :45
     "sentinel",
     folder="plans/redis/systems",
     command=planc.text(
@@ -153,9 +153,9 @@ sentinel = planc.service(
             },
         ),
     },
-)  # :45
+)
 
-kv = planc.client(
+kv = planc.client(  # :72
     "kv",
     over="redis",
     port="redis",
@@ -175,9 +175,9 @@ kv = planc.client(
     unknown_on=["timeout", "connection lost"],
     timeout=1.0,
     route="leader",
-)  # :72
+)
 
-sets = planc.client(
+sets = planc.client(  # :81
     "sets",
     over="redis",
     port="redis",
@@ -195,11 +195,11 @@ sets = planc.client(
         ),
     ],
     unknown_on=["timeout", "connection lost"],
-    timeout=0.5,
+    timeout=planc.quantity("500ms"),
     route="any",
-)  # :81
+)
 
-counted_sets = planc.client(
+counted_sets = planc.client(  # :90
     "counted_sets",
     over="python",
     folder="plans/redis/systems",
@@ -211,9 +211,9 @@ counted_sets = planc.client(
     ],
     timeout=2.0,
     route="any",
-)  # :90
+)
 
-twice_counted_sets = planc.client(
+twice_counted_sets = planc.client(  # :98
     "twice_counted_sets",
     over="python",
     folder="plans/redis/systems",
@@ -225,9 +225,9 @@ twice_counted_sets = planc.client(
     ],
     timeout=2.0,
     route="any",
-)  # :98
+)
 
-operator = planc.client(
+operator = planc.client(  # :106
     "operator",
     over="redis",
     port="sentinel",
@@ -235,4 +235,4 @@ operator = planc.client(
         planc.operation("failover", [], planc.redis("SENTINEL", "FAILOVER", "store")),
     ],
     timeout=2.0,
-)  # :106
+)

@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-serf = planc.service(
+serf = planc.service(  # :4
     "serf",
     folder="plans/serf/systems",
     command=planc.text(
@@ -63,4 +63,4 @@ serf = planc.service(
             params={"reconnect": "1h"},
         ),
     },
-)  # :4
+)

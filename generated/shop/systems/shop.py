@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-shop = planc.service(
+shop = planc.service(  # :3
     "shop",
     folder="plans/shop/systems",
     python="shop:main",
@@ -24,9 +24,9 @@ shop = planc.service(
         "trusts_all": planc.plant("lets every role do everything"),
         "fails_with_dependency": planc.plant("fails when the price service does"),
     },
-)  # :3
+)
 
-counter = planc.client(
+counter = planc.client(  # :16
     "counter",
     over="http",
     port="http",
@@ -51,4 +51,4 @@ counter = planc.client(
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=2.0,
     headers={"Accept": "application/json"},
-)  # :16
+)

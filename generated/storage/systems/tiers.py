@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-shelf = planc.service(
+shelf = planc.service(  # :4
     "shelf",
     folder="plans/storage/systems",
     python="shelf:main",
@@ -19,9 +19,9 @@ shelf = planc.service(
         returns=planc.record({"blobs": planc.len_(planc.var("json")["names"])}),
     ),
     stop=planc.stop("SIGTERM", kill_after=2.0),
-)  # :4
+)
 
-tiered = planc.service(
+tiered = planc.service(  # :14
     "tiered",
     folder="plans/storage/systems",
     python="gate:main",
@@ -59,9 +59,9 @@ tiered = planc.service(
             "takes an object for empty whose tier does not answer",
         ),
     },
-)  # :14
+)
 
-objects = planc.client(
+objects = planc.client(  # :34
     "objects",
     over="http",
     port="http",
@@ -104,4 +104,4 @@ objects = planc.client(
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=5.0,
-)  # :34
+)

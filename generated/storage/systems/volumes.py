@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-volume = planc.service(
+volume = planc.service(  # :4
     "volume",
     folder="plans/storage/systems",
     python="block_server:main",
@@ -31,9 +31,9 @@ volume = planc.service(
         "reads_all": planc.plant("fetches every copy of a block to read it once"),
         "hoards": planc.plant("keeps copies that others have in its place"),
     },
-)  # :4
+)
 
-blocks = planc.client(
+blocks = planc.client(  # :21
     "blocks",
     over="http",
     port="http",
@@ -57,4 +57,4 @@ blocks = planc.client(
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=5.0,
     route="any",
-)  # :21
+)

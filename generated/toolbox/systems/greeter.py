@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-greeter = planc.service(
+greeter = planc.service(  # :3
     "greeter",
     folder="plans/toolbox/systems",
     command=planc.text(
@@ -45,9 +45,9 @@ greeter = planc.service(
             env={"GREETING": "go away"},
         ),
     },
-)  # :3
+)
 
-guest = planc.client(
+guest = planc.client(  # :23
     "guest",
     over="http",
     port="http",
@@ -59,9 +59,9 @@ guest = planc.client(
             returns=planc.var("text"),
         ),
     ],
-)  # :23
+)
 
-shell = planc.client(
+shell = planc.client(  # :27
     "shell",
     over="exec",
     folder="plans/toolbox/systems",
@@ -73,4 +73,4 @@ shell = planc.client(
             returns=planc.var("output"),
         ),
     ],
-)  # :27
+)

@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-member_3_5_1 = planc.service(
+member_3_5_1 = planc.service(  # :4
     "member_3_5_1",
     folder="plans/track_record/systems",
     command=planc.text(
@@ -59,9 +59,9 @@ member_3_5_1 = planc.service(
     ),
     roles={"leader": planc.var("status")["leads"]},
     stop=planc.stop("SIGTERM", kill_after=5.0),
-)  # :4
+)
 
-member_3_4_23 = planc.service(
+member_3_4_23 = planc.service(  # :22
     "member_3_4_23",
     folder="plans/track_record/systems",
     command=planc.text(
@@ -116,9 +116,9 @@ member_3_4_23 = planc.service(
     ),
     roles={"leader": planc.var("status")["leads"]},
     stop=planc.stop("SIGTERM", kill_after=5.0),
-)  # :22
+)
 
-member_3_5_21 = planc.service(
+member_3_5_21 = planc.service(  # :40
     "member_3_5_21",
     folder="plans/track_record/systems",
     command=planc.text(
@@ -173,9 +173,9 @@ member_3_5_21 = planc.service(
     ),
     roles={"leader": planc.var("status")["leads"]},
     stop=planc.stop("SIGTERM", kill_after=5.0),
-)  # :40
+)
 
-puts = planc.client(
+puts = planc.client(  # :58
     "puts",
     over="http",
     port="client",
@@ -198,9 +198,9 @@ puts = planc.client(
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=5.0,
     route="any",
-)  # :58
+)
 
-operator = planc.client(
+operator = planc.client(  # :66
     "operator",
     over="http",
     port="client",
@@ -220,4 +220,4 @@ operator = planc.client(
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=20.0,
     route="any",
-)  # :66
+)

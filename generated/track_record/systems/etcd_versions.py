@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-etcd_3_5_1 = planc.service(
+etcd_3_5_1 = planc.service(  # :4
     "etcd_3_5_1",
     folder="plans/track_record/systems",
     command=planc.text(
@@ -55,9 +55,9 @@ etcd_3_5_1 = planc.service(
         ),
     ),
     stop=planc.stop("SIGTERM", kill_after=5.0),
-)  # :4
+)
 
-etcd_3_4_23 = planc.service(
+etcd_3_4_23 = planc.service(  # :17
     "etcd_3_4_23",
     folder="plans/track_record/systems",
     command=planc.text(
@@ -108,9 +108,9 @@ etcd_3_4_23 = planc.service(
         ),
     ),
     stop=planc.stop("SIGTERM", kill_after=5.0),
-)  # :17
+)
 
-etcd_3_5_21 = planc.service(
+etcd_3_5_21 = planc.service(  # :30
     "etcd_3_5_21",
     folder="plans/track_record/systems",
     command=planc.text(
@@ -161,9 +161,9 @@ etcd_3_5_21 = planc.service(
         ),
     ),
     stop=planc.stop("SIGTERM", kill_after=5.0),
-)  # :30
+)
 
-keys = planc.client(
+keys = planc.client(  # :43
     "keys",
     over="http",
     port="client",
@@ -217,9 +217,9 @@ keys = planc.client(
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=5.0,
-)  # :43
+)
 
-watcher = planc.client(
+watcher = planc.client(  # :52
     "watcher",
     over="python",
     folder="plans/track_record/systems",
@@ -227,4 +227,4 @@ watcher = planc.client(
     port="client",
     operations=[planc.operation("watch", ["k", "revision", "until"])],
     timeout=10.0,
-)  # :52
+)

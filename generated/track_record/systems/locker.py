@@ -4,12 +4,12 @@
 
 import planc_runtime.api as planc
 
-locker = planc.service(
+locker = planc.service(  # :4
     "locker",
     folder="plans/track_record/systems",
     python="locker:main",
     ports={"http": 8080},
-    params={"fenced": False, "work": 0.6},
+    params={"fenced": False, "work": planc.quantity("600ms")},
     needs=[
         planc.module("starlette", wheel="starlette"),
         planc.module("uvicorn", wheel="uvicorn"),
@@ -25,9 +25,9 @@ locker = planc.service(
     ),
     roles={"leader": planc.var("status")["holding"]},
     stop=planc.stop("SIGTERM", kill_after=2.0),
-)  # :4
+)
 
-numbers = planc.client(
+numbers = planc.client(  # :17
     "numbers",
     over="http",
     port="http",
@@ -43,4 +43,4 @@ numbers = planc.client(
     fail_on=["409"],
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=15.0,
-)  # :17
+)

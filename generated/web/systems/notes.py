@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-notes = planc.service(
+notes = planc.service(  # :3
     "notes",
     folder="plans/web/systems",
     python="notes:main",
@@ -29,9 +29,9 @@ notes = planc.service(
             "shows a reader what the next reader may not find",
         ),
     },
-)  # :3
+)
 
-notebook = planc.client(
+notebook = planc.client(  # :16
     "notebook",
     over="http",
     port="http",
@@ -55,4 +55,4 @@ notebook = planc.client(
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=2.0,
     route="any",
-)  # :16
+)

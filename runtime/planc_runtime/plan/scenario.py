@@ -212,17 +212,19 @@ def scenario(
     mortal: bool = False,
     units: Mapping[str, str] | None = None,
     needs: Sequence[str] | None = None,
+    user_code: Sequence[str | Client] = (),
     python: Sequence[str | Client] = (),
 ) -> Callable[[Body], Callable[..., None]]:
     """Turn a body into a test. `timeout` is in seconds of the controller's clock.
 
-    `needs` lists the faults and measures that the body uses, and `python` lists its user code.
+    `needs` lists the faults and measures that the body uses, and `user_code` lists the Python
+    functions and clients that it may run. `python` is the name of `user_code` in earlier modules.
     """
     location = caller_location()
 
     def decorate(body: Body) -> Any:
         if needs is not None or plan.version > 1:
-            declare_requirements(body, needs or (), python)
+            declare_requirements(body, needs or (), (*user_code, *python))
         declaration = ScenarioDeclaration(
             plan,
             title,

@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :2
     "Everything a plan can say",
     source="plans/everything.plan",
     owner="storage team",
@@ -12,8 +12,8 @@ PLAN = planc.plan(
     severity="critical",
     about="Each construct of the language once.",
     seed=7,
-    version=2,
-)  # :2
+    version=3,
+)
 
 everything = planc.library("systems/everything.py")
 patience = planc.library("systems/patience.py")
@@ -24,18 +24,23 @@ half = planc.let("half", 1.5)  # :16
 
 sizes = planc.let("sizes", [3, 5])  # :17
 
-store = planc.cluster(
+store = planc.cluster(  # :19
     "store",
     planc.nodes(3, everything.etcd, zone="east"),
     planc.nodes(2, everything.etcd, zone="west"),
     planc.nodes(1, everything.by_log, name="gateway"),
     planc.nodes(2, everything.etcd, name="extra", spare=True),
     set={"level": 4},
-    links=planc.links(0.001, jitter=0.0005, loss=0.001, rate=100000000.0),
-    retransmit=0.2,
-)  # :19
+    links=planc.links(
+        planc.quantity("1ms"),
+        jitter=planc.quantity("500us"),
+        loss=planc.quantity("0.1%"),
+        rate=planc.quantity("100Mbit/s"),
+    ),
+    retransmit=planc.quantity("200ms"),
+)
 
-registers = planc.workload(
+registers = planc.workload(  # :29
     "registers",
     on=store,
     client=everything.kv,
@@ -43,57 +48,57 @@ registers = planc.workload(
     rate=planc.ramp(100.0, 1000.0, over=10.0),
     mix={"read": 0.6, "write": 0.3, "cas": 0.1},
     keys=planc.keys(20, "zipf", 1.1),
-    values=planc.sized(10, 1024),
+    values=planc.sized(10, planc.quantity("1KiB")),
     operations=1000,
     timeout=1.0,
-)  # :29
+)
 
-closed = planc.workload(
+closed = planc.workload(  # :40
     "closed",
     on=store,
     client=everything.custom,
-    think=planc.between(0.005, 0.01),
+    think=planc.between(planc.quantity("5ms"), planc.quantity("10ms")),
     keys=planc.keys(20, "sequential"),
     values=planc.unique(),
-)  # :40
+)
 
 
 def rolling_chaos(target: planc.Expr, pause: planc.Expr) -> planc.Action:  # :47
-    return planc.fault(
+    return planc.fault(  # :47
         "rolling_chaos",
-        planc.repeat_every(
+        planc.repeat_every(  # :48
             planc.between(3.0, 6.0),
-            planc.pick(
+            planc.pick(  # :49
                 1,
-                planc.weight(
+                planc.weight(  # :50
                     3,
                     planc.crash(planc.any_of(1, target), seconds=2.0),
-                ),  # :50
-                planc.weight(
+                ),
+                planc.weight(  # :51
                     2,
                     planc.partition(
                         planc.minority(target),
                         planc.others(),
                         seconds=3.0,
                     ),
-                ),  # :51
-                planc.weight(
+                ),
+                planc.weight(  # :52
                     1,
                     planc.do_wait(pause),  # :53
                     planc.heal(),  # :54
-                ),  # :52
-            ),  # :49
-        ),  # :48
-    )  # :47
+                ),
+            ),
+        ),
+    )
 
 
-billing = planc.mock(
+billing = planc.mock(  # :60
     "billing",
     [
         planc.route(
             "GET",
             "/price",
-            planc.reply(200, json={"price": 3}, after=0.02),
+            planc.reply(200, json={"price": 3}, after=planc.quantity("20ms")),
             planc.reply(503, probability=0.3),
         ),
         planc.route(
@@ -103,9 +108,9 @@ billing = planc.mock(
         ),
     ],
     port=8080,
-)  # :60
+)
 
-vm = planc.machine(
+vm = planc.machine(  # :66
     "vm",
     of=everything.etcd,
     client=everything.tool,
@@ -115,24 +120,24 @@ vm = planc.machine(
         planc.transition(["created"], "running", by="start"),
         planc.transition(["running", "paused"], "stopped", by="stop"),
     ],
-)  # :66
+)
 
-extras = planc.cluster(
+extras = planc.cluster(  # :296
     "extras",
     planc.nodes(1, everything.in_python, name="p"),
     planc.nodes(1, everything.by_exec, name="e"),
     planc.nodes(1, everything.by_python, name="q"),
-)  # :296
+)
 
-shared = planc.workload(
+shared = planc.workload(  # :338
     "shared",
     on=store,
     client=everything.kv,
     keys=planc.keys(20, "zipf", 1.1, name="accounts"),
     nodes=planc.group(planc.node(store, "gateway"), planc.any_of(1, store)),
-)  # :338
+)
 
-outside = planc.mock(
+outside = planc.mock(  # :344
     "outside",
     [
         planc.route(
@@ -146,10 +151,10 @@ outside = planc.mock(
         ),
         planc.route("GET", "/list", planc.reply(200, text="a long list", cut=0.5)),
     ],
-)  # :344
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :74
     PLAN,
     planc.text(
         "role ",
@@ -172,14 +177,14 @@ outside = planc.mock(
     only_on=["sim", "local"],
     skip_on={"docker": "not yet"},
     mortal=True,
-    python=["steps:do"],
-)  # :74
+    user_code=["steps:do"],
+)
 @planc.for_values("size", sizes)  # :74
 @planc.for_values("zone_name", ["a", "b"])  # :74
-@planc.cases(
+@planc.cases(  # :74
     ["role", "method", "path", "status"],
     [("admin", "DELETE", "/models/1", 200), ("viewer", "DELETE", "/models/1", 403)],
-)  # :74
+)
 async def test_role_on_gets_with(
     s: planc.Scenario,
     size: planc.Expr,
@@ -192,36 +197,36 @@ async def test_role_on_gets_with(
     inner = await s.cluster("inner", planc.nodes(size, everything.etcd))  # :91
     token = await s.call(everything.kv, "read", role, on=planc.leader(inner))  # :94
     await s.call(everything.kv, "write", "a", 1, on=planc.node(inner, "n1"))  # :95
-    reply = await s.http(
+    reply = await s.http(  # :96
         method,
         planc.text(planc.url(planc.node(inner, "n1"), "client"), path),
         headers={"authorization": planc.text("Bearer ", token)},
         timeout=5.0,
-    )  # :96
-    await s.http(
+    )
+    await s.http(  # :97
         "POST",
         planc.text("http://", planc.node(inner, "n1")["ip"], "/"),
         json=planc.record({"a": 1, "b": token}),
-    )  # :97
-    await s.exec(
+    )
+    await s.exec(  # :98
         planc.text("ls ", planc.node(inner, "n1")["name"]),
         on=planc.group(planc.node(inner, "n1"), planc.node(inner, "n2")),
-    )  # :98
+    )
     x = await s.exec(planc.text("ls ", zone_name), on=planc.any_of(2, inner))  # :99
-    await s.python(
+    await s.python(  # :100
         "steps:do",
         1,
         token,
         planc.items([role, "x"]),
         planc.record({"a": role}),
-    )  # :100
+    )
     y = await s.python("steps:do")  # :101
     await s.expect(reply["status"] == status)  # :102
     await s.expect(planc.both(x["exit"] == 0, y["ok"]))  # :103
     await s.expect(reply["json"]["stock"] == billing["requests"])  # :104
 
 
-@planc.scenario(
+@planc.scenario(  # :107
     PLAN,
     "statements",
     clusters=[store],
@@ -235,34 +240,34 @@ async def test_role_on_gets_with(
         "skew",
         "start",
     ],
-    python=[everything.custom, everything.bank],
-)  # :107
+    user_code=[everything.bank, everything.custom],
+)
 async def test_statements(s: planc.Scenario) -> None:
     async with s.run(registers, closed, seconds=30.0, rate=50.0) as run:  # :108
         run.at(5.0, planc.crash(planc.leader(store), seconds=5.0))  # :109
-        run.at(
+        run.at(  # :110
             6.0,
-            planc.partition(
+            planc.partition(  # :111
                 planc.group(planc.node(store, "n1"), planc.node(store, "n2")),
                 planc.node(store, "n3"),
                 planc.others(),
                 seconds=2.0,
-            ),  # :111
+            ),
             planc.partition_one_way(planc.leader(store), planc.others()),  # :112
             planc.do_call(everything.kv, "write", "a", "b"),  # :113
             planc.do_mark("in the middle"),  # :114
             planc.do_expect(planc.count(planc.leaders(store)) <= 1),  # :115
             planc.do_wait(1.0),  # :116
             planc.do_eventually(planc.node(store, "n1")["running"], within=2.0),  # :117
-            planc.for_each(
+            planc.for_each(  # :118
                 "target",
                 planc.items([planc.node(store, "n1"), planc.node(store, "n2")]),
                 lambda target: planc.sequence(
                     planc.pause(target, seconds=1.0),  # :119
                     planc.resume(target),  # :120
                 ),
-            ),  # :118
-            planc.when(
+            ),
+            planc.when(  # :122
                 planc.count(planc.leaders(store)) > 1,
                 [
                     planc.crash(planc.node(store, "n1")),  # :123
@@ -270,50 +275,50 @@ async def test_statements(s: planc.Scenario) -> None:
                 [
                     planc.heal(planc.node(store, "n1")),  # :125
                 ],
-            ),  # :122
-        )  # :110
+            ),
+        )
         run.at(7.0, rolling_chaos(store, planc.let("pause", 1.0)))  # :128
         run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :129
         run.never(planc.status_of(planc.node(store, "n1"))["term"] < 0)  # :130
-        run.do(
+        run.do(  # :131
             planc.repeat_every(5.0, planc.restart(planc.each(store), every=2.0)),
-        )  # :131
-        run.do(
+        )
+        run.do(  # :132
             planc.together(
                 planc.crash(planc.node(store, "n1"), seconds=1.0),  # :133
-                planc.repeat(
+                planc.repeat(  # :134
                     2,
                     planc.skew(planc.node(store, "n2"), -5.0, seconds=1.0),
-                ),  # :134
+                ),
             ),
-        )  # :132
+        )
     async with s.run(registers):  # :137
         pass
-    async with s.run(
+    async with s.run(  # :138
         registers,
         until=planc.status_of(planc.leader(store))["term"] > 1,
         seconds=30.0,
         rate=50.0,
-    ) as run:  # :138
+    ) as run:
         run.at(1.0, planc.crash(planc.node(store, "n1")))  # :139
     async with s.over(10.0) as run:  # :141
         run.at(1.0, rolling_chaos(store, planc.let("pause", 2.0)))  # :142
     for _ in s.times(3):  # :144
         await s.wait(1.0)  # :145
-    await s.do(
+    await s.do(  # :147
         planc.pick(
             2,
             planc.weight(1, planc.crash(planc.node(store, "n1"))),  # :148
             planc.weight(3, planc.crash(planc.node(store, "n2"))),  # :149
         ),
-    )  # :147
+    )
     for n in await s.each(planc.nodes_of(store)):  # :151
-        if await s.when(
+        if await s.when(  # :152
             planc.either(
                 planc.both(n["running"], planc.negate(n["zone"] == "east")),
                 False,
             ),
-        ):  # :152
+        ):
             await s.do(planc.pause(n, seconds=1.0))  # :153
         else:
             await s.do(planc.resume(n))  # :155
@@ -331,28 +336,28 @@ async def test_statements(s: planc.Scenario) -> None:
     await s.wait_until(planc.leader(store)["running"], within=10.0)  # :170
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :171
     s.mark(planc.text("before ", patience.limit))  # :172
-    await s.do(
+    await s.do(  # :173
         planc.together(
             planc.crash(planc.node(store, "n1")),  # :174
             planc.skew(planc.node(store, "n2"), -5.0),  # :175
         ),
-    )  # :173
+    )
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :177
     await s.eventually(planc.node(store, "gateway")["running"], within=5.0)  # :178
-    await s.stays(
+    await s.stays(  # :179
         planc.same(planc.status_of(planc.nodes_of(store))["term"]),
         seconds=2.0,
-    )  # :179
+    )
     s.always(planc.status_of(planc.node(store, "n2"))["term"] >= 0)  # :180
     s.never(planc.contains(planc.log_of(planc.node(store, "n1")), "panic"))  # :181
     await s.explore(vm, steps=200)  # :182
     await s.play(everything.anomalies, everything.bank)  # :183
-    await s.play(
+    await s.play(  # :184
         everything.anomalies,
         everything.bank,
         at="serializable",
         showing=["lost update"],
-    )  # :184
+    )
     await s.do(planc.heal())  # :185
     await s.do(planc.heal())  # :186
     await s.do(planc.heal(planc.all_of(store)))  # :187
@@ -360,7 +365,7 @@ async def test_statements(s: planc.Scenario) -> None:
     await s.do(planc.start(planc.node(store, "extra1")))  # :189
 
 
-@planc.scenario(
+@planc.scenario(  # :192
     PLAN,
     "faults",
     clusters=[store],
@@ -397,63 +402,81 @@ async def test_statements(s: planc.Scenario) -> None:
         "stop",
         "throttle_cpu",
     ],
-)  # :192
+)
 async def test_faults(s: planc.Scenario) -> None:
     await s.do(planc.stop(planc.node(store, "n1")))  # :193
     await s.do(planc.restart(planc.all_of(store)))  # :194
-    await s.do(
+    await s.do(  # :195
         planc.start(planc.group(planc.node(store, "n1"), planc.node(store, "n2"))),
-    )  # :195
+    )
     await s.do(planc.inject("signal", planc.node(store, "n1"), "HUP"))  # :196
     await s.do(planc.bridge(planc.node(store, "n3"), seconds=1.0))  # :197
     await s.do(planc.isolate(planc.zone("east", store)))  # :198
-    await s.do(
+    await s.do(  # :199
         planc.slow(
             planc.links_of(planc.any_of(2, store)),
-            0.08,
-            jitter=0.02,
+            planc.quantity("80ms"),
+            jitter=planc.quantity("20ms"),
             seconds=3.0,
         ),
-    )  # :199
-    await s.do(
+    )
+    await s.do(  # :200
         planc.slow(
             planc.links_to(planc.node(store, "n1"), planc.node(store, "n2")),
-            0.005,
+            planc.quantity("5ms"),
         ),
-    )  # :200
-    await s.do(
+    )
+    await s.do(  # :201
         planc.drop(
             planc.links_between(
                 planc.node(store, "n1"),
                 planc.group(planc.node(store, "n2"), planc.node(store, "n3")),
             ),
-            0.1,
+            planc.quantity("10%"),
         ),
-    )  # :201
-    await s.do(planc.duplicate(planc.links_of(planc.node(store, "n1")), 0.05))  # :202
-    await s.do(planc.reorder(planc.links_of(planc.node(store, "n1")), 0.2))  # :203
-    await s.do(planc.corrupt(planc.links_of(planc.node(store, "n1")), 0.01))  # :204
-    await s.do(planc.limit(planc.links_of(planc.node(store, "n1")), 1000000.0))  # :205
-    await s.do(
+    )
+    await s.do(  # :202
+        planc.duplicate(planc.links_of(planc.node(store, "n1")), planc.quantity("5%")),
+    )
+    await s.do(  # :203
+        planc.reorder(planc.links_of(planc.node(store, "n1")), planc.quantity("20%")),
+    )
+    await s.do(  # :204
+        planc.corrupt(planc.links_of(planc.node(store, "n1")), planc.quantity("1%")),
+    )
+    await s.do(  # :205
+        planc.limit(planc.links_of(planc.node(store, "n1")), planc.quantity("1Mbit/s")),
+    )
+    await s.do(  # :206
         planc.flap(planc.links_of(planc.node(store, "n1")), 1.0, seconds=10.0),
-    )  # :206
-    await s.do(
+    )
+    await s.do(  # :207
         planc.refuse(planc.node(store, "n1"), planc.node(store, "n2"), seconds=1.0),
-    )  # :207
+    )
     await s.do(planc.refuse(planc.node(store, "n1")))  # :208
     await s.do(planc.cut(planc.node(store, "n1")))  # :209
-    await s.do(planc.jump(planc.node(store, "n1"), 3600.0))  # :210
-    await s.do(planc.drift(planc.node(store, "n1"), 0.02))  # :211
+    await s.do(planc.jump(planc.node(store, "n1"), planc.quantity("1h")))  # :210
+    await s.do(planc.drift(planc.node(store, "n1"), planc.quantity("2%")))  # :211
     await s.do(planc.fill_disk(planc.node(store, "n1")))  # :212
-    await s.do(planc.slow_disk(planc.node(store, "n1"), 0.05, jitter=0.005))  # :213
+    await s.do(  # :213
+        planc.slow_disk(
+            planc.node(store, "n1"),
+            planc.quantity("50ms"),
+            jitter=planc.quantity("5ms"),
+        ),
+    )
     await s.do(planc.fail_fsync(planc.node(store, "n1")))  # :214
     await s.do(planc.lose_unsynced(planc.node(store, "n1")))  # :215
     await s.do(planc.flip_bits("wal/*", planc.node(store, "n1")))  # :216
-    await s.do(
+    await s.do(  # :217
         planc.flip_bits(planc.text("wal/", size), planc.node(store, "n1"), count=3),
-    )  # :217
-    await s.do(planc.limit_memory(planc.node(store, "n1"), 67108864))  # :218
-    await s.do(planc.throttle_cpu(planc.node(store, "n1"), 0.2))  # :219
+    )
+    await s.do(  # :218
+        planc.limit_memory(planc.node(store, "n1"), planc.quantity("64MiB")),
+    )
+    await s.do(  # :219
+        planc.throttle_cpu(planc.node(store, "n1"), planc.quantity("20%")),
+    )
     await s.do(planc.exhaust_files(planc.node(store, "n1")))  # :220
     await s.do(planc.fail_names(planc.node(store, "n1")))  # :221
     await s.do(planc.lie(planc.node(store, "n1")))  # :222
@@ -463,14 +486,14 @@ async def test_faults(s: planc.Scenario) -> None:
     await s.do(planc.corrupt_messages(planc.node(store, "n1")))  # :226
 
 
-@planc.scenario(
+@planc.scenario(  # :229
     PLAN,
     "expectations",
     clusters=[store],
     mocks=[billing],
     needs=["crash", "memory_growth", "of_metric", "open_files_growth", "open_files_of"],
-    python=["checks:conserved_total", "checks:fine"],
-)  # :229
+    user_code=["checks:conserved_total", "checks:fine"],
+)
 async def test_expectations(s: planc.Scenario) -> None:
     async with s.run(registers, seconds=5.0) as run:  # :230
         run.at(1.0, planc.crash(planc.node(store, "n1"), seconds=1.0))  # :231
@@ -478,61 +501,63 @@ async def test_expectations(s: planc.Scenario) -> None:
     reply = await s.http("GET", "http://example.org/")  # :234
     s.mark("b")  # :235
     list_ = s.let("list", planc.items([1, 2, reply]))  # :236
-    await s.expect(
+    await s.expect(  # :237
         planc.is_in(reply["status"], [1, 2]),
         window=planc.after_heal(),
-    )  # :237
-    await s.expect(
+    )
+    await s.expect(  # :238
         planc.contains(reply["text"], "a"),
         window=planc.during_faults(),
-    )  # :238
+    )
     await s.expect(planc.matches(reply["text"], "^a{3}$"))  # :239
     await s.expect(planc.if_else(reply["json"]["a"], 1, 2) == -1)  # :240
     await s.expect(planc.len_(list_) > 3)  # :241
     await s.expect(planc.items([1, reply["status"]]) == list_)  # :242
-    await s.expect(
+    await s.expect(  # :243
         reply["json"]["total"] - reply["json"]["used"] * 2 >= (reply["json"]["a"] + 1) / 2,
-    )  # :243  # fmt: skip
+    )  # fmt: skip
     await s.expect(-reply["json"]["x"] == -(reply["json"]["y"] + 1))  # :244
-    await s.expect(
+    await s.expect(  # :245
         planc.both(
             planc.both(
                 planc.metric(planc.node(store, "n1"), "heap") < 10,
                 planc.open_files(planc.node(store, "n1")) < 5,
             ),
-            planc.memory(planc.node(store, "n1")) < 67108864,
+            planc.memory(planc.node(store, "n1")) < planc.quantity("64MiB"),
         ),
-    )  # :245
+    )
     await s.expect(planc.file(planc.node(store, "n1"), "data/x") != None)  # :246
     await s.expect(planc.files(planc.node(store, "n1"), "wal/*") == [])  # :247
-    await s.expect(
+    await s.expect(  # :248
         planc.either(
             planc.role(planc.node(store, "n1")) == "leader",
             planc.role(planc.node(store, "n2")) == "leader",
         ),
-    )  # :248
-    await s.expect(
+    )
+    await s.expect(  # :249
         planc.endpoint(
             planc.node(store, "n1"),
             "client",
         )
         != planc.url(planc.node(store, "n2"), "peer"),
-    )  # :249
-    await s.expect(
+    )
+    await s.expect(  # :250
         planc.distinct(
             planc.sorted_(planc.nodes_of(store)["name"]),
         )
         == planc.nodes_of(store)["name"],
-    )  # :250
+    )
     await s.expect(planc.history().is_("linearizable"))  # :251
-    await s.expect(
+    await s.expect(  # :252
         planc.history(registers).is_not("linearizable", model="register"),
-    )  # :252
+    )
     await s.expect(planc.history().is_("read-your-writes"))  # :253
     await s.expect(planc.no_acknowledged_write_is_lost())  # :254
     await s.expect(planc.some_acknowledged_write_is_lost())  # :255
-    await s.expect(planc.latency("p99", window=planc.outside_faults()) < 0.1)  # :256
-    await s.expect(
+    await s.expect(  # :256
+        planc.latency("p99", window=planc.outside_faults()) < planc.quantity("100ms"),
+    )
+    await s.expect(  # :257
         planc.latency(
             "p99.9",
             of="write",
@@ -540,21 +565,27 @@ async def test_expectations(s: planc.Scenario) -> None:
             window=planc.between_marks("a", "b"),
         )
         <= 1.0,
-    )  # :257
-    await s.expect(planc.latency("mean") < 0.005)  # :258
-    await s.expect(planc.latency("max") < 0.005)  # :259
-    await s.expect(planc.max_(reply["latency"], 0.003) < 0.005)  # :260
+    )
+    await s.expect(planc.latency("mean") < planc.quantity("5ms"))  # :258
+    await s.expect(planc.latency("max") < planc.quantity("5ms"))  # :259
+    await s.expect(  # :260
+        planc.max_(reply["latency"], planc.quantity("3ms")) < planc.quantity("5ms"),
+    )
     await s.expect(planc.throughput() >= 90.0)  # :261
-    await s.expect(
-        planc.near(planc.goodput(window=planc.before_faults()), 100.0, 0.05),
-    )  # :262
-    await s.expect(planc.error_rate() < 0.01)  # :263
-    await s.expect(planc.availability() >= 0.95)  # :264
-    await s.expect(
-        planc.availability_over_time(of="write", on=registers) >= 0.95,
-    )  # :265
+    await s.expect(  # :262
+        planc.near(
+            planc.goodput(window=planc.before_faults()),
+            100.0,
+            planc.quantity("5%"),
+        ),
+    )
+    await s.expect(planc.error_rate() < planc.quantity("1%"))  # :263
+    await s.expect(planc.availability() >= planc.quantity("95%"))  # :264
+    await s.expect(  # :265
+        planc.availability_over_time(of="write", on=registers) >= planc.quantity("95%"),
+    )
     await s.expect(planc.no_log_line_matches("panic|DATA RACE"))  # :266
-    await s.expect(
+    await s.expect(  # :267
         planc.no_log_line_matches(
             "lost \\w+",
             of=planc.items([planc.node(store, "n1"), planc.node(store, "n2")]),
@@ -562,23 +593,31 @@ async def test_expectations(s: planc.Scenario) -> None:
             window=planc.outside_faults(),
             excepting=[planc.between_marks("a", "b"), planc.after_heal()],
         ),
-    )  # :267
+    )
     await s.expect(planc.reached("two leaders"))  # :268
-    await s.expect(
+    await s.expect(  # :269
         planc.reached(
             "log truncated",
             of=planc.items([planc.node(store, "n1"), planc.node(store, "n2")]),
             window=planc.during_faults(),
         ),
-    )  # :269
+    )
     await s.expect(planc.downtime() < 1.0)  # :270
     await s.expect(planc.recovery() < 3.0)  # :271
-    await s.expect(planc.send_lag() < 0.001)  # :272
-    await s.expect(planc.near(planc.share_of_requests(), 0.2, 0.1))  # :273
-    await s.expect(planc.memory_growth(planc.leader(store)) < 10485760)  # :274
+    await s.expect(planc.send_lag() < planc.quantity("1ms"))  # :272
+    await s.expect(  # :273
+        planc.near(
+            planc.share_of_requests(),
+            planc.quantity("20%"),
+            planc.quantity("10%"),
+        ),
+    )
+    await s.expect(  # :274
+        planc.memory_growth(planc.leader(store)) < planc.quantity("10MiB"),
+    )
     await s.expect(planc.open_files_of(planc.node(store, "n1")) < 100)  # :275
     await s.expect(planc.open_files_growth(planc.each(store)) < 10)  # :276
-    await s.expect(
+    await s.expect(  # :277
         planc.of_metric(
             "increase",
             "elections_total",
@@ -586,8 +625,8 @@ async def test_expectations(s: planc.Scenario) -> None:
             window=planc.during_faults(),
         )
         <= 3,
-    )  # :277
-    await s.expect(
+    )
+    await s.expect(  # :278
         planc.of_metric(
             "rate",
             "requests_total",
@@ -595,120 +634,124 @@ async def test_expectations(s: planc.Scenario) -> None:
             labels=planc.record({"code": "500", "any key": "a"}),
         )
         < 1.0,
-    )  # :278
-    await s.expect(
+    )
+    await s.expect(  # :279
         planc.near(
             planc.of_metric("max", "process_open_fds", planc.each(store)),
             100,
-            0.05,
+            planc.quantity("5%"),
         ),
-    )  # :279
-    await s.expect(planc.of_metric("min", "heap_bytes", store) > 1048576)  # :280
-    await s.expect(
+    )
+    await s.expect(  # :280
+        planc.of_metric("min", "heap_bytes", store) > planc.quantity("1MiB"),
+    )
+    await s.expect(  # :281
         planc.not_slower_than_baseline(
             planc.of_metric(
                 "mean",
                 planc.text(reply["json"]["name"], "_seconds"),
                 planc.items([planc.node(store, "n1"), planc.node(store, "n2")]),
             ),
-            by=0.1,
+            by=planc.quantity("10%"),
         ),
-    )  # :281
+    )
     increase = s.let("increase", 3)  # :282
     rate = s.let("rate", 4)  # :283
     min_ = s.let("min", 5)  # :284
     max_ = s.let("max", 6)  # :285
     await s.expect(increase + rate + min_ < max_)  # :286
-    await s.expect(planc.not_slower_than_baseline(planc.latency("p50"), by=0.1))  # :287
+    await s.expect(  # :287
+        planc.not_slower_than_baseline(planc.latency("p50"), by=planc.quantity("10%")),
+    )
     await s.expect(planc.every_illegal_transition_is_refused())  # :288
-    await s.expect(
+    await s.expect(  # :289
         planc.matches_schema(
             reply["json"],
             {"type": "object", "properties": {"a": {"type": "string"}}},
         ),
-    )  # :289
+    )
     await s.expect(planc.python("checks:conserved_total", planc.history()))  # :290
     await s.expect(planc.python("checks:fine"))  # :291
     await s.expect(planc.any_(planc.nodes_of(store)["running"]))  # :292
     await s.expect(billing["url"] != None)  # :293
 
 
-@planc.scenario(
+@planc.scenario(  # :302
     PLAN,
     "every kind of service and client",
     clusters=[extras],
     needs=["flip_bits", "slow"],
-    python=[everything.custom, "steps:do"],
-)  # :302
+    user_code=[everything.custom, "steps:do"],
+)
 async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
-    value = await s.call(
+    value = await s.call(  # :303
         everything.cache,
         "read",
         "k",
         on=planc.node(extras, "p"),
-    )  # :303
-    await s.call(
+    )
+    await s.call(  # :304
         everything.lines,
         "ping",
         planc.text(value),
         on=planc.node(extras, "p"),
-    )  # :304
-    await s.call(
+    )
+    await s.call(  # :305
         everything.custom,
         "write",
         "k",
         value,
         on=planc.node(extras, "p"),
-    )  # :305
-    await s.expect(
+    )
+    await s.expect(  # :306
         planc.either(value == None, planc.node(extras, "p")["running"]),
-    )  # :306
+    )
     async with s.over(5.0) as run:  # :307
-        run.at(
+        run.at(  # :308
             1.0,
             planc.do_exec("true", on=planc.node(extras, "e")),  # :309
             planc.do_python("steps:do", 1),  # :310
-            planc.do_http(
+            planc.do_http(  # :311
                 "GET",
                 planc.text(planc.url(planc.node(extras, "p"), "client"), "/"),
-            ),  # :311
+            ),
             planc.do_stays(planc.node(extras, "p")["running"], seconds=1.0),  # :312
             planc.do_wait_until(planc.node(extras, "p")["running"], within=1.0),  # :313
             planc.flip_bits("data", planc.node(extras, "p"), count=2),  # :314
-            planc.slow(
+            planc.slow(  # :315
                 planc.links_of(planc.node(extras, "p")),
                 value["delay"],
                 seconds=1.0,
-            ),  # :315
-        )  # :308
-    await s.wait(planc.between(0.5, 1.5))  # :318
+            ),
+        )
+    await s.wait(planc.between(planc.quantity("500ms"), 1.5))  # :318
     await s.wait(planc.between(1.0, 2.0))  # :319
     await s.expect(planc.is_in(value["a"], [1, 2]) == planc.or_none(value["b"]))  # :320
     await s.expect(planc.max_(1, 2) == planc.max_(value["c"], 3))  # :321
     await s.expect(planc.contains(planc.url(extras), "http"))  # :322
-    await s.expect(
+    await s.expect(  # :323
         planc.both(
             planc.first(planc.nodes_of(extras))["name"] == "p",
             planc.status_of(planc.last(planc.nodes_of(extras)))["ok"],
         ),
-    )  # :323
+    )
 
 
-@planc.scenario(
+@planc.scenario(  # :326
     PLAN,
     "how calls end",
     clusters=[extras],
-    python=["steps:is_done"],
-)  # :326
+    user_code=["steps:is_done"],
+)
 async def test_how_calls_end(s: planc.Scenario) -> None:
-    await s.eventually(
+    await s.eventually(  # :327
         planc.answers(
             planc.do_call(everything.cache, "read", "k", on=planc.node(extras, "p")),
             planc.both(planc.var("value") == 1, planc.var("error") == None),
         ),
         within=5.0,
-    )  # :327
-    await s.wait_until(
+    )
+    await s.wait_until(  # :328
         planc.succeeds(
             planc.do_http(
                 "GET",
@@ -717,10 +760,10 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
             ),
         ),
         within=5.0,
-    )  # :328
+    )
     await s.eventually(planc.python("steps:is_done", extras, 1), within=5.0)  # :329
     await s.expect(planc.fails(planc.do_call(everything.cache, "read", "k")))  # :330
-    await s.expect(
+    await s.expect(  # :331
         planc.answers(
             planc.do_http(
                 "GET",
@@ -728,12 +771,12 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
             ),
             planc.var("status") == 404,
         ),
-    )  # :331
-    await s.expect(
+    )
+    await s.expect(  # :332
         planc.fails(planc.do_exec("test -e x", on=planc.node(extras, "e"))),
-    )  # :332
+    )
     async with s.over(5.0) as run:  # :333
-        run.at(
+        run.at(  # :334
             1.0,
             planc.do_expect(
                 planc.times_out(
@@ -745,22 +788,26 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
                     ),
                 ),
             ),
-        )  # :334
+        )
 
 
-@planc.scenario(
+@planc.scenario(  # :349
     PLAN,
     "an outside service is slow",
     clusters=[store],
     mocks=[outside],
     needs=["isolate", "slow"],
-)  # :349
+)
 async def test_an_outside_service_is_slow(s: planc.Scenario) -> None:
     async with s.over(5.0) as run:  # :350
-        run.at(
+        run.at(  # :351
             1.0,
-            planc.slow(planc.links_between(store, outside), 0.2, seconds=2.0),
-        )  # :351
+            planc.slow(
+                planc.links_between(store, outside),
+                planc.quantity("200ms"),
+                seconds=2.0,
+            ),
+        )
         run.at(2.0, planc.isolate(outside, seconds=planc.for_good()))  # :352
 
 
@@ -768,7 +815,7 @@ async def test_an_outside_service_is_slow(s: planc.Scenario) -> None:
 async def test_reads_are_fresh(s: planc.Scenario) -> None:
     async with s.run(registers, seconds=5.0):  # :357
         pass
-    await s.expect(
+    await s.expect(  # :358
         planc.staleness(
             "max",
             of="read",
@@ -776,14 +823,14 @@ async def test_reads_are_fresh(s: planc.Scenario) -> None:
             window=planc.outside_faults(),
         )
         < 1.0,
-    )  # :358
-    await s.expect(planc.staleness("p99") < 0.5)  # :359
-    await s.expect(planc.staleness("mean") < 0.1)  # :360
-    await s.expect(
+    )
+    await s.expect(planc.staleness("p99") < planc.quantity("500ms"))  # :359
+    await s.expect(planc.staleness("mean") < planc.quantity("100ms"))  # :360
+    await s.expect(  # :361
         planc.throughput_in_bytes(
             of="read",
             on=registers,
             window=planc.outside_faults(),
         )
         >= 1000000,
-    )  # :361
+    )

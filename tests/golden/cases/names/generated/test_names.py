@@ -4,12 +4,12 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "Names that mean something to Python",
     source="plans/names.plan",
     severity="medium",
-    version=2,
-)  # :1
+    version=3,
+)
 
 PLAN_ = planc.let("PLAN", 3)  # :3
 
@@ -17,22 +17,22 @@ planc_ = planc.let("planc", "text")  # :4
 
 print_ = planc.let("print", [1, 2])  # :5
 
-class_ = planc.service(
+class_ = planc.service(  # :7
     "class_",
     folder="plans",
     python="store:main",
     ports={"http": 8000},
     status=planc.status(planc.http("GET", "/status", port="http")),
     roles={"leader": planc.var("status")["leader"]},
-)  # :7
+)
 
-s_ = planc.cluster(
+s_ = planc.cluster(  # :14
     "s",
     planc.nodes(2, class_),
     planc.nodes(1, class_, name="run"),
-)  # :14
+)
 
-lambda_ = planc.client(
+lambda_ = planc.client(  # :19
     "lambda",
     over="http",
     port="http",
@@ -46,36 +46,36 @@ lambda_ = planc.client(
             ),
         ),
     ],
-)  # :19
+)
 
 
 def plan_test_chaos(s_: planc.Expr, None_: planc.Expr) -> planc.Action:  # :23
-    return planc.fault(
+    return planc.fault(  # :23
         "test_chaos",
         planc.crash(planc.any_of(None_, s_), seconds=1.0),  # :24
-    )  # :23
+    )
 
 
 def run_all(class_: planc.Expr) -> planc.Action:  # :68
-    return planc.fault(
+    return planc.fault(  # :68
         "run_all",
-        planc.for_each(
+        planc.for_each(  # :69
             "n",
             [1, 2],
             lambda n: planc.sequence(
-                planc.together(
+                planc.together(  # :70
                     planc.crash(planc.any_of(n, class_), seconds=1.0),  # :71
-                    planc.for_each(
+                    planc.for_each(  # :72
                         "n",
                         [3],
                         lambda n_2: planc.sequence(
                             planc.pause(planc.any_of(n_2, class_), seconds=1.0),  # :73
                         ),
-                    ),  # :72
-                ),  # :70
+                    ),
+                ),
             ),
-        ),  # :69
-    )  # :68
+        ),
+    )
 
 
 @planc.scenario(PLAN, "import os; print('x')", clusters=[s_], needs=["crash"])  # :27
@@ -88,12 +88,12 @@ async def test_import_os_print_x(s: planc.Scenario) -> None:
     await s.do(planc.crash(planc.node(s_, "run")))  # :34
 
 
-@planc.scenario(
+@planc.scenario(  # :37
     PLAN,
     planc.text(planc.var("class_"), " in ", planc.var("def_")),
     clusters=[s_],
     needs=["crash"],
-)  # :37
+)
 @planc.for_values("class_", [1, 2])  # :37
 @planc.cases(["def_"], [["one"], ["two"]])  # :37
 async def test_in(s: planc.Scenario, class_: planc.Expr, def_: planc.Expr) -> None:
@@ -102,12 +102,12 @@ async def test_in(s: planc.Scenario, class_: planc.Expr, def_: planc.Expr) -> No
     await s.do(planc.crash(planc.leader(s_)))  # :44
 
 
-@planc.scenario(
+@planc.scenario(  # :48
     PLAN,
     "an inner name hides an outer one, for as long as its block lasts",
     clusters=[s_],
     needs=["crash", "pause"],
-)  # :48
+)
 async def test_an_inner_name_hides_an_outer_one_for_as_long_as_its_block(
     s: planc.Scenario,
 ) -> None:

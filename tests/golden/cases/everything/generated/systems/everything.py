@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-etcd = planc.service(
+etcd = planc.service(  # :5
     "etcd",
     folder="plans/systems",
     command=planc.text(
@@ -54,7 +54,10 @@ etcd = planc.service(
         planc.http("GET", "/v3/maintenance/status", port="client"),
         returns=planc.var("json"),
     ),
-    metrics=planc.metrics(planc.http("GET", "/metrics", port="client"), every=0.5),
+    metrics=planc.metrics(
+        planc.http("GET", "/metrics", port="client"),
+        every=planc.quantity("500ms"),
+    ),
     roles={
         "leader": planc.var(
             "status",
@@ -81,9 +84,9 @@ etcd = planc.service(
         "silence": planc.http("POST", "/hook/silence", port="client"),
         "corrupt_messages": planc.http("POST", "/hook/corrupt", port="client"),
     },
-)  # :5
+)
 
-in_python = planc.service(
+in_python = planc.service(  # :39
     "in_python",
     folder="plans/systems",
     python="raft_kv.node:main",
@@ -91,9 +94,9 @@ in_python = planc.service(
     ready=planc.ready(planc.tcp_open("client"), within=5.0),
     status=planc.status(planc.python("raft_kv:status")),
     stop=planc.stop("SIGINT"),
-)  # :39
+)
 
-by_log = planc.service(
+by_log = planc.service(  # :47
     "by_log",
     folder="plans/systems",
     command="gw",
@@ -102,24 +105,24 @@ by_log = planc.service(
         planc.command("gw status"),
         returns=planc.json_(planc.var("output")),
     ),
-)  # :47
+)
 
-by_exec = planc.service(
+by_exec = planc.service(  # :53
     "by_exec",
     folder="plans/systems",
     command="x",
     ready=planc.ready(planc.command("true"), within=1.0),
     mortal=True,
-)  # :53
+)
 
-by_python = planc.service(
+by_python = planc.service(  # :59
     "by_python",
     folder="plans/systems",
     command="x",
     ready=planc.ready(planc.python("a:b"), within=1.0),
-)  # :59
+)
 
-kv = planc.client(
+kv = planc.client(  # :64
     "kv",
     over="http",
     port="client",
@@ -182,9 +185,9 @@ kv = planc.client(
             planc.base64(planc.text("user", ":", "pass")),
         ),
     },
-)  # :64
+)
 
-cache = planc.client(
+cache = planc.client(  # :77
     "cache",
     over="redis",
     port="client",
@@ -201,9 +204,9 @@ cache = planc.client(
             planc.redis("SET", planc.var("k"), planc.var("v")),
         ),
     ],
-)  # :77
+)
 
-lines = planc.client(
+lines = planc.client(  # :82
     "lines",
     over="tcp",
     port="client",
@@ -215,9 +218,9 @@ lines = planc.client(
             returns=planc.var("reply"),
         ),
     ],
-)  # :82
+)
 
-tool = planc.client(
+tool = planc.client(  # :86
     "tool",
     over="exec",
     folder="plans/systems",
@@ -234,18 +237,18 @@ tool = planc.client(
             planc.command(planc.text("tool stop ", planc.var("n"))),
         ),
     ],
-)  # :86
+)
 
-custom = planc.client(
+custom = planc.client(  # :91
     "custom",
     over="python",
     folder="plans/systems",
     python="clients:Custom",
     port="client",
     operations=[planc.operation("read", ["k"]), planc.operation("write", ["k", "v"])],
-)  # :91
+)
 
-bank = planc.client(
+bank = planc.client(  # :96
     "bank",
     over="sql",
     python="sqlite3:connect",
@@ -254,21 +257,21 @@ bank = planc.client(
         planc.operation(
             "read",
             ["k"],
-            planc.query(planc.text("select v from lists where k = ", planc.var("k"))),
+            planc.query(planc.sql("select v from lists where k = ", planc.param("k"))),
             returns=planc.or_none(planc.var("rows")[0]["v"]),
         ),
         planc.operation(
             "append",
             ["k", "v"],
             planc.query(
-                planc.text("select v from lists where k = ", planc.var("k")),
-                planc.text(
+                planc.sql("select v from lists where k = ", planc.param("k")),
+                planc.sql(
                     "insert into lists values (",
-                    planc.var("k"),
+                    planc.param("k"),
                     ", ",
-                    planc.var("v"),
+                    planc.param("v"),
                     ", ",
-                    planc.len_(planc.var("rows")),
+                    planc.param(planc.len_(planc.var("rows"))),
                     ")",
                 ),
             ),
@@ -280,9 +283,9 @@ bank = planc.client(
         "timeout": 0.5,
     },
     isolation="serializable",
-)  # :96
+)
 
-anomalies = planc.schedule(
+anomalies = planc.schedule(  # :104
     "anomalies",
     planc.interleaving(
         "lost update",
@@ -295,9 +298,9 @@ anomalies = planc.schedule(
         "dirty read",
         planc.turn("late", "select pieces from stock", returns=[[70]]),
     ),
-)  # :104
+)
 
-session = planc.client(
+session = planc.client(  # :117
     "session",
     over="http",
     port="client",
@@ -315,9 +318,9 @@ session = planc.client(
             returns=planc.var("json")["token"],
         ),
     ],
-)  # :117
+)
 
-known = planc.client(
+known = planc.client(  # :121
     "known",
     over="http",
     port="client",
@@ -331,9 +334,9 @@ known = planc.client(
     headers={"Authorization": planc.text("Bearer ", planc.var("token"))},
     token=planc.token(session, "enter", "alice", "secret"),
     tls=planc.tls(name="alice", version="1.2", shows="mutual"),
-)  # :121
+)
 
-in_a_header = planc.client(
+in_a_header = planc.client(  # :127
     "in_a_header",
     over="http",
     port="client",
@@ -346,9 +349,9 @@ in_a_header = planc.client(
     ],
     headers={"X-Session": planc.text(planc.var("token"))},
     token=planc.token(session, "enter", "alice", "secret"),
-)  # :127
+)
 
-with_files = planc.service(
+with_files = planc.service(  # :133
     "with_files",
     folder="plans/systems",
     command="cat a.conf",
@@ -358,4 +361,4 @@ with_files = planc.service(
         "c.conf": "plans/systems/everything.plan",
     },
     modes={"a.conf": "644", "b.conf": "600"},
-)  # :133
+)

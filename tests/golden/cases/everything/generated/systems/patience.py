@@ -6,6 +6,6 @@ import planc_runtime.api as planc
 
 patience = planc.let("patience", 5.0)  # :3
 
-limit = planc.let("limit", 1113912)  # :4
+limit = planc.let("limit", planc.quantity("1.06231MiB"))  # :4
 
 unused = planc.let("unused", 1)  # :5

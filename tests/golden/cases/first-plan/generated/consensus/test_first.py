@@ -4,20 +4,20 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(
+PLAN = planc.plan(  # :1
     "The key-value store survives the loss of its leader",
     source="plans/consensus/first.plan",
     owner="storage team",
     tags=["consensus", "quickstart"],
     severity="critical",
-    version=2,
-)  # :1
+    version=3,
+)
 
 raft = planc.library("systems/raft.py")
 
 store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :9
 
-registers = planc.workload(
+registers = planc.workload(  # :13
     "registers",
     on=store,
     client=raft.kv,
@@ -25,37 +25,39 @@ registers = planc.workload(
     rate=100.0,
     mix={"read": 0.6, "write": 0.3, "cas": 0.1},
     keys=planc.keys(20, "uniform"),
-)  # :13
+)
 
 
-@planc.scenario(
+@planc.scenario(  # :21
     PLAN,
     "an acknowledged write is never lost",
     clusters=[store],
     covers=["con-failover", "con-linear"],
     timeout=60.0,
     needs=["crash", "partition", "slow"],
-)  # :21
+)
 async def test_an_acknowledged_write_is_never_lost(s: planc.Scenario) -> None:
     async with s.run(registers, seconds=30.0) as run:  # :25
         run.at(5.0, planc.crash(planc.leader(store), seconds=5.0))  # :26
-        run.at(
+        run.at(  # :27
             15.0,
             planc.partition(planc.leader(store), planc.others(), seconds=5.0),
-        )  # :27
-        run.at(
+        )
+        run.at(  # :28
             22.0,
             planc.slow(
                 planc.links_of(planc.any_of(2, store)),
-                0.08,
-                jitter=0.02,
+                planc.quantity("80ms"),
+                jitter=planc.quantity("20ms"),
                 seconds=3.0,
             ),
-        )  # :28
+        )
         run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :29
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :32
     await s.expect(planc.history().is_("linearizable"))  # :33
     await s.expect(planc.no_acknowledged_write_is_lost())  # :34
-    await s.expect(planc.availability() >= 0.95)  # :35
+    await s.expect(planc.availability() >= planc.quantity("95%"))  # :35
     await s.expect(planc.recovery() < 3.0)  # :36
-    await s.expect(planc.latency("p99", window=planc.outside_faults()) < 0.1)  # :37
+    await s.expect(  # :37
+        planc.latency("p99", window=planc.outside_faults()) < planc.quantity("100ms"),
+    )

@@ -4,12 +4,12 @@
 
 import planc_runtime.api as planc
 
-raft_kv = planc.service(
+raft_kv = planc.service(  # :3
     "raft_kv",
     folder="plans/consensus/systems",
     python="raft_kv.server:main",
     ports={"http": 8000},
-    params={"election_timeout": 0.3},
+    params={"election_timeout": planc.quantity("300ms")},
     ready=planc.ready(planc.http("GET", "/health", port="http"), within=10.0),
     status=planc.status(
         planc.http("GET", "/status", port="http"),
@@ -22,9 +22,9 @@ raft_kv = planc.service(
             env={"A": "1"},
         ),
     },
-)  # :3
+)
 
-kv = planc.client(
+kv = planc.client(  # :13
     "kv",
     over="http",
     port="http",
@@ -58,4 +58,4 @@ kv = planc.client(
     fail_on=["4xx"],
     unknown_on=["timeout", "connection lost", "5xx"],
     timeout=1.0,
-)  # :13
+)

@@ -1,0 +1,27 @@
+"""Notation that makes generated modules easier to review: quantities and SQL parameters."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from planc_runtime.plan.compound_expr import text
+from planc_runtime.plan.expr import Expr, var
+from planc_vocabulary.units import parse_quantity
+
+
+def quantity(written: str) -> float:
+    """Return the SI value of a quantity as a plain number: `quantity("80ms") == 0.08`."""
+    return parse_quantity(written)
+
+
+def sql(*parts: Any) -> Expr:
+    """Build an SQL statement from strings, which are SQL, and values from `param`."""
+    return text(*parts)
+
+
+def param(value: Any) -> Any:
+    """Mark a bound parameter of `sql`, which the driver sends separately from the statement.
+
+    A string is the name of a variable in the operation's scope. Anything else is the value itself.
+    """
+    return var(value) if isinstance(value, str) else value

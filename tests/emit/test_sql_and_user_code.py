@@ -1,0 +1,36 @@
+"""Tests for the SQL parameters and the `user_code` list of generated modules."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from planc.emit.module import emit
+from planc.pipeline import models
+
+PLAN = """plan "x"
+client db over sql "sqlite3" {
+  connect database "x"
+  read(k) query "select {"v"} from t where k = {k} and n < {k + 1}" returns rows
+}
+scenario "a" {
+  python "steps:second"()
+  python "steps:first"()
+}
+"""
+
+
+def generate(folder: Path) -> str:
+    (folder / "x.plan").write_text(PLAN)
+    resolved, _ = models([folder / "x.plan"], root=folder)
+    return " ".join(emit(resolved["x.plan"]).text.split())
+
+
+def test_every_bound_value_of_a_query_is_a_parameter(tmp_path: Path) -> None:
+    assert (
+        'planc.sql( "select ", "v", " from t where k = ", planc.param("k"), " and n < ", '
+        'planc.param(planc.var("k") + 1), )'
+    ) in generate(tmp_path)
+
+
+def test_user_code_is_sorted(tmp_path: Path) -> None:
+    assert 'user_code=["steps:first", "steps:second"]' in generate(tmp_path)
