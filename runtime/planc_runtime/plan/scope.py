@@ -17,7 +17,7 @@ class Missing(PlancError, LookupError):
 
 
 class NotObserved(Missing):
-    """A node did not report a value about itself, so its absence proves nothing."""
+    """A node did not report a value about itself, so its absence is inconclusive."""
 
 
 class StatusUnavailable(NotObserved):

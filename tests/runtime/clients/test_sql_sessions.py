@@ -42,7 +42,7 @@ def take(
     return turns
 
 
-def test_a_step_waits_for_the_session_that_stands_in_its_way(file: str) -> None:
+def test_a_step_waits_for_the_session_that_blocks_it(file: str) -> None:
     turns = take(
         file,
         ("early", "begin immediate"),

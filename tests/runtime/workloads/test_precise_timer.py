@@ -20,14 +20,14 @@ def test_it_fires_at_each_time_and_not_before(
         alarm = PreciseTimer(time.monotonic)
         assert alarm.exact == kernels_own
         began = time.monotonic()
-        rung: list[tuple[float, float]] = []
+        fired: list[tuple[float, float]] = []
         try:
             times = (began + step * 0.0007 for step in range(20))
-            await alarm.each(times, lambda when: rung.append((when, time.monotonic())))
+            await alarm.each(times, lambda when: fired.append((when, time.monotonic())))
         finally:
             alarm.close()
-        assert [when for when, _ in rung] == [began + step * 0.0007 for step in range(20)]
-        return rung
+        assert [when for when, _ in fired] == [began + step * 0.0007 for step in range(20)]
+        return fired
 
     early = max(when - now for when, now in asyncio.run(wait()))
     # An event loop timer may be early by the resolution of its clock.
@@ -36,17 +36,17 @@ def test_it_fires_at_each_time_and_not_before(
 
 def test_it_does_not_fire_after_cancellation() -> None:
     async def wait() -> list[float]:
-        alarm, rung = PreciseTimer(time.monotonic), list[float]()
+        alarm, fired = PreciseTimer(time.monotonic), list[float]()
         try:
             with pytest.raises(TimeoutError):
                 async with asyncio.timeout(0):
-                    await alarm.each(iter([time.monotonic() + 0.002]), rung.append)
+                    await alarm.each(iter([time.monotonic() + 0.002]), fired.append)
             later = PreciseTimer(time.monotonic)
             await later.each(iter([time.monotonic() + 0.004]), lambda when: None)
             later.close()
         finally:
             alarm.close()
-        return rung
+        return fired
 
     assert asyncio.run(wait()) == []
 

@@ -36,7 +36,7 @@ _CLOCKS = {"skew", "jump", "drift"}
 _DISKS = {"fill_disk", "slow_disk", "fail_fsync", "lose_unsynced", "flip_bits"}
 _LIMITED = ("starved", "stopped")
 _RESOURCES = {"throttle_cpu", "exhaust_files", "fail_names"}
-ABILITIES = frozenset(_NODES | _LINKS | _CONNECTIONS | _CLOCKS | _DISKS | _RESOURCES)
+CAPABILITIES = frozenset(_NODES | _LINKS | _CONNECTIONS | _CLOCKS | _DISKS | _RESOURCES)
 
 
 class FaultMixin:

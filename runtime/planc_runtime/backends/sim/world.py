@@ -10,7 +10,7 @@ from typing import Any
 
 from planc_runtime.backends.sim.event_loop import SimLoop
 from planc_runtime.backends.sim.fault_handles import SimFaultHandle
-from planc_runtime.backends.sim.fault_injection import ABILITIES, FaultMixin
+from planc_runtime.backends.sim.fault_injection import CAPABILITIES, FaultMixin
 from planc_runtime.backends.sim.host import Host
 from planc_runtime.backends.sim.incarnation import Incarnation
 from planc_runtime.backends.sim.module_isolation import PrivateState
@@ -32,7 +32,7 @@ class SimWorld(FaultMixin):
 
     name = "sim"
     real_time = False
-    capabilities = ABILITIES
+    capabilities = CAPABILITIES
 
     def __init__(self, settings: Settings, loop: SimLoop) -> None:
         self.settings = settings
