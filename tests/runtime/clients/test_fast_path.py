@@ -101,7 +101,7 @@ def by_tree(operation: Operation) -> OperationSpec:
         fails_when=bound(operation.fails_when),
         unknown_when=bound(operation.unknown_when),
         used_names=None,
-        form=None,
+        template=None,
     )
 
 
