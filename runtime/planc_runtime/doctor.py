@@ -1,7 +1,7 @@
-"""`python -m planc_runtime.doctor`: what this machine lets the backends `local` and `docker` do.
+"""The backend availability report behind `planc doctor`.
 
-Tried, not guessed: every rung of the ladder is stood upon, with two hosts and each kind of trouble,
-and what can be done to a node is done to a child of this process.
+The report is based on probes. Each network mode is tested with two hosts and every kind of link
+fault, and the host faults are tested on a child process. The keys of the JSON format are stable.
 """
 
 from __future__ import annotations
@@ -11,151 +11,151 @@ import json
 import os
 import platform
 import sys
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from importlib.metadata import entry_points
 from typing import Any
 
 from planc_runtime.backends.docker import engine_probe
 from planc_runtime.backends.local.world import ON_ANY_NETWORK
+from planc_runtime.engine.startup.backend_registry import BUILT_IN, GROUP, find_backend
 from planc_runtime.errors import PlancError
 from planc_runtime.linux.detection import network_mode
-from planc_runtime.linux.detection.network_mode import NetworkMode
 from planc_runtime.linux.detection.remedies import remedies
 from planc_runtime.linux.host_faults import feature_probe
+from planc_runtime.linux.netns.network_capabilities import NetworkMode
 from planc_runtime.linux.netns.rpc_server import LOOPBACK, REDIRECT, ROOT, USERNS
+from planc_vocabulary.network_mode_variable import active_variable
 
-MEANINGS = {
-    ROOT: "namespaces made by root",
-    USERNS: "namespaces of an ordinary user",
-    REDIRECT: "no namespaces: connections are led through a process that can trouble them",
-    LOOPBACK: "no namespaces: nodes share this machine's network, which nobody can trouble",
+DESCRIPTIONS = {
+    ROOT: "network namespaces created by root",
+    USERNS: "network namespaces owned by an unprivileged user",
+    REDIRECT: "no namespaces, link faults through a proxy",
+    LOOPBACK: "no namespaces, no link faults",
 }
 
 
 def main(arguments: list[str] | None = None) -> int:
-    """Return 0 when links can be troubled here, 1 when they cannot, 2 on a wrong setting."""
+    """Return 0 if link faults are possible on this host, 1 if not, and 2 for an invalid setting."""
     options = _parser().parse_args(arguments)
     try:
-        findings = examine()
+        report = examine()
     except PlancError as error:
         print(f"error: {error.message}\nhelp: {error.help}", file=sys.stderr)
         return 2
-    as_json = options.format == "json"
-    _say(json.dumps(findings, indent=2) if as_json else "\n".join(_lines(findings)))
-    return 0 if findings["rung"] != LOOPBACK else 1
-
-
-def _say(text: str) -> None:
-    try:
-        print(text, flush=True)
-    except BrokenPipeError:
-        # `| head` has seen enough; what is left in the buffer must not complain at the exit.
-        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+    _print(json.dumps(report, indent=2) if options.format == "json" else _text(report))
+    return 1 if network_mode.select().name == LOOPBACK else 0
 
 
 def examine() -> dict[str, Any]:
-    """Return the rung that a run would take, and what each rung can do."""
-    taken = network_mode.select()
-    tried = [network_mode.probe(name) for name in MEANINGS]
-    nodes = feature_probe.probe()
-    containers = engine_probe.probe()
-    lifting = [*_unforced(taken), *remedies(_refusals(taken, tried))]
+    """Probe this host and return the report in its JSON format."""
+    selected = network_mode.select()
+    host_faults = feature_probe.probe()
+    engine = engine_probe.probe()
+    fixes = remedies(_refusals(selected))
+    if (variable := active_variable()) and selected.missing:
+        fixes.insert(0, f"unset {variable}, which forces this network mode")
     local = {
-        "rung": taken.name,
-        "abilities": sorted({*taken.capabilities, *nodes.capabilities, *ON_ANY_NETWORK}),
-        "missing": _sorted({**nodes.missing, **taken.missing}),
-        "remedies": lifting,
+        "rung": selected.name,
+        "abilities": sorted({*selected.capabilities, *host_faults.capabilities, *ON_ANY_NETWORK}),
+        "missing": _sorted({**host_faults.missing, **selected.missing}),
+        "remedies": fixes,
     }
     return {
         "kernel": platform.release(),
         "machine": platform.machine(),
-        "backends": {"local": local, **_without_engine(containers, local)},
-        "rung": taken.name,
-        "network_abilities": sorted(taken.capabilities),
-        "missing": _sorted(taken.missing),
-        "node_abilities": sorted(nodes.capabilities),
-        "node_missing": _sorted(nodes.missing),
+        "backends": {"local": local, **_unavailable_docker(engine, local)},
+        "rung": selected.name,
+        "network_abilities": sorted(selected.capabilities),
+        "missing": _sorted(selected.missing),
+        "node_abilities": sorted(host_faults.capabilities),
+        "node_missing": _sorted(host_faults.missing),
         "rungs": {
-            rung.name: {
-                "means": MEANINGS[rung.name],
-                "carries": bool(rung.capabilities) or rung.name == LOOPBACK,
-                "network_abilities": sorted(rung.capabilities),
-                "missing": _sorted(rung.missing),
+            mode.name: {
+                "means": DESCRIPTIONS[mode.name],
+                "carries": bool(mode.capabilities) or mode.name == LOOPBACK,
+                "network_abilities": sorted(mode.capabilities),
+                "missing": _sorted(mode.missing),
             }
-            for rung in tried
+            for mode in map(network_mode.probe, network_mode.MODES)
         },
-        "remedies": lifting,
-        "docker": containers,
+        "remedies": fixes,
+        "docker": engine,
     }
 
 
-def _without_engine(found: dict[str, Any], local: dict[str, Any]) -> dict[str, Any]:
-    """Say of a machine without an engine of containers that nothing can be done to any.
+def _unavailable_docker(engine: dict[str, Any], local: dict[str, Any]) -> dict[str, Any]:
+    """Report every capability of `docker` as missing if there is no container engine.
 
-    Of one that has an engine it is known when a world is opened: the engine may be elsewhere.
+    With an engine, the capabilities are known only after a world has probed the engine's kernel.
     """
-    if found["carries"]:
+    if engine["carries"]:
         return {}
-    missing = dict.fromkeys(sorted({*local["abilities"], *local["missing"]}), found["missing"])
-    return {"docker": {"rung": "docker", "abilities": [], "missing": missing,
-                       "remedies": [found["remedy"]]}}  # fmt: skip
+    missing = dict.fromkeys(sorted({*local["abilities"], *local["missing"]}), engine["missing"])
+    docker = {"rung": "docker", "abilities": [], "missing": missing, "remedies": [engine["remedy"]]}
+    return {"docker": docker}
 
 
-def _unforced(taken: NetworkMode) -> list[str]:
-    """Say that somebody has asked for a rung on which something is missing."""
-    forced = os.environ.get(network_mode.VARIABLE) and taken.missing
-    return [f"leave {network_mode.VARIABLE} unset, which asks for this rung"] if forced else []
-
-
-def _refusals(taken: NetworkMode, tried: list[NetworkMode]) -> list[str]:
-    """Return why there is not more, as the kernel put it: of rungs above, and on the one taken."""
-    above = tried[: [rung.name for rung in tried].index(taken.name)]
-    refused = [rung.missing["partition"] for rung in above if not rung.capabilities]
-    with_namespaces = taken.name in (ROOT, USERNS)
-    return [*taken.missing.values()] if with_namespaces else refused
+def _refusals(selected: NetworkMode) -> list[str]:
+    """Return the kernel's reasons for the limits of a mode, or for rejecting the better modes."""
+    if selected.name in (ROOT, USERNS):
+        return [*selected.missing.values()]
+    better = map(network_mode.probe, network_mode.MODES[: network_mode.MODES.index(selected.name)])
+    return [mode.missing["partition"] for mode in better if not mode.capabilities]
 
 
 def _sorted(missing: Mapping[str, str]) -> dict[str, str]:
     return dict(sorted(missing.items()))
 
 
-def _lines(findings: dict[str, Any]) -> list[str]:
-    lines = [
-        f"kernel {findings['kernel']}, {findings['machine']}",
-        f"local clusters run on the rung {findings['rung']!r}: {MEANINGS[findings['rung']]}",
-        _all_or_not(findings["backends"]["local"]["missing"]),
-    ]
-    for name, rung in findings["rungs"].items():
-        mark = "*" if name == findings["rung"] else " "
-        able = ", ".join(rung["network_abilities"]) or "nothing is done to the network"
-        lines.append(f"{mark} {name:8} {able if rung['carries'] else 'refused'}")
-        lines += _lacks(rung["missing"])
-    lines.append(f"  nodes    {', '.join(findings['node_abilities'])}")
-    lines += _lacks(findings["node_missing"])
-    lines += [f"what would help: {remedy}" for remedy in findings["remedies"]]
-    return lines + _of_docker(findings["docker"])
+def _text(report: dict[str, Any]) -> str:
+    """Format one line per backend."""
+    lines = {
+        "sim": "available",
+        "local": _local_status(report),
+        "docker": _docker_status(report["docker"]),
+        **dict(_plugin_statuses()),
+    }
+    width = max(map(len, lines))
+    return "\n".join(f"{name:{width}}  {status}" for name, status in lines.items())
 
 
-def _all_or_not(missing: Mapping[str, str]) -> str:
-    if not missing:
-        return "every fault of the language can be made here"
-    return f"of the language's faults and abilities, these are not possible: {', '.join(missing)}"
+def _local_status(report: dict[str, Any]) -> str:
+    selected, local = network_mode.select(), report["backends"]["local"]
+    mode = f"network mode {selected.name} ({DESCRIPTIONS[selected.name]})"
+    if not local["missing"]:
+        return f"available: {mode}"
+    reasons = dict.fromkeys([*_refusals(selected), *report["node_missing"].values()])
+    status = f"available with limits: {mode}; missing {', '.join(local['missing'])}"
+    if reasons:
+        status += f" ({'; '.join(reasons)})"
+    return status + (f"; fix: {', or '.join(local['remedies'])}" if local["remedies"] else "")
 
 
-def _of_docker(found: dict[str, Any]) -> list[str]:
-    if not found["carries"]:
-        return [f"no containers: {found['missing']}", f"what would help: {found['remedy']}"]
-    return [
-        f"containers run on the engine at {found['socket']}: docker {found['version']},"
-        f" storage {found['storage']}, cgroups v{found['cgroups']}"
-    ]
+def _docker_status(engine: dict[str, Any]) -> str:
+    if not engine["carries"]:
+        return f"not available: {engine['missing']}; fix: {engine['remedy']}"
+    return (
+        f"available: Docker {engine['version']} at {engine['socket']}"
+        f" (storage {engine['storage']}, cgroups v{engine['cgroups']})"
+    )
 
 
-def _lacks(missing: dict[str, str]) -> list[str]:
-    """Return a line for each reason, with all that it takes away."""
-    by_reason: dict[str, list[str]] = {}
-    for ability, reason in missing.items():
-        by_reason.setdefault(reason, []).append(ability)
-    return [f"{'':13}no {', '.join(lost)}: {reason}" for reason, lost in by_reason.items()]
+def _plugin_statuses() -> Iterator[tuple[str, str]]:
+    for name in sorted(entry_points(group=GROUP).names - set(BUILT_IN)):
+        try:
+            find_backend(name)
+        except PlancError as error:
+            yield name, f"not available: {error.message}; fix: repair or uninstall its package"
+        else:
+            yield name, "available: provided by a plug-in"
+
+
+def _print(text: str) -> None:
+    try:
+        print(text, flush=True)
+    except BrokenPipeError:
+        # The reader (`| head`) has exited. Discard the buffer, or Python reports an error at exit.
+        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
 
 
 def _parser() -> argparse.ArgumentParser:

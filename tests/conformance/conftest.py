@@ -45,7 +45,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
         "slow",
     }
     tried = [
-        pytest.param(place, run_labels=[pytest.mark.nightly] if seldom and place == DOCKER else [])
+        pytest.param(place, marks=[pytest.mark.nightly] if seldom and place == DOCKER else [])
         for place in places
     ]
     metafunc.parametrize("backend", tried, indirect=True, ids=ids)

@@ -33,7 +33,7 @@ def _named(name: str, directory: Path) -> tuple[frozenset[str], dict[str, str]]:
     return find_backend(name).execute(Settings(seed=1, directory=directory), main)
 
 
-@pytest.mark.parametrize(("name", "rung"), ROWS)
+@pytest.mark.parametrize(("name", "mode"), ROWS)
 def test_a_world_names_what_the_table_promises(
     name: str, mode: Mode, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

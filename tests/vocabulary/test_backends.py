@@ -35,7 +35,7 @@ def test_of_every_fault_it_is_said_how_a_system_is_seen_to_meet_it() -> None:
     troubles = {word.capability for word in FAULTS.values()} - {"hooks"}
 
     assert set(EFFECT_COUNTERS) == troubles
-    assert all(sign.counted or sign.but for sign in EFFECT_COUNTERS.values())
+    assert all(sign.counted or sign.caveat for sign in EFFECT_COUNTERS.values())
 
 
 def test_the_documentation_shows_the_table() -> None:

@@ -20,11 +20,12 @@ from typing import Any
 from planc.atomic_write import write_atomically
 from planc.errors import UsageError
 from planc.pipeline.project_diagnostics import HostCapabilities as Here
+from planc_vocabulary.network_mode_variable import VARIABLES
 from planc_vocabulary.platform_support import REMEDY, unsupported_reason
 
 MODULE = "planc_runtime.doctor"
 CACHE_FILE = Path(".planc", "machine.json")
-_SETTINGS = ("PLANC_LOCAL_RUNG", "DOCKER_HOST")
+_SETTINGS = (*VARIABLES, "DOCKER_HOST")
 """Variables that change the answer."""
 _WENT_WELL = (0, 1)
 

@@ -1,0 +1,1 @@
+"""Portable building blocks that all backends share, including plug-ins."""

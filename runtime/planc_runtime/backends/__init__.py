@@ -1,0 +1,1 @@
+"""The built-in backends (`sim`, `local` and `docker`), which never import each other."""

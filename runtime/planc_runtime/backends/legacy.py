@@ -9,11 +9,19 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Awaitable, Callable
-from typing import Any, TypeVar, cast
+from typing import Any, Protocol, TypeVar, cast, runtime_checkable
 
 from planc_runtime.backend_support.local_storage import LocalFiles, LocalLog
 from planc_runtime.interfaces import backend as interface
-from planc_runtime.interfaces.backend import Backend, CanExec, MeasuresCpuWait, Settings, World
+from planc_runtime.interfaces.backend import (
+    Backend,
+    CanExec,
+    HostCommand,
+    MeasuresCpuWait,
+    RunningCommand,
+    Settings,
+    World,
+)
 from planc_runtime.interfaces.node import Node
 
 T = TypeVar("T")
@@ -25,6 +33,29 @@ _OLD_NAMES = {
     "prepare_user_code": "expect_authors",
     "uses_image": "brings_programs",
 }
+
+
+@runtime_checkable
+class RunsErrands(Protocol):
+    """The old form of `CanExec`."""
+
+    async def run_errand(self, host: str, errand: HostCommand) -> RunningCommand: ...
+
+    def seats(self) -> int | None: ...
+
+
+@runtime_checkable
+class HostsAuthors(Protocol):
+    """The old form of `RunsUserCodeInProcess`."""
+
+    def expect_authors(self) -> None: ...
+
+
+@runtime_checkable
+class BringsPrograms(Protocol):
+    """The old form of `HasImages`."""
+
+    def brings_programs(self, service: str) -> bool: ...
 
 
 def adapt(backend: Backend) -> Backend:

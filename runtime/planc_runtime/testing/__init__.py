@@ -1,0 +1,1 @@
+"""Test support for the authors of backends: the conformance suite and its fixtures."""

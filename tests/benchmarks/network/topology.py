@@ -111,7 +111,7 @@ def cuts(hosts: int, times: int) -> dict[str, list[Seconds]]:
     half = hosts // 2
     pairs = [(a, b) for a in names[:half] for b in names[half:]]
     pairs += [(b, a) for a, b in pairs]
-    ports = {name: hub.hosts[name].cable for name in names}
+    ports = {name: hub.hosts[name].veth for name in names}
     elements = ", ".join(f"{ports[a]} . {ports[b]}" for a, b in pairs)
     _nft(
         "table bridge other {\n set cut { typeof iifname . oifname; counter; }\n"

@@ -22,34 +22,39 @@ OTHER_FEATURES = {
 }
 """The plan features that require a capability that is not a fault."""
 _MARKS = {"exact": "exact", "approximate": "approx.", "not possible": "-"}
-_HEAD = """# Backends: what can be done on which
+_HEAD = """# Backends and their capabilities
 
 <!-- Made from compiler/planc/vocabulary/backends: python -m planc.vocabulary.backends.reference -->
 
-*exact*: to the system it is the real thing. *approx.*: it has the effect, with the difference that
-is named below. *-*: not possible; scenarios that need it are skipped with the reason, and `planc
-check --on BACKEND` lists them before.
+The table shows how each backend supports each capability:
 
-`local` takes the best of four *rungs*, by what the machine allows: `planc doctor` names it, and
-what would make a better one possible. The conformance suite exercises each ability on each rung.
+- *exact* means that the system cannot distinguish the fault from a real one.
+- *approx.* means that the fault has the intended effect, with the difference that is listed below.
+- *-* means that it is not possible. A scenario that needs it is skipped with the reason, and
+  `planc check --on BACKEND` lists such scenarios before a run.
+
+The `local` backend uses the best of four *network modes* that the host allows. `planc doctor` names
+the mode and the fix that would enable a better one, and `PLANC_NETWORK_MODE` forces a mode. The
+conformance suite tests each capability in each mode. To add a backend, see
+[Write a backend](../how-to/write-a-backend.md).
 """
-
 _EFFECTS = """
-## What shows that a system met a fault
+## Evidence that a fault had an effect
 
-A fault can take hold without an effect: nobody who keeps a connection notices that new ones are
-refused. So planc proves two things, that a fault took hold and that the system met it, and tells
-both in the report and in summary.json (`hold`, `met`). A fault that nothing met makes its scenario
-*inconclusive*, with what would change that. Where nothing can be counted, the first proof has to
-do; so it is for hooks, such as `make T lie`.
+A fault can be applied without having an effect. For example, a client that keeps its connection
+open never notices that new connections are refused. planc therefore verifies both that a fault was
+applied and that it had an effect, and records both in the report and in summary.json (`hold`,
+`met`). A fault without an effect makes its scenario *inconclusive*, and the report suggests a fix.
+If nothing can be counted, it is enough that the fault was applied. This also applies to hooks, such
+as `make T lie`.
 
-| ability | what is counted while it holds | where not |
+| capability | what is counted while the fault is active | exceptions |
 | --- | --- | --- |"""
 
 
 def render() -> str:
     columns = [(_title(name, mode), mode) for name, mode in _modes()]
-    lines = [_HEAD, _row(["ability", "statements", *(title for title, _ in columns)])]
+    lines = [_HEAD, _row(["capability", "statements", *(title for title, _ in columns)])]
     lines.append(_row(["---"] * (len(columns) + 2)))
     for capability in CAPABILITIES:
         fits = [_MARKS[mode.support[capability].fit] for _, mode in columns]
@@ -94,7 +99,7 @@ def _means(capability: str, modes: tuple[Mode, ...]) -> list[str]:
         support = groups[0][0]
         return [f"- `{capability}`, {support.fit}: {support.means}"]
     return [
-        f"- `{capability}` in {', '.join(mode.name for mode in alike)}, {support.fit}: {support.means}"
+        f"- `{capability}` in {', '.join(m.name for m in alike)}, {support.fit}: {support.means}"
         for support, alike in groups
     ]
 

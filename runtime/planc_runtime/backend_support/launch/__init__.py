@@ -1,0 +1,1 @@
+"""Preparation of a node process: its program, arguments, environment, files and coverage."""

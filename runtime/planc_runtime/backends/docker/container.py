@@ -173,6 +173,6 @@ def _write(output: Any, log: Path) -> None:
         for words in output:
             file.write(words)
             if time.monotonic() >= due:
-                bounded.look()
+                bounded.enforce()
                 due = time.monotonic() + bounded.timeout()
     bounded.end()

@@ -94,7 +94,7 @@ class SpecBuilder:
         if program is not None:
             shown += [*_project(), *_program_directories(program), *launch.programs]
         elif launch.entry:
-            shown.append(host_image.PACKAGES)
+            shown += host_image.IMPORT_PATH
         found = {str(path): host_image.bind_mount(path) for path in shown if path.is_dir()}
         mounts = [*(host_image.mounts() if own else ()), *found.values()]
         mounts.append(host_image.bind_mount(placement.data, writable=True))
@@ -148,7 +148,7 @@ def _environment(launch: Launch) -> dict[str, str]:
     path = [str(folder) for folder in launch.path]
     if launch.entry:
         env["PLANC_NODE"] = launch.info.to_json()
-        path.append(str(host_image.PACKAGES))
+        path += map(str, host_image.IMPORT_PATH)
         env["PYTHONPATH"] = ":".join([*path, *filter(None, [env.get("PYTHONPATH")])])
         env.setdefault("PYTHONUNBUFFERED", "1")
     return env

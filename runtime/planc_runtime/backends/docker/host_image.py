@@ -16,6 +16,7 @@ import tarfile
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+import planc_vocabulary
 from planc_runtime.backends.docker.engine_client import EngineClient
 
 if TYPE_CHECKING:
@@ -24,6 +25,8 @@ if TYPE_CHECKING:
 REPOSITORY = "planc/this-machine"
 PACKAGES = Path(__file__).resolve().parents[3]
 """The directory that contains the package planc_runtime."""
+IMPORT_PATH = tuple(dict.fromkeys((PACKAGES, Path(planc_vocabulary.__file__).resolve().parents[1])))
+"""The directories that planc's code needs in a container. In a checkout, there are two."""
 
 _PROGRAMS = ("/usr", "/bin", "/lib", "/lib32", "/lib64", "/libx32", "/opt")
 _SETTINGS = (
@@ -75,7 +78,7 @@ def ensure_image(engine: EngineClient) -> str:
 def _sources() -> tuple[str, ...]:
     programs = [path for path in _PROGRAMS if os.path.isdir(path) and not os.path.islink(path)]
     settings = [f"/etc/{name}" for name in _SETTINGS if os.path.exists(f"/etc/{name}")]
-    python = [sys.prefix, sys.base_prefix, str(PACKAGES)]
+    python = [sys.prefix, sys.base_prefix, *map(str, IMPORT_PATH)]
     return tuple(dict.fromkeys([*programs, *settings, *_outermost(python, programs)]))
 
 

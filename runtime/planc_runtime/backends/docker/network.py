@@ -13,14 +13,14 @@ from planc_runtime.backends.docker import host_image, netns_server
 from planc_runtime.backends.docker.engine_client import EngineClient, explain
 from planc_runtime.backends.docker.labels import Labels
 from planc_runtime.errors import CannotRun
-from planc_runtime.linux.detection.network_mode import NetworkMode
 from planc_runtime.linux.netns.bridge import NETWORK, NETWORK6
 from planc_runtime.linux.netns.network import TESTER, NetnsNetwork
+from planc_runtime.linux.netns.network_capabilities import NetworkMode
 from planc_runtime.linux.netns.rpc_client import NetnsClient
 
 SERVER_NAME = "test network"
 _START = (
-    "import sys; sys.path.insert(0, sys.argv.pop(1));"
+    "import sys; sys.path[:0] = sys.argv.pop(1).split(':');"
     "from planc_runtime.backends.docker.netns_server import main; main()"
 )
 _TIMEOUT = 20.0
@@ -90,7 +90,7 @@ def _start(engine: EngineClient, run_labels: Labels, image: str, names: Path) ->
         return _run(engine, run_labels, image, names)
     except DockerException as error:
         raise CannotRun(
-            f"the container engine cannot start the container of the test network: {explain(error)}",
+            f"the container engine cannot start the test network: {explain(error)}",
             help="it needs the capabilities " + ", ".join(_LINUX_CAPABILITIES),
         ) from None
 
@@ -107,10 +107,11 @@ def _run(engine: EngineClient, run_labels: Labels, image: str, names: Path) -> A
     )
     # The server sets per-namespace sysctls in /proc/sys.
     settings["ReadonlyPaths"] = []
+    import_path = ":".join(map(str, host_image.IMPORT_PATH))
     made = api.create_container(
         image,
         entrypoint=[sys.executable],
-        command=["-I", "-S", "-X", "utf8", "-c", _START, str(host_image.PACKAGES), str(names)],
+        command=["-I", "-S", "-X", "utf8", "-c", _START, import_path, str(names)],
         host_config=settings,
         labels=run_labels.of(SERVER_NAME),
     )

@@ -62,7 +62,7 @@ class CommandLauncher:
             folder = launch.cwd or launch.info.data
         program = command_line.find_program(name, folder, env)
         incarnation = await self._control.start(
-            f"{host}#errand-{next(self._numbers)}",
+            f"{host}#command-{next(self._numbers)}",
             [program, *arguments],
             env,
             folder,

@@ -12,10 +12,10 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Placement
 from planc_runtime.linux.detection import network_mode
-from planc_runtime.linux.detection.network_mode import NetworkMode
 from planc_runtime.linux.loopback import port_check
 from planc_runtime.linux.loopback.address_ranges import AddressRange
 from planc_runtime.linux.netns.network import NetnsNetwork
+from planc_runtime.linux.netns.network_capabilities import NetworkMode
 from planc_runtime.linux.netns.rpc_client import NetnsClient
 from planc_runtime.linux.netns.rpc_server import LOOPBACK, REDIRECT
 from planc_runtime.linux.proxy.network import RedirectNetwork

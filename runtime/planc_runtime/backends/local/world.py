@@ -46,7 +46,7 @@ _MAX_DATA_PATH = 60
 _STORES = "unsynced"
 """The subdirectory of the scenario for the write journals."""
 
-_SUPERVISOR_LOG = "warden.log"
+_SUPERVISOR_LOG = "supervisor.log"
 
 _KILL_TIMEOUT = 3.0
 """Seconds allowed for saving coverage data and killing the nodes."""

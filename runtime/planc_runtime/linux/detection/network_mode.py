@@ -12,17 +12,15 @@ import json
 import os
 import subprocess
 import sys
-from collections.abc import Mapping
-from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
 from planc_runtime.errors import CannotRun
 from planc_runtime.linux.netns import namespaces
+from planc_runtime.linux.netns.network_capabilities import NetworkMode
 from planc_runtime.linux.netns.rpc_server import LOOPBACK, REDIRECT, ROOT, USERNS
-
-VARIABLE = "PLANC_LOCAL_RUNG"
-"""The environment variable that forces a network mode."""
+from planc_vocabulary.network_mode_variable import VARIABLE as VARIABLE
+from planc_vocabulary.network_mode_variable import active_variable
 
 _PACKAGE_ROOT = Path(__file__).resolve().parents[3]
 _START = (
@@ -52,32 +50,24 @@ _PROXY_LIMITS = {
 _SHARED = "all nodes share the network of this host"
 
 
-@dataclass(frozen=True, slots=True)
-class NetworkMode:
-    name: str
-    capabilities: frozenset[str] = frozenset()
-    """The network capabilities. Those of processes do not depend on the mode."""
-    missing: Mapping[str, str] = field(default_factory=dict)
-    """The reason for each missing network capability."""
-
-
 def select(wanted: str | None = None) -> NetworkMode:
     """Return the mode that `wanted` or the environment forces, or else the best available mode.
 
     Raises CannotRun if a forced mode is unknown or not available.
     """
-    wanted = wanted or os.environ.get(VARIABLE)
+    variable = active_variable() or VARIABLE
+    wanted = wanted or os.environ.get(variable)
     if not wanted:
         return _best()
     if wanted not in MODES:
         raise CannotRun(
             f"there is no network mode {wanted!r}",
-            help=f"{VARIABLE} is one of {', '.join(MODES)}",
+            help=f"{variable} is one of {', '.join(MODES)}",
         )
     mode = probe(wanted)
     if wanted != LOOPBACK and not mode.capabilities:
         raise CannotRun(
-            f"{VARIABLE} selects the network mode {wanted!r}, which this host does not allow: "
+            f"{variable} selects the network mode {wanted!r}, which this host does not allow: "
             f"{mode.missing['partition']}",
             help="unset it and run `planc doctor` for a fix",
         )

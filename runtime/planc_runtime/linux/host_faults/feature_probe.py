@@ -171,7 +171,7 @@ def _try_writes(child: _Child) -> None:
         caller, (descriptor, vector, count) = Caller(call.thread), call.arguments[:3]
         seen.append((caller.target(descriptor), caller.vector_length(vector, count)))
         caller.cursor(descriptor)
-        broker.answer(call, errno.ENOSPC)
+        broker.respond(call, errno.ENOSPC)
 
     broker = SyscallBroker(child.listener)
     broker.handle(syscall_sets.WRITES, refuse)

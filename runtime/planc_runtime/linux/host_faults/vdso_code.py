@@ -27,7 +27,7 @@ clock_gettime:
           jne   2f
 1:        imul  rax, [rsi], 1000000000
           add   rax, [rsi + 8]
-          call  tell
+          call  adjust
           mov   [rsi], rax
           mov   [rsi + 8], rdx
           xor   eax, eax
@@ -42,7 +42,7 @@ gettimeofday:
           imul  rcx, [rdi + 8], 1000
           imul  rax, [rdi], 1000000000
           add   rax, rcx
-          call  tell
+          call  adjust
           mov   [rdi], rax
           mov   rax, rdx
           xor   edx, edx
@@ -64,7 +64,7 @@ time:
           jz    2f
           mov   [rdi], rax
 2:        ret
-tell:                                      # rax: nanoseconds -> rax: seconds, rdx: nanoseconds
+adjust:                                    # rax: nanoseconds -> rax: seconds, rdx: nanoseconds
           lea   r8, [rip + slot]
           add   r8, [r8]
           mov   rcx, rax

@@ -1,0 +1,1 @@
+"""Loopback addresses and ports for the network modes that have no namespaces."""

@@ -14,11 +14,11 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import HOST, PROGRAM_PREFIX
 from planc_runtime.interfaces.fault_rules import LinkRule, Pairs
 from planc_runtime.interfaces.node import Placement
-from planc_runtime.linux.detection.network_mode import NetworkMode
 from planc_runtime.linux.netns import socket_factory
 from planc_runtime.linux.netns.link_faults import LinkFaultHandle, hide_names, impair
 from planc_runtime.linux.netns.link_prober import Prober
 from planc_runtime.linux.netns.link_rules import ActiveLinkRules
+from planc_runtime.linux.netns.network_capabilities import NetworkMode
 from planc_runtime.linux.netns.rpc_client import NetnsClient, NetnsError
 
 TESTER = "planc"

@@ -1,0 +1,1 @@
+"""Inspection and control of Linux processes, using only the standard library."""

@@ -57,7 +57,7 @@ def _redirect(broker: SyscallBroker, there: tuple[str, int]) -> None:
             rewrite(broker, call, sockaddr.encode(read_address(call), *there))
         except OSError as error:
             refused.append(error)
-        broker.answer(call)
+        broker.respond(call)
 
     broker.handle(syscall_sets.CONNECTIONS, answer)
     if not broker.wait(_TIMEOUT):

@@ -118,7 +118,7 @@ class SupervisorClient:
         except ConnectionError:
             await control.close()
             raise CannotRun(
-                f"the supervisor of the nodes exited during its start (status {supervisor.returncode})",
+                f"the supervisor exited during its start (status {supervisor.returncode})",
                 help=f"see its log, {log}",
             ) from None
         except BaseException:
@@ -213,18 +213,18 @@ class SupervisorClient:
         with contextlib.suppress(OSError):
             self._line.shutdown(socket.SHUT_RDWR)
 
-    async def close(self, timeout: float = 4.0) -> None:
+    async def close(self, within: float = 4.0) -> None:
         """Stop the supervisor and reap it. It is killed if it has not exited after `timeout`
         seconds.
         """
         self.drop()
         await self._reader
         self._line.close()
-        if not await self._wait_exit(timeout):
+        if not await self._wait_exit(within):
             self._process.kill()
             await self._wait_exit(1.0)
 
-    async def _wait_exit(self, timeout: float) -> bool:
+    async def _wait_exit(self, within: float) -> bool:
         """Wait for the supervisor's process to exit, and reap it."""
         if self._process.poll() is not None:
             return True
@@ -235,11 +235,11 @@ class SupervisorClient:
             # thread, because the loop's threads belong to hosts of a test network that no longer
             # exists.
             with ThreadPoolExecutor(1) as own:
-                return await self._loop.run_in_executor(own, _wait, self._process, timeout)
+                return await self._loop.run_in_executor(own, _wait, self._process, within)
         ended: asyncio.Future[None] = self._loop.create_future()
         self._loop.add_reader(watched, _resolve, ended, None)
         try:
-            await asyncio.wait_for(ended, timeout)
+            await asyncio.wait_for(ended, within)
         except TimeoutError:
             return False
         finally:
@@ -272,7 +272,7 @@ class SupervisorClient:
             return
         match message.get("event"):
             case "started":
-                incarnation.started.set_result(Started(message["pid"], message["keeper"]))
+                incarnation.started.set_result(Started(message["pid"], message["node_supervisor"]))
             case "refused":
                 del self._incarnations[incarnation.key]
                 incarnation.started.set_exception(CannotRun(message["reason"]))

@@ -78,13 +78,13 @@ class NodeSupervisor:
 
     def _start(self, start: Message) -> bool:
         env = dict(start["env"])
-        self._auxiliary = start.get("beside", False)
+        self._auxiliary = start.get("auxiliary", False)
         errors = start.get("errors")
         self._logs = [BoundedLog(path) for path in (start["log"], errors) if path is not None]
         if start["save"]:
             self._flusher = coverage_flush.CoverageFlusher()
             env[coverage_flush.ADDRESS_VARIABLE] = self._flusher.address
-        states = start.get("troubles", [])
+        states = start.get("faults", [])
         program = Program(
             start["argv"],
             env,
@@ -101,8 +101,8 @@ class NodeSupervisor:
             return False
         if listener is not None:
             self._injector.watch(listener, start.get("files"))
-            if start.get("led") is not None:
-                self._injector.use_proxy(**start["led"])
+            if start.get("proxy") is not None:
+                self._injector.use_proxy(**start["proxy"])
         self._send_message(event="started", pid=self._main, node_supervisor=os.getpid())
         return True
 
@@ -228,5 +228,5 @@ def _intercepted_calls(start: Message) -> tuple[SyscallRule, ...]:
     if not start.get("listen", False):
         return ()
     files = syscall_sets.calls_for(start.get("files"))
-    syncs = () if start.get("beside") else syscall_sets.SYNCS
-    return syncs + files + (() if start.get("led") is None else syscall_sets.CONNECTIONS)
+    syncs = () if start.get("auxiliary") else syscall_sets.SYNCS
+    return syncs + files + (() if start.get("proxy") is None else syscall_sets.CONNECTIONS)

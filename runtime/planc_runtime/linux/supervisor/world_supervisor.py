@@ -110,7 +110,9 @@ class Supervisor:
             return
         if pid == 0:
             watches = "slow_disk" in self._probe_result.capabilities
-            message["listen"] = watches and (not message["beside"] or message["led"] is not None)
+            message["listen"] = watches and (
+                not message["auxiliary"] or message["proxy"] is not None
+            )
             _supervise_node(message, theirs, self._inherited, self._server)
         theirs.close()
         line = _NodeConnection(message["key"], pid, ours)
@@ -135,8 +137,8 @@ class Supervisor:
         os.waitpid(line.pid, 0)
         if not line.ended:
             killed = self._kill_orphans()
-            self._send_message({"key": line.key, "event": "exit", "status": -signal.SIGKILL, "pids": killed,
-                       "ms": None, "forced": False})  # fmt: skip
+            event = {"key": line.key, "event": "exit", "status": -signal.SIGKILL, "pids": killed}
+            self._send_message({**event, "ms": None, "forced": False})
 
     def _kill_orphans(self) -> list[int]:
         """Kill the orphans of a node supervisor that was killed externally."""

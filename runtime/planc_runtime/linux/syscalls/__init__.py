@@ -1,0 +1,1 @@
+"""Interception of system calls with seccomp user notifications."""

@@ -38,7 +38,7 @@ def test_a_partition_takes_hold_on_every_rung(mode: str, play: Play) -> None:
         proven = await lease.proven()
         assert proven.hold is InjectionStatus.INSTALLED
         assert "2 probes dropped" in proven.proof
-        assert await scene.silent("n1", "relay n2 x", within=0.5)
+        assert await scene.is_unresponsive("n1", "relay n2 x", within=0.5)
         healed = await lease.heal()
         assert healed.hold is InjectionStatus.INSTALLED
         assert healed.data["cut off"] >= 1
@@ -247,7 +247,7 @@ async def main(world):
     await asyncio.to_thread(sys.stdin.readline)
     pairs = frozenset({("n1", "n2"), ("n2", "n1")})
     await world.impair(pairs, LinkRule(cut=True))
-    print(await scene.silent("n1", "relay n2 x", within=0.5), flush=True)
+    print(await scene.is_unresponsive("n1", "relay n2 x", within=0.5), flush=True)
     await asyncio.to_thread(sys.stdin.readline)
     print(await scene.ask("n1", "get who"), flush=True)
 
