@@ -1,4 +1,4 @@
-"""`python -m planc`."""
+"""Entry point for `python -m planc`."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Write a file so that whoever reads it sees the old content or the new, and never half of one.
+"""Atomic file writes: a reader sees either the old or the new content.
 
-Everything that the compiler writes one file at a time goes through here: plans it formats, results
-it remembers, summaries. Modules are written many at a time, all or none: `pipeline.outputs`.
+The compiler writes all single files this way, including formatted plans, cache entries and
+summaries. `pipeline.generated_files` writes generated modules as one transaction instead.
 """
 
 from __future__ import annotations
@@ -12,10 +12,10 @@ import os
 def write_atomically(
     path: str | os.PathLike[str], text: str, *, errors: str = "strict", mode: int | None = None
 ) -> None:
-    """Put `text` in the place of what a file holds, through links, with the permissions it has.
+    """Replace a file's content by renaming a temporary file in the same directory.
 
-    Written aside, in the same folder, and renamed. Raises OSError, and then nothing has changed.
-    `errors` says what becomes of characters that UTF-8 does not know, as for `open`.
+    Symbolic links are followed, and permissions are preserved unless `mode` is given. `errors` has
+    the same meaning as for `open`. If this raises OSError, the file is unchanged.
     """
     target = os.path.realpath(path)
     temporary = os.path.join(os.path.dirname(target), f".planc-{os.getpid()}-{id(text):x}")

@@ -1,18 +1,18 @@
-"""What was derived from files, kept until one of them changes.
+"""Content-addressed cache of compilation results.
 
-An entry names every file it was made from with the hash of its content, and every file that was not
-there but would have been used; it counts only while all of that is still true and the compiler is
-the one that made it. The times of plans are not looked at: an entry is never stale.
+An entry lists each input file with the hash of its content, and each missing file that would have
+been used. The entry is valid only while that list is accurate and the compiler is unchanged.
+Modification times of plans are ignored, so an entry is never stale.
 
-This module is on the path of every command: it imports next to nothing. That is why an entry begins
-with lines that need no library to read, and its value is JSON that most commands never decode.
+Every command imports this module, so it imports almost nothing itself. An entry starts with plain
+text lines that need no library to read. Its value is JSON that most commands never decode.
 """
 
 from __future__ import annotations
 
 import os
 
-# hashlib would find the same function after loading OpenSSL, which takes longer than all the rest.
+# hashlib provides the same function but loads OpenSSL, which would dominate the startup time.
 from _blake2 import blake2b
 
 TYPE_CHECKING = False
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 FORMAT = "planc-cache-1"
 FOLDER = os.path.join(".planc", "cache")
 _SOURCE_SUFFIXES = (".py", ".toml", ".json", ".lark", ".jinja")
-"""Files of the compiler that decide what comes out of it."""
+"""Suffixes of the compiler files that affect its output."""
 
 
 def content_hash(data: bytes) -> str:
@@ -34,7 +34,7 @@ _this_compiler: str | None = None
 
 
 def this_compiler() -> str:
-    """Identify the compiler that runs, as it was when it was first asked for."""
+    """Return the compiler hash, computed once per process."""
     global _this_compiler
     if _this_compiler is None:
         _this_compiler = compiler_hash()
@@ -42,7 +42,7 @@ def this_compiler() -> str:
 
 
 def compiler_hash() -> str:
-    """Identify the compiler and its grammar, as installed here, by their files."""
+    """Hash the paths, sizes and modification times of the installed compiler and grammar files."""
     import planc
     import planc_grammar
 
@@ -55,7 +55,7 @@ def compiler_hash() -> str:
 
 
 def _files(root: str) -> list[bytes]:
-    """List the files below a folder with their sizes and times."""
+    """List the files under a directory with their sizes and modification times."""
     found: list[bytes] = []
     waiting = [root]
     while waiting:
@@ -71,7 +71,7 @@ def _files(root: str) -> list[bytes]:
 
 
 class Inputs:
-    """The files of a project, each read once: what is hashed is what is parsed."""
+    """A project's files, each read once so that the hashed bytes are also the parsed bytes."""
 
     def __init__(self, root: str) -> None:
         self.root = root
@@ -88,42 +88,42 @@ class Inputs:
         return self._found[path]
 
     def data(self, path: str) -> bytes | None:
-        """Return the bytes of the file at `path` below the root; None when it cannot be read."""
+        """Return the bytes of `path`, relative to the root, or None if it cannot be read."""
         found = self._read(path)
         return found[0] if found else None
 
     def hash(self, path: str) -> str:
-        """Return the hash of the content; "-" when there is none."""
+        """Return the content hash, or "-" if the file cannot be read."""
         found = self._read(path)
         return found[1] if found else "-"
 
     def place(self, path: str) -> str:
-        """Return where `path` really is, through symbolic links."""
+        """Return the absolute path with symbolic links resolved."""
         return os.path.realpath(os.path.join(self.root, path))
 
 
 class Entry:
-    """Something kept, with what can be known of it without decoding it."""
+    """A cache entry, with flags that are available without decoding its value."""
 
     def __init__(self, state: str, text: str) -> None:
         words = state.split(" ")
         self.clean = "clean" in words
-        """There is nothing in it to tell the user."""
+        """True if there are no diagnostics."""
         self.complete = "whole" in words
-        """Every phase was gone through."""
+        """True if all phases ran, including code generation."""
         self.library = "library" in words
-        """It is of a library."""
+        """True if the file is a library."""
         self._text = text
 
     def value(self) -> Any:
-        """Decode what was kept."""
+        """Decode the cached value."""
         import json
 
         return json.loads(self._text)
 
 
 class Cache:
-    """The entries of a project, by the path of the plan they were made from."""
+    """A project's cache entries, keyed by plan path."""
 
     def __init__(self, inputs: Inputs) -> None:
         self.folder = os.path.join(inputs.root, FOLDER)
@@ -134,7 +134,7 @@ class Cache:
         return os.path.join(self.folder, content_hash(os.fsencode(plan)))
 
     def get(self, plan: str) -> Entry | None:
-        """Return what was kept for a plan, if nothing that it was made from has changed."""
+        """Return the entry for a plan, or None if it is missing or any input has changed."""
         try:
             with open(self._path(plan), encoding="utf-8") as file:
                 head, _, rest = file.read().partition("\n\n")
@@ -152,11 +152,13 @@ class Cache:
         return line == self._line(_path_in(line))
 
     def _line(self, path: str) -> str:
-        """Describe a file as it is now; its path is hexadecimal, for it may hold anything."""
+        """Describe the current state of a file. Paths are hex-encoded because they can contain
+        anything.
+        """
         return f"{_hex_path(path)} {self.inputs.hash(path)} {_hex_path(self.inputs.place(path))}"
 
     def put(self, plan: str, files: Iterable[str], value: Any, *, state: str) -> None:
-        """Keep `value`, made from `files`; a cache that cannot be written is no reason to fail."""
+        """Store `value`, which was derived from `files`. Write errors are ignored."""
         import json
 
         from planc.atomic_write import write_atomically

@@ -1,4 +1,4 @@
-"""Escapes the user's text for XML and Markdown files."""
+"""Escaping of user text for XML and Markdown."""
 
 from __future__ import annotations
 
@@ -14,5 +14,5 @@ def xml_text(text: str) -> str:
 
 
 def markdown_text(text: str) -> str:
-    """Return text that Markdown shows as it is, on one line, also in a table."""
+    """Escape text so that Markdown shows it literally on one line, even in a table."""
     return _MARKDOWN.sub(r"\\\1", " ".join(xml_text(text).split()))

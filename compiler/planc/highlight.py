@@ -1,8 +1,8 @@
-"""Plans in colour wherever Pygments is used: documentation, notebooks, terminals.
+"""Pygments lexer for syntax highlighting of plans.
 
-Documentation shows fragments, which no parser accepts; so this one matches patterns, as the grammar
-for editors does. A keyword is one where its role makes that likely: at the beginning of a line, or
-in the middle of one where a name would be followed by a sign.
+Documentation shows fragments that the parser would reject, so this lexer matches patterns, like the
+TextMate grammar. It guesses whether a word is a keyword from its role, its position in the line and
+the punctuation that follows it.
 """
 
 from __future__ import annotations
@@ -25,14 +25,14 @@ from pygments.token import (
 from planc_grammar.keywords import load_keywords
 
 _WORDS = load_keywords()
-_groups: Any = bygroups  # which has no types
+_groups: Any = bygroups  # Pygments has no annotations for this function.
 _NOT_INSIDE = r"(?<![\w.-])"
 _NO_NAME_FOLLOWS = r"(?![\w(.-])(?!\s*[=:,)])"
 _NOT_A_NAME = r"(?![\w(-])(?!\s*(?:=(?!=)|[:,).\]}]))"
 
 
 def _first(*roles: str) -> str:
-    """Match what begins a line, and is not a name that is set or called there."""
+    """Match a keyword at the start of a line, unless the word is assigned or called."""
     listed = "|".join(word for role in roles for word in _WORDS[role])
     return rf"^([ \t]*)({listed}){_NO_NAME_FOLLOWS}"
 
@@ -47,7 +47,7 @@ def _anywhere(role: str) -> words:
 
 
 class PlanLexer(RegexLexer):
-    """Plans of planc (https://pygments.org/docs/lexerdevelopment/)."""
+    """Lexer for .plan files. See https://pygments.org/docs/lexerdevelopment/."""
 
     name = "planc test plan"
     aliases: ClassVar[list[str]] = ["plan", "planc"]

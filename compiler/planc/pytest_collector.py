@@ -1,10 +1,9 @@
-"""`pytest plans/`: collect .plan files themselves, through the modules they compile to.
+"""Pytest collector for .plan files, which makes `pytest plans/` work.
 
-A plan that has not changed is not compiled, and its module is not imported until one of its
-scenarios runs: what collecting has to know (names, tags, lines) stands in the compiler's index.
-Only scenarios with a table are collected from the module, because pytest numbers and names their
-cases. Everything else (options, verdicts, reports) is the runtime's plug-in's business, which sees
-the same test functions as in `pytest generated/`.
+An unchanged plan is not compiled, and its module is imported only when one of its scenarios runs.
+Collection reads names, tags and lines from the compiler's index. Parametrized scenarios are the
+exception, because pytest names their cases. The runtime's pytest plug-in handles options, verdicts
+and reports, and sees the same test functions as in `pytest generated/`.
 """
 
 from __future__ import annotations
@@ -27,9 +26,9 @@ if TYPE_CHECKING:
 
 SUFFIX = ".plan"
 MODULES = os.path.join(".planc", "modules")
-"""Where a module is put that is not up to date in the project's own folder of modules."""
+"""Directory for modules whose copy in the project's output directory is missing or stale."""
 DECLARATION = "planc_scenario"
-"""The attribute by which the runtime's plug-in knows a scenario's function."""
+"""The function attribute that marks a scenario for the runtime's plug-in."""
 
 
 def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Collector | None:
@@ -39,7 +38,7 @@ def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Col
 
 
 class PlanFile(pytest.Module):
-    """A plan as a module of tests, which is imported only when it has to be."""
+    """A plan as a lazily imported test module."""
 
     _fixtures: Any = None
 
@@ -67,7 +66,7 @@ class PlanFile(pytest.Module):
             raise self.CollectError(str(error)) from None
 
     def fixtures_for(self, function: Callable[[], None]) -> Any:
-        """Return what pytest finds out about a function without parameters: the same for all."""
+        """Return pytest's fixture information, which all parameterless functions share."""
         if self._fixtures is None:
             manager: Any = self.session._fixturemanager
             self._fixtures = manager.getfixtureinfo(self, function, None)
@@ -78,7 +77,7 @@ class PlanFile(pytest.Module):
 
 
 class Scenario(pytest.Function):
-    """A scenario without a table. Its function is a stand-in until it runs."""
+    """A scenario without parameters. Its function is a placeholder until setup."""
 
     indexed_line: int
     title: str
@@ -102,7 +101,7 @@ class Scenario(pytest.Function):
 
 @dataclass(frozen=True, slots=True)
 class IndexedPlan:
-    """What the runtime's plug-in asks of a plan while it collects."""
+    """The plan attributes that the runtime's plug-in reads during collection."""
 
     key: str
     source: str
@@ -113,7 +112,7 @@ class IndexedPlan:
 
 @dataclass(frozen=True, slots=True)
 class IndexedScenario:
-    """What the runtime's plug-in asks of a scenario while it collects."""
+    """The scenario attributes that the runtime's plug-in reads during collection."""
 
     plan: IndexedPlan
     title: str
@@ -125,10 +124,10 @@ class IndexedScenario:
 
 
 def placeholder_function(index: dict[str, Any], row: dict[str, Any]) -> Callable[[], None]:
-    """Return a function that knows its scenario from the index."""
+    """Return a placeholder test function that carries a scenario's index data."""
 
     def scenario() -> None:
-        raise AssertionError("a stand-in is replaced before its scenario runs")
+        raise AssertionError("the placeholder must be replaced before its scenario runs")
 
     source = index["path"]
     key = (source.partition("/")[2] or source).removesuffix(SUFFIX)
@@ -145,13 +144,13 @@ def placeholder_function(index: dict[str, Any], row: dict[str, Any]) -> Callable
 
 
 def load_module(result: Result) -> ModuleType:
-    """Import the module of a compiled plan: the one in the project, if it is up to date."""
+    """Import the module of a compiled plan, using the project's copy if it is up to date."""
     [plan] = result.plans
     path = module_path(result, plan)
     name = f"planc_plans.{path.stem}_{abs(hash(str(path))):x}"
     spec = importlib.util.spec_from_file_location(name, path)
     if spec is None or spec.loader is None:
-        raise pytest.Collector.CollectError(f"{path} can't be imported")
+        raise pytest.Collector.CollectError(f"{path} cannot be imported")
     module = importlib.util.module_from_spec(spec)
     sys.modules[name] = module
     spec.loader.exec_module(module)
@@ -159,9 +158,9 @@ def load_module(result: Result) -> ModuleType:
 
 
 def module_path(result: Result, plan: PlanResult) -> Path:
-    """Return where the module can be imported from; what is there is never stale.
+    """Return the path of an up-to-date copy of the module.
 
-    Nor are the libraries that it loads, which lie as they do in the project's own folder.
+    Its library modules are also up to date and have the same relative paths as in the project.
     """
     if all(_read(Path(result.root, each.output)) == each.text for each in result.modules):
         return Path(result.root, plan.output)
@@ -181,7 +180,7 @@ def _read(path: Path) -> str | None:
 
 
 def diagnostics_text(result: Result) -> str:
-    """Return what is wrong as `planc check` shows it."""
+    """Render the diagnostics as `planc check` does."""
     from planc.diagnostics.render import render
     from planc.source import load
 

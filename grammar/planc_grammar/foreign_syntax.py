@@ -1,4 +1,4 @@
-"""How people say things who come from elsewhere; the schema stands in foreign_syntax.toml."""
+"""Loader for foreign_syntax.toml, which maps the syntax of other languages to plan syntax."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from functools import cache
 from pathlib import Path
 
 _EDGE = r"(?:(?<!\w)|(?!\w))"
-"""Not in the middle of a word."""
+"""Matches anywhere except in the middle of a word."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,7 +21,7 @@ class RewriteRule:
     code: str
 
     def fits(self, line: str, inside: str) -> bool:
-        """Say whether lines like this one, in such a block, are what the habit is about."""
+        """Return whether the rule applies to this line in a block of kind `inside`."""
         return (self.inside is None or inside in self.inside) and (
             self.line is None or self.line.match(line) is not None
         )
@@ -29,7 +29,7 @@ class RewriteRule:
 
 @dataclass(frozen=True, slots=True)
 class ForeignKeyword:
-    """A word that begins a line elsewhere, and for which no line here stands."""
+    """A keyword of another tool that has no equivalent statement in planc."""
 
     words: tuple[str, ...]
     inside: tuple[str, ...]
@@ -39,9 +39,9 @@ class ForeignKeyword:
 
 @cache
 def load_foreign_keywords() -> tuple[ForeignKeyword, ...]:
-    rows = tomllib.loads(_read())["stranger"]
+    rows = tomllib.loads(_read())["keyword"]
     return tuple(
-        ForeignKeyword(tuple(row["words"]), tuple(row["inside"]), row["why"], row["help"])
+        ForeignKeyword(tuple(row["words"]), tuple(row["inside"]), row["message"], row["help"])
         for row in rows
     )
 
@@ -52,10 +52,10 @@ def _read() -> str:
 
 @cache
 def load_rewrite_rules() -> tuple[RewriteRule, ...]:
-    """Return all habits in the order in which they are applied."""
+    """Return the rewrite rules in the order in which they are applied."""
     return tuple(
         RewriteRule(
-            message=row["why"],
+            message=row["message"],
             pairs=tuple(
                 (re.compile(pattern, re.IGNORECASE), written)
                 for pattern, written in [
@@ -63,12 +63,12 @@ def load_rewrite_rules() -> tuple[RewriteRule, ...]:
                         (f"{_EDGE}(?:{phrase}){_EDGE}", written)
                         for phrase, written in row.get("words", ())
                     ),
-                    *row.get("signs", ()),
+                    *row.get("patterns", ()),
                 ]
             ),
             line=re.compile(row["line"], re.IGNORECASE) if "line" in row else None,
             inside=tuple(row["inside"]) if "inside" in row else None,
             code=row.get("code", "PLC0156"),
         )
-        for row in tomllib.loads(_read())["habit"]
+        for row in tomllib.loads(_read())["rule"]
     )

@@ -1,6 +1,6 @@
-"""The grammar as Lark reads it: plan.lark, with a rule for every fault that has none there.
+"""Grammar source for Lark: plan.lark plus a generated rule for each fault that it omits.
 
-A fault is a row of `planc_vocabulary.faults`; its sentence is all that the parser needs of it.
+A fault is a row in `planc_vocabulary.faults`, and the row's syntax template defines its rule.
 """
 
 from __future__ import annotations
@@ -24,18 +24,18 @@ _RULES = {
 
 
 def grammar() -> str:
-    """Return the whole grammar."""
+    """Return the complete grammar."""
     text = PATH.read_text("utf-8")
     aliases = set(_ALIAS.findall(text))
     missing = [kind for kind in FAULTS if kind not in aliases]
     last = _LAST_DISK_FAULT.search(text)
-    assert last is not None, "the rules of faults of disks are gone"
+    assert last is not None, "the grammar has no rule for flip_bits"
     lines = "".join(f"\n{last[1]}| {_rule(kind):<45} -> {kind}" for kind in missing)
     return text[: last.end()] + lines + text[last.end() :]
 
 
 def _rule(kind: str) -> str:
-    """Return a fault's alternative: its words in quotes, its slots as the rules they are."""
+    """Return a fault's alternative, with quoted keywords and a rule for each slot."""
     parts = []
     for slot, bracket, word in _TOKEN.findall(FAULTS[kind].sentence):
         parts.append(_RULES.get(slot, "expr") if slot else bracket or f'"{word}"')

@@ -1,6 +1,6 @@
-"""The keywords by their role, for those who show plans and do not parse them.
+"""Loader for keywords.json, which lists the keywords by role for syntax highlighters.
 
-`keywords.json` is made from the grammar: `python -m planc_grammar.editors`.
+`python -m planc_grammar.editors` generates the file from the grammar.
 """
 
 from __future__ import annotations

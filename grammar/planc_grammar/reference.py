@@ -1,9 +1,8 @@
-"""The reference of the language, made from the grammar's own comments.
+"""Generator of the language reference from the comments in plan.lark.
 
-In plan.lark a comment `// doc: TITLE [PLACE]` explains the rules below it: prose, a table of
-settings with their defaults, and an example that is indented. A line `// --- NAME ---` begins a
-page. PLACE says where the example could stand,
-so that a test can parse it. What the pages show is what the parser is made from.
+A comment `// doc: TITLE [PLACE]` documents the rules below it with prose, an optional table and an
+indented example. PLACE names the context of the example, so that a test can parse it. A line `//
+--- NAME ---` starts a page. The syntax forms come from the grammar rules themselves.
 
     python -m planc_grammar.reference FOLDER
 """
@@ -15,6 +14,8 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
+
+from planc_grammar import grammar_source
 
 _SECTION = re.compile(r"// --- (.+?) -+$")
 _DOC = re.compile(r"// doc: (.+?) \[(\w+)\]$")
@@ -29,7 +30,7 @@ CONTEXTS = {
     "statement": 'plan "example"\nscenario "example" {{\n{}\n}}\n',
     "expression": 'plan "example"\nscenario "example" {{\n{}\n}}\n',
 }
-"""By PLACE, the file an example becomes a part of."""
+"""The file template that surrounds an example, by PLACE."""
 
 
 @dataclass(slots=True)
@@ -38,14 +39,14 @@ class Entry:
     place: str
     prose: list[str] = field(default_factory=list)
     settings: list[str] = field(default_factory=list)
-    """A table in Markdown: what may be left out, and what holds then."""
+    """The lines of a Markdown table, usually of settings and their defaults."""
     example: list[str] = field(default_factory=list)
     rules: list[str] = field(default_factory=list)
-    """The lines of the grammar it explains."""
+    """The grammar lines that the entry documents."""
 
     @property
     def plan(self) -> str:
-        """The example as a whole file."""
+        """The example as a complete file."""
         lines = self.example
         if self.place == "expression":
             joined = "\n".join(lines)
@@ -69,7 +70,7 @@ class Page:
 def read_pages(grammar: str | None = None) -> list[Page]:
     """Return the pages of the reference, in the order of the grammar."""
     if grammar is None:
-        grammar = Path(__file__).with_name("plan.lark").read_text("utf-8")
+        grammar = grammar_source.grammar()
     pages: list[Page] = []
     entry: Entry | None = None
     for line in grammar.splitlines():
@@ -121,12 +122,12 @@ def _without_edges(lines: list[str]) -> list[str]:
 
 
 def _forms(rules: list[str]) -> list[str]:
-    """Return the alternatives of statements and settings, each a line that can be written."""
+    """Return the alternatives that are complete statements or settings."""
     return [form for name, form in _alternatives(rules) if not _is_part(name)]
 
 
 def _parts_of(page: Page) -> list[str]:
-    """Return the rules that the page's forms name, each with all that it can be."""
+    """Return the helper rules that the page's forms refer to, with their alternatives."""
     found: dict[str, list[str]] = {}
     for entry in page.entries:
         if entry.place != "expression":
@@ -137,12 +138,12 @@ def _parts_of(page: Page) -> list[str]:
 
 
 def _is_part(name: str) -> bool:
-    """Say whether a rule is no line of its own, but a part of one."""
+    """Return whether a rule describes part of a line instead of a whole line."""
     return name in _PART_RULES
 
 
 def _alternatives(rules: list[str]) -> Iterator[tuple[str, str]]:
-    """Yield (rule, alternative) as a reader can use them: keywords bare, parts in <>."""
+    """Yield (rule, alternative) in display form, with bare keywords and rules in <>."""
     name = ""
     for line in rules:
         if found := re.match(r"\??_?(\w+)(\{\w+\})?:\s*", line):
@@ -157,10 +158,12 @@ def _alternatives(rules: list[str]) -> Iterator[tuple[str, str]]:
         form = _readable(_ALIAS.sub("", body))
         if form and form != "<BROKEN>":
             yield name, form
+        if body.endswith("-> option_for"):
+            yield name, "for good"  # The grammar parses `good` as a name.
 
 
 def _display_name(name: str) -> str:
-    return name.lower().strip("_").replace("_", " ")
+    return _DISPLAY_NAMES.get(name) or name.lower().strip("_").replace("_", " ")
 
 
 def _readable(body: str) -> str:
@@ -178,7 +181,8 @@ _PARTS = {
     "expr": "<value>",
     "name": "<name>",
     "NAME": "<name>",
-    "TEXT": "<text>",
+    "TEXT": "<string>",
+    "text": "<string>",
     "id": "<name>",
     "ids": "<names>",
     "dotted": "<name>",
@@ -191,6 +195,8 @@ _PARTS = {
 }
 
 
+_DISPLAY_NAMES = {"meanings": "operation parameters", "meant": "parameter", "asking": "node call"}
+"""Clearer names for rules that keep theirs in the grammar, because editors' queries use them."""
 _PART_RULES = frozenset(
     {
         "action", "block", "case_columns", "case_row", "count", "fault_option", "header_name",
@@ -199,40 +205,42 @@ _PART_RULES = frozenset(
         "reply", "reply_option", "request", "source", "target", "target_set", "weighted",
     }
 )  # fmt: skip
-"""Rules that are parts of lines; all others are lines."""
+"""Rules that describe part of a line. All other rules describe whole lines."""
 
 _OTHER_PAGES = (
-    "[properties of histories](properties.md)",
+    "[history properties](properties.md)",
     "[measures and windows](measures.md)",
     "[functions and fields](functions.md)",
     "[operations and their parameters](../how-to/name-operations.md)",
     "[HTTP](http.md), [Python](python.md)",
 )
-"""Pages on words that are no part of the grammar."""
+"""Reference pages about names that the grammar does not define."""
 
 _HOW_TO_READ = """## How to read a form
 
-| in a form | means |
+| in a form | meaning |
 | --- | --- |
-| `<value>` | an [expression](expressions.md) |
-| `<targets>` | [nodes](targets.md) |
-| `<name>`, `<text>` | a name; a text in quotes |
-| `[...]`, `(...)*` | may be left out; may be repeated or left out |
+| `<value>` | An [expression](expressions.md). |
+| `<targets>` | A [selection of nodes](targets.md). |
+| `<name>`, `<string>` | A name or a quoted string. |
+| `[...]`, `(...)*` | An optional part, or a part that occurs zero or more times. |
 
 ## How a file is read
 
-- A statement is a line. Inside brackets, behind a comma or an operator, and before a line that
-  begins with `and`, `or` or `else`, a line break does not count. `#` begins a comment.
-- Names are ASCII letters, digits and `_`. Names of tags, rows and planted bugs may hold dashes.
-- Words of the language are good names wherever they mean nothing else: `rate`, `client`, `status`.
-  Only `any`, `each`, `all`, `others`, `if`, `not`, `true`, `false` and `none` cannot begin an
-  expression as names.
-- A file has at most 2 MiB, and 32 brackets in one another. Amounts have [limits](limits.md) too."""
+- Each statement is one line. A statement continues on the next line inside brackets, after a comma
+  or an operator, and if the next line starts with `and`, `or` or `else`. `#` starts a comment.
+- A name consists of ASCII letters, digits and `_`. The IDs in `tags`, `covers` and `catches` can
+  also contain hyphens.
+- Keywords are contextual, so `rate`, `client` and `status` are valid names wherever they have no
+  other meaning. Only `any`, `each`, `all`, `others`, `if`, `not`, `true`, `false` and `none` cannot
+  be used as a name at the start of an expression.
+- A file can have at most 2 MiB and 32 levels of nested brackets. Amounts also have
+  [limits](limits.md)."""
 
 
 def render_index(pages: list[Page]) -> str:
-    """Return the page that lists the others."""
-    parts = ["# The language, construct by construct", ""]
+    """Return the index page."""
+    parts = ["# Language reference", ""]
     parts += [
         "<!-- Made from grammar/planc_grammar/plan.lark: python -m planc_grammar.reference -->",
         "",
@@ -241,12 +249,12 @@ def render_index(pages: list[Page]) -> str:
         f"- [{page.name}]({page.file_name}): {'; '.join(entry.title for entry in page.entries)}"
         for page in pages
     ]
-    parts += ["", f"The words that stand in them: {', '.join(_OTHER_PAGES)}.", "", _HOW_TO_READ]
+    parts += ["", f"See also: {', '.join(_OTHER_PAGES)}.", "", _HOW_TO_READ]
     return "\n".join(parts) + "\n"
 
 
 def render_all() -> dict[str, str]:
-    """Return every file of the reference by its name."""
+    """Return the content of each reference page by file name."""
     pages = read_pages()
     return {"README.md": render_index(pages)} | {page.file_name: render(page) for page in pages}
 
@@ -259,7 +267,7 @@ def main(folder: Path) -> None:
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(
-        "python -m planc_grammar.reference", description="Write the reference of the language."
+        "python -m planc_grammar.reference", description="Generate the language reference."
     )
-    parser.add_argument("folder", type=Path, help="where the pages go, such as docs/reference")
+    parser.add_argument("folder", type=Path, help="output directory, such as docs/reference")
     main(parser.parse_args().folder)

@@ -1,9 +1,9 @@
-"""The project: where its root is, and what planc.yaml says.
+"""Project root discovery and planc.yaml loading.
 
-A project needs no configuration. Its root is the nearest folder upwards that has a planc.yaml, a
-pyproject.toml or a .git; planc.yaml may say otherwise about folders and backends, and has profiles
-and gates for runs. The libraries that read and validate it are imported only where a file says more
-than the usual words, and then once for each content: what was found good is kept in `.planc`.
+A project needs no configuration. Its root is the nearest parent directory with a planc.yaml,
+pyproject.toml or .git. planc.yaml can override directories and backends, and define profiles and
+gates. The YAML and validation libraries are imported only for a file that goes beyond plain
+settings, and only once per content, because the validated result is cached in `.planc`.
 """
 
 from __future__ import annotations
@@ -19,22 +19,22 @@ if TYPE_CHECKING:
 
 CONFIG = "planc.yaml"
 CONFIGS = (CONFIG, "planc.yml")
-"""The names that it may have; a project has one of them."""
+"""The accepted file names. A project can have only one of them."""
 FOLDERS = ("plans", "generated", "reports")
 PLAIN = (*FOLDERS, "backend")
-"""Settings that are a word."""
+"""Settings whose value is a single word."""
 MAX_CONFIG_BYTES = 1024 * 1024
-"""Bytes of a planc.yaml; nobody writes more settings."""
+"""The size limit of planc.yaml."""
 MARKERS = (*CONFIGS, "pyproject.toml", ".git")
-"""What makes a folder the root of a project."""
+"""Files and directories that mark a project root."""
 
 
 class ConfigError(Exception):
-    """planc.yaml cannot be used; the message is for its author."""
+    """planc.yaml is invalid. The message is meant for the user."""
 
 
 class Config:
-    """What planc.yaml may say; folders are relative to the root, with forward slashes."""
+    """The settings of planc.yaml. Directories are relative to the root, with forward slashes."""
 
     def __init__(
         self,
@@ -53,15 +53,15 @@ class Config:
         self.reports = reports
         self.backend = backend
         self.backends = backends or {}
-        """Options of single backends, by name."""
+        """Options per backend name."""
         self.running = running or {}
-        """`profiles`, `gates` and `catalogue` as they stand in the file, found good."""
+        """The validated `profiles`, `gates` and `catalogue`, as written in the file."""
         self.removed = removed or {}
-        """Plans and folders of plans that are gone, each with its line and the reason."""
+        """Deleted plans and plan directories, each with its line number and reason."""
         self.hunt = hunt or {}
-        """`faults`, `without`, `down` and `vary`: what hunts may do to nodes."""
+        """`faults`, `without`, `down` and `vary`, which limit what a hunt may do."""
         self.lint = lint or {}
-        """`select`, `ignore`, `plugins`: names of rules, and of entry points with more of them."""
+        """`select` and `ignore` list rule names. `plugins` lists entry points with more rules."""
 
     @property
     def profiles(self) -> Mapping[str, Profile]:
@@ -71,22 +71,23 @@ class Config:
 
     @property
     def gates(self) -> Gates:
-        """What every run is held to; a profile may say otherwise gate by gate."""
+        """The default gates of every run. A profile can override each one."""
         from planc.config.schema import RunSettings
 
         return RunSettings.model_validate(self.running).gates
 
     @property
     def catalogue(self) -> str | None:
-        """The file that names all rows that plans should cover, relative to the root."""
+        """The path of the file that lists the rows to cover, relative to the root."""
         found: str | None = self.running.get("catalogue")
         return found
 
 
 def find_root(start: str | os.PathLike[str] = ".") -> str:
-    """Return the project's root at or above `start`.
+    """Return the project root at or above `start`.
 
-    When nothing marks one it is the current folder, or `start`'s where that lies elsewhere.
+    Without a marker, return the current directory if it contains `start`, and otherwise the
+    directory of `start`.
     """
     start = os.path.abspath(start)
     first = folder = start if os.path.isdir(start) else os.path.dirname(start)
@@ -101,22 +102,22 @@ def find_root(start: str | os.PathLike[str] = ".") -> str:
 
 
 def config_path(root: str | os.PathLike[str]) -> str:
-    """Return where the settings of a project stand; raises ConfigError where that is unclear."""
+    """Return the path of the configuration file. Raise ConfigError if there are two."""
     paths = [os.path.join(root, name) for name in CONFIGS]
     there = [path for path in paths if os.path.exists(path)]
     if len(there) > 1:
-        raise ConfigError(f"there are {' and '.join(CONFIGS)}: keep one of them")
+        raise ConfigError(f"both {' and '.join(CONFIGS)} exist: keep only one")
     return there[0] if there else paths[0]
 
 
 def load_config(root: str | os.PathLike[str]) -> Config:
-    """Read planc.yaml below `root`; raises ConfigError with all that is wrong with it."""
+    """Load planc.yaml from `root`. Raise a ConfigError that lists all of its errors."""
     path = config_path(root)
     try:
         size = os.path.getsize(path)
-        # A pipe or a device would be read for ever.
+        # Reading a pipe or a device could block forever.
         if size > MAX_CONFIG_BYTES or not os.path.isfile(path):
-            raise ConfigError(f"{CONFIG} is no file of settings: it is none, or far too large")
+            raise ConfigError(f"{CONFIG} is not a regular file or is too large")
         with open(path, encoding="utf-8-sig") as file:
             text = file.read()
     except FileNotFoundError:
@@ -142,9 +143,9 @@ def _from_settings(settings: Mapping[str, Any]) -> Config:
 
 
 def read_plain(text: str) -> dict[str, str] | None:
-    """Read the usual file, `name: word` lines and comments, without a library for YAML.
+    """Parse a file that has only `name: word` lines and comments. Return None for any other file.
 
-    None when there is anything else in it: importing the library takes longer than checking a plan.
+    This avoids the YAML library, whose import takes longer than checking a plan.
     """
     found: dict[str, str] = {}
     for line in text.splitlines():
@@ -159,7 +160,7 @@ def read_plain(text: str) -> dict[str, str] | None:
 
 
 def _is_word(text: str) -> bool:
-    """Say whether YAML takes this for a string, and for this string."""
+    """Return whether YAML would parse this text as the identical string."""
     letters = text.replace("/", "").replace("_", "").replace("-", "")
     special = text.lower() in ("yes", "no", "on", "off", "true", "false", "null", "y", "n")
     ends = text[:1].isalpha() and text[-1:].isalpha() and "//" not in text

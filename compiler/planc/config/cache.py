@@ -1,7 +1,7 @@
-"""A planc.yaml that was found good, kept with its text: it is not validated twice.
+"""Cache of the validated planc.yaml.
 
-Validating takes longer than checking an unchanged plan. An entry counts only for the very same
-text and the very same rules; whatever else is wrong with it, it counts as absent.
+Validation takes longer than checking an unchanged plan. An entry is valid only for identical text
+and identical validation code. An unreadable entry is treated as missing.
 """
 
 from __future__ import annotations
@@ -15,11 +15,11 @@ if TYPE_CHECKING:
 
 _CACHE_FILE = os.path.join(".planc", "config.json")
 _RULES = ("__init__.py", "validation.py", "schema.py", "percentages.py")
-"""The files that decide what is good and what it means."""
+"""The modules that define validation and its result."""
 
 
 def load_cached(root: str | os.PathLike[str], text: str) -> dict[str, Any] | None:
-    """Return the settings that this text stood for, or None when that is not known."""
+    """Return the cached settings for this text, or None."""
     try:
         with open(os.path.join(root, _CACHE_FILE), encoding="utf-8") as file:
             cached = json.load(file)
@@ -31,7 +31,7 @@ def load_cached(root: str | os.PathLike[str], text: str) -> dict[str, Any] | Non
 
 
 def store_cached(root: str | os.PathLike[str], text: str, settings: dict[str, Any]) -> None:
-    """Remember it; a folder that can't be written is no reason to fail."""
+    """Cache the settings for this text. Write errors are ignored."""
     from planc.atomic_write import write_atomically
 
     path = os.path.join(root, _CACHE_FILE)
@@ -40,7 +40,7 @@ def store_cached(root: str | os.PathLike[str], text: str, settings: dict[str, An
         os.makedirs(os.path.dirname(path), exist_ok=True)
         write_atomically(path, content)
     except (OSError, TypeError):
-        # Options of backends may be dates, which JSON does not know.
+        # Backend options can be YAML dates, which JSON cannot represent.
         return
 
 

@@ -1,8 +1,8 @@
-"""The rows of a project's catalogue: what its plans should cover.
+"""Reader for a project's coverage catalogue, which lists the rows that plans should cover.
 
-A list of ids, or ids with a sentence each below `rows:`, in any number of sections. Ids are as
-they are written: `4.10` is no number. One that no plan can name is a row all the same, which nobody
-covers; to leave it out would make the rest look complete.
+A catalogue is a list of IDs, or has any number of sections that map IDs to descriptions under
+`rows:`. IDs are strings, so `4.10` is not a number. An ID that `covers` cannot express still counts
+as an uncovered row, because omitting it would make coverage look complete.
 """
 
 from __future__ import annotations
@@ -19,9 +19,9 @@ _IDS = ("id", "name", "key")
 
 
 def rows_in(text: str) -> dict[str, str]:
-    """Return the ids of a catalogue, in its order, with what is said of them, which may be nothing.
+    """Return the IDs in file order, each with its description or "".
 
-    Raises yaml.YAMLError for what is no YAML.
+    Raise yaml.YAMLError if the text is not YAML.
     """
     import yaml
 
@@ -33,14 +33,14 @@ def rows_in(text: str) -> dict[str, str]:
 
 @dataclass(frozen=True)
 class Catalogue:
-    """The rows that there are, with the lines of the file that they stand on."""
+    """A catalogue file and the line number of each row."""
 
     file: str
     lines: Mapping[str, int]
 
 
 def read_catalogue(root: str | os.PathLike[str], file: str | None) -> Catalogue | None:
-    """Return the catalogue that planc.yaml names; None without one, or where it is no such file."""
+    """Read the catalogue that planc.yaml names. Return None if it is unset or unreadable."""
     if file is None:
         return None
     import yaml
@@ -60,12 +60,12 @@ def _line(row: str, lines: Sequence[str]) -> int:
 
 
 def coverable(row: str) -> bool:
-    """Say whether a scenario can name a row after `covers`."""
+    """Return whether a row ID is valid after `covers`."""
     return _COVERABLE.fullmatch(row) is not None
 
 
 def _rows(data: Any, *, inside: bool) -> Iterator[tuple[str, str]]:
-    """Yield the rows below a node; `inside` says that a list or a text here holds rows."""
+    """Yield the rows under a YAML node. `inside` is true if a list at this level contains rows."""
     if isinstance(data, list):
         for each in data if inside else ():
             yield from _row(each)
@@ -81,7 +81,7 @@ def _rows(data: Any, *, inside: bool) -> Iterator[tuple[str, str]]:
 
 
 def _row(item: Any) -> Iterator[tuple[str, str]]:
-    """Yield an item of a list: the id is itself, its field `id`, or the one key that it has."""
+    """Yield the row of a list item. Its ID is the item itself, its `id` field or its first key."""
     if isinstance(item, dict):
         named = [word for word in _IDS if isinstance(item.get(word), str)]
         if named:

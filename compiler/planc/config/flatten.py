@@ -1,6 +1,7 @@
-"""planc.yaml as one table: the name of each setting with its dots, its value, its line.
+"""Flattened view of planc.yaml, used to compare two versions of the file.
 
-It is how two versions of the file are compared: `gates.success-rate`, `profiles.ci.repeat`.
+Each setting has a dotted name, such as `gates.success-rate` or `profiles.ci.repeat`, a value and a
+line number.
 """
 
 from __future__ import annotations
@@ -15,14 +16,14 @@ from planc.config import config_path
 
 @dataclass(frozen=True)
 class FlatConfig:
-    """What the file says; settings that it does not name are not there."""
+    """The settings that the file sets explicitly. Defaults are omitted."""
 
     values: Mapping[str, Any] = field(default_factory=dict)
     lines: Mapping[str, int] = field(default_factory=dict)
 
 
 def flatten_config(root: str | os.PathLike[str]) -> FlatConfig:
-    """Read planc.yaml below `root`, which `load_config` has found good; none is an empty table."""
+    """Flatten a planc.yaml that `load_config` has validated. A missing file has no settings."""
     from planc.config.schema import File
     from planc.config.validation import key_lines
 

@@ -1,4 +1,4 @@
-"""Shares as people write them: `99.5%`. A number without a unit is refused, as in plans."""
+"""Percentage type for planc.yaml, such as `99.5%`. As in plans, the unit is required."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ def _share(value: Any) -> float:
         share = float(found.group(1)) / 100
         if share <= 1:
             return share
-        raise ValueError(f"`{value}` is more than all; write at most 100%")
+        raise ValueError(f"`{value}` is out of range; write at most 100%")
     if isinstance(value, int | float) and not isinstance(value, bool):
         raise ValueError(f"{value:g} has no unit; write {value * (100 if value <= 1 else 1):g}%")
-    raise ValueError(f"`{value}` is no share; write a percentage such as 98%")
+    raise ValueError(f"`{value}` is not a percentage; write one such as 98%")
 
 
 Share = Annotated[float, BeforeValidator(_share)]

@@ -1,4 +1,4 @@
-"""What planc.yaml may hold, as data: settings, profiles of runs, gates."""
+"""Pydantic schema of planc.yaml: settings, run profiles and gates."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def _hyphens(name: str) -> str:
 
 
 class Section(BaseModel):
-    """Unknown words are mistakes; nothing is converted silently."""
+    """Base class that rejects unknown keys and does not coerce types."""
 
     model_config = ConfigDict(
         extra="forbid", strict=True, alias_generator=_hyphens, frozen=True, validate_by_name=False
@@ -27,7 +27,7 @@ def _inside(text: str) -> str:
     parts = text.replace("\\", "/").split("/")
     absolute = text.startswith(("/", "\\")) or ":" in parts[0]
     if absolute or ".." in parts or not text.strip("./ "):
-        raise ValueError("must be a folder below the project's root, such as `plans`")
+        raise ValueError("must be a directory under the project root, such as `plans`")
     return "/".join(part for part in parts if part not in ("", "."))
 
 
@@ -41,7 +41,7 @@ def _removed_path(text: str) -> str:
     try:
         return _inside(text)
     except ValueError as error:
-        wanted = "must be a plan that is gone, or a folder of plans, such as `plans/old.plan`"
+        wanted = "must be a deleted plan or plan directory, such as `plans/old.plan`"
         raise ValueError(wanted) from error
 
 
@@ -58,54 +58,54 @@ Removed = Annotated[str, AfterValidator(_removed_path)]
 
 
 class Gates(Section):
-    """What a run must reach; None: not asked for. Rates are shares of scenarios that ran."""
+    """Thresholds that a run must meet. None disables a gate."""
 
     success_rate: Share | None = None
-    """At least: passed, of all that were not skipped, and of the runs of each scenario."""
+    """Minimum fraction that passed, among all runs that were not skipped and for each scenario."""
     total_success_rate: Share | None = None
-    """The same of all together, whatever a single scenario does."""
+    """The same minimum, applied only to the total."""
     inconclusive_rate: Share | None = None
-    """At most: inconclusive, of all that were not skipped, and of the runs of each scenario."""
+    """Maximum inconclusive fraction, among all runs that were not skipped and for each scenario."""
     total_inconclusive_rate: Share | None = None
     unavailable_rate: Share | None = None
-    """At most: skipped for a missing program or capability, of all that the plans do not skip."""
+    """Maximum fraction skipped for a missing program or capability, excluding skips by the plan."""
     code_coverage: Share | None = None
-    """At least: lines of the nodes' code."""
+    """Minimum line coverage of the nodes' code."""
     plan_coverage: Share | None = None
-    """At least: rows whose scenarios all passed."""
+    """Minimum fraction of catalogue rows whose scenarios all passed."""
     critical: Share | None = None
-    """At least: passed, of the runs of critical scenarios; `high`, `medium`, `low` alike."""
+    """Minimum pass rate of critical scenarios. `high`, `medium` and `low` work the same way."""
     high: Share | None = None
     medium: Share | None = None
     low: Share | None = None
     power: Share | None = None
-    """At least: invented violations that each expectation on a history would have noticed."""
+    """Minimum fraction of injected anomalies that each history expectation detects."""
     trend: Share | None = None
-    """At most: what the last runs measured is worse than before."""
+    """Maximum regression of the latest runs relative to earlier ones."""
     weakening: NonEmptyString | None = None
-    """The git ref at which no plan may have been stronger."""
+    """The git ref relative to which no plan may be weaker."""
 
     def over(self, general: Gates) -> Gates:
-        """Return these gates, and the general ones where these say nothing."""
+        """Return `general` with the gates that this object sets overridden."""
         values = {name: getattr(self, name) for name in self.model_fields_set}
         return general.model_copy(update=values)
 
 
 class Profile(Section):
-    """How a run is done: each is what the option of `planc run` of that name would say."""
+    """Named defaults for the `planc run` options of the same names."""
 
     backend: NonEmptyString | None = None
     repeat: Annotated[int, Field(ge=1, le=limits.RUNS.most)] | None = None
     processes: Annotated[int, Field(ge=1, le=limits.PROCESSES.most)] | None = None
     seed: Annotated[int, Field(ge=0)] | None = None
     tags: NonEmptyString | None = None
-    """pytest's -m."""
+    """A pytest `-m` expression."""
     phases: Annotated[list[NonEmptyString], Field(min_length=1)] | None = None
-    """Expressions over tags, in the order in which what they select is run."""
+    """Tag expressions, in the order in which their scenarios run."""
     severity: Severity | None = None
-    """At least."""
+    """The minimum severity."""
     changed_since: NonEmptyString | None = None
-    """The git ref from which on what has changed is tested."""
+    """Run only the scenarios affected by changes since this git ref."""
     coverage: bool | None = None
     stretch: Annotated[float, Field(ge=1, le=limits.STRETCH.most, strict=False)] | None = None
     """The factor for the length of `run` and `over` blocks and for scenario timeouts."""
@@ -119,25 +119,25 @@ class RunSettings(Section):
 
 
 class Lint(Section):
-    """Which rules `planc lint` asks; names are checked where the rules are known."""
+    """Rule selection for `planc lint`. The linter validates the names."""
 
     select: list[NonEmptyString] = Field(default_factory=list)
-    """Only these; all when there are none."""
+    """The rules to run. An empty list selects all rules."""
     ignore: list[NonEmptyString] = Field(default_factory=list)
     plugins: list[NonEmptyString] = Field(default_factory=list)
-    """Entry points of installed packages whose rules are wanted, too."""
+    """Entry points of installed packages that provide more rules."""
 
 
 class HuntSettings(Section):
-    """What `planc hunt` may do; names of faults are checked where they are known."""
+    """Limits for `planc hunt`. The hunt validates the fault names."""
 
     faults: list[NonEmptyString] = Field(default_factory=list)
-    """Only these; where there are none, what plans show that services bear."""
+    """The faults to inject. The default is the faults that plans show each service tolerates."""
     without: list[NonEmptyString] = Field(default_factory=list)
     down: Annotated[int, Field(ge=0, le=1000)] | None = None
-    """How many nodes of a cluster at the same time, at most."""
+    """The maximum number of a cluster's nodes that are down at once."""
     vary: dict[NonEmptyString, NonEmptyString] = Field(default_factory=dict)
-    """Parameters of services, or `nodes`, each with a range such as `1..64`."""
+    """Service parameters or `nodes`, each with a range such as `1..64`."""
 
 
 class File(RunSettings):
@@ -149,6 +149,6 @@ class File(RunSettings):
     lint: Lint = Lint()
     hunt: HuntSettings = HuntSettings()
     removed: dict[Removed, NonEmptyString] = Field(default_factory=dict)
-    """Plans, or folders of plans, that are gone, and why that is no loss."""
+    """Deleted plans or plan directories, each with the reason for deleting it."""
     weaker: dict[NonEmptyString, NonEmptyString] = Field(default_factory=dict)
-    """Settings that ask less than they did, and why: for `planc diff`."""
+    """Weakened settings, each with a reason that `planc diff` accepts."""

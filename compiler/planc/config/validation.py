@@ -1,4 +1,4 @@
-"""Read and validate planc.yaml: every mistake with its line and with what to write instead."""
+"""Parser and validator for planc.yaml, which reports each error with its line and a fix."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ from planc.diagnostics.spelling import did_you_mean
 Path = tuple[str | int, ...]
 
 _WORDS_OF: Mapping[type[BaseModel], str] = {
-    File: "is no setting",
-    Profile: "is no setting of a profile",
-    Gates: "is no gate",
-    Lint: "is no setting of `planc lint`",
-    HuntSettings: "is no setting of `planc hunt`",
+    File: "is not a setting",
+    Profile: "is not a profile setting",
+    Gates: "is not a gate",
+    Lint: "is not a `planc lint` setting",
+    HuntSettings: "is not a `planc hunt` setting",
 }
 
 
@@ -38,9 +38,9 @@ def read(text: str) -> dict[str, Any]:
     if data is None or node is None:
         return {}
     if not isinstance(data, dict):
-        raise ConfigError(f"{CONFIG}:1: must hold settings such as `backend: sim`")
+        raise ConfigError(f"{CONFIG}:1: must contain settings such as `backend: sim`")
     lines = dict(key_lines(node))
-    again = "stands here a second time; keep one of them"
+    again = "appears twice; keep only one"
     wrong = [(line, f"`{name}`: {again}") for line, name in _duplicate_keys(node)]
     try:
         found = File.model_validate(data)
@@ -52,7 +52,7 @@ def read(text: str) -> dict[str, Any]:
 
 
 def _settings(found: File, data: Mapping[str, Any], lines: Mapping[Path, int]) -> dict[str, Any]:
-    """Return the settings that stand in the file; those of runs as they were written."""
+    """Return the settings that the file sets. Run settings keep their original form."""
     settings: dict[str, Any] = {name: getattr(found, name) for name in PLAIN if name in data}
     if found.backends:
         settings["backends"] = found.backends
@@ -73,11 +73,11 @@ def _settings(found: File, data: Mapping[str, Any], lines: Mapping[Path, int]) -
     return settings
 
 
-# --- mistakes ----------------------------------------------------------------------------------
+# --- error messages ---
 
 
 def _format_error(error: Any, data: Any, lines: Mapping[Path, int]) -> tuple[int, str]:
-    # "[key]" is pydantic's mark for a mistake in the key itself.
+    # pydantic marks an error in a mapping key with "[key]".
     path: Path = tuple(part for part in error["loc"] if part != "[key]")
     name = ".".join(str(part) for part in path) or CONFIG
     line = next(lines[path[:end]] for end in range(len(path), -1, -1) if path[:end] in lines)
@@ -91,25 +91,25 @@ def _words(error: Any, path: Path, data: Any) -> str:
     if kind == "value_error":
         return str(error["ctx"]["error"])
     if given is None:
-        return "has nothing behind it; write a value or take the line out"
+        return "has no value; add one or remove the line"
     if kind == "list_type":
-        return f"must be a list such as `[a, b]`, and this is {_shown(given)}"
+        return f"must be a list such as `[a, b]`, but is {_shown(given)}"
     if kind in ("dict_type", "model_type"):
         return _wants_settings(path, given)
     if kind == "string_type":
         folder = path[-1] in FOLDERS
-        return f"must be a {'folder' if folder else 'word'}, and this is {_shown(given)}" + (
+        return f"must be a {'directory' if folder else 'string'}, but is {_shown(given)}" + (
             f'; write "{given}" if that is its name' if isinstance(given, int | float) else ""
         )
     if kind == "bool_type":
-        return f"must be true or false, and this is {_shown(given)}"
+        return f"must be true or false, but is {_shown(given)}"
     if kind.startswith(("int", "float")):
         whole = "whole " if kind.startswith("int") else ""
-        return f"must be a {whole}number, and this is {_shown(given)}"
+        return f"must be a {whole}number, but is {_shown(given)}"
     limit = {"greater_than_equal": ("at least", "ge"), "less_than_equal": ("at most", "le")}
     if kind in limit:
         words, key = limit[kind]
-        return f"must be {words} {error['ctx'][key]:g}, and this is {given}"
+        return f"must be {words} {error['ctx'][key]:g}, but is {given}"
     return f"{error['msg']}, and this is {_shown(given)}"
 
 
@@ -125,25 +125,25 @@ def _unknown(path: Path) -> str:
         }
         model = sections.get(path[0], File)
     known = [field.alias or name for name, field in model.model_fields.items()]
-    listed = f"there are {', '.join(known)}"
+    listed = f"the choices are {', '.join(known)}"
     return f"{_WORDS_OF[model]}; {did_you_mean(str(path[-1]), known) or listed}"
 
 
 def _wants_settings(path: Path, given: Any) -> str:
     known: dict[Path, str] = {
-        ("backends",): "must hold settings of backends, by their names",
-        ("profiles",): "must hold profiles by their names, such as `ci: {repeat: 5}`",
-        ("lint",): "must hold lists of rules, such as `ignore: [RULE]`",
-        ("hunt",): "must hold settings of `planc hunt`, such as `without: [skew]`",
-        ("removed",): "must hold plans that are gone, each with why: `plans/old.plan: its reason`",
-        ("weaker",): "must hold settings that ask less, each with why: `lint.ignore: its reason`",
+        ("backends",): "must map backend names to their settings",
+        ("profiles",): "must map profile names to their settings, such as `ci: {repeat: 5}`",
+        ("lint",): "must contain lists of rules, such as `ignore: [RULE]`",
+        ("hunt",): "must contain `planc hunt` settings, such as `without: [skew]`",
+        ("removed",): "must map deleted plans to reasons, such as `plans/old.plan: REASON`",
+        ("weaker",): "must map weakened settings to reasons, such as `lint.ignore: REASON`",
     }
     wanted = known.get(path)
     if wanted is None and path[0] == "backends":
-        wanted = "must hold settings of this backend, such as `image: NAME`"
+        wanted = "must contain settings of this backend, such as `image: NAME`"
     if wanted is None and path[-1] == "gates":
-        wanted = "must hold gates, such as `success-rate: 98%`"
-    wanted = wanted or "must hold settings, such as `backend: sim`"
+        wanted = "must contain gates, such as `success-rate: 98%`"
+    wanted = wanted or "must contain settings, such as `backend: sim`"
     return f"{wanted}, and this is {_shown(given)}"
 
 
@@ -156,7 +156,7 @@ def _shown(value: Any) -> str:
         case list():
             return "a list"
         case dict():
-            return "a group of settings"
+            return "a mapping"
     return str(value)
 
 
@@ -164,14 +164,16 @@ def _not_yaml(error: yaml.YAMLError) -> str:
     mark = getattr(error, "problem_mark", None)
     place = f"{CONFIG}:{mark.line + 1}" if mark is not None else CONFIG
     problem = getattr(error, "problem", None) or str(error)
-    return f"{place}: is not YAML: {problem}"
+    return f"{place}: is not valid YAML: {problem}"
 
 
-# --- places ------------------------------------------------------------------------------------
+# --- line numbers ---
 
 
 def key_lines(root: yaml.Node) -> Iterator[tuple[Path, int]]:
-    """Yield the line of every key and item; what an alias repeats has the alias' line."""
+    """Yield the line of every key and list item. Content that a YAML alias repeats is not
+    revisited.
+    """
     yield (), root.start_mark.line + 1
     waiting: list[tuple[Path, yaml.Node]] = [((), root)]
     seen: set[int] = set()
@@ -193,7 +195,7 @@ def _inside_of(node: yaml.Node) -> Iterator[tuple[str | int, yaml.Node, yaml.Nod
 
 
 def _duplicate_keys(root: yaml.Node) -> list[tuple[int, str]]:
-    """Return the settings of which YAML would take the last, without a word."""
+    """Return the duplicate keys, which YAML would silently resolve to the last value."""
     counted = Counter(
         (path, line) for path, line in key_lines(root) if path and isinstance(path[-1], str)
     )

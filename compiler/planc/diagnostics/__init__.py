@@ -1,4 +1,4 @@
-"""What the compiler has to say: diagnostics as data, their codes, their renderings."""
+"""Compiler diagnostics: data types, codes and output formats."""
 
 from planc.diagnostics.codes import Code, all_codes, find_code
 from planc.diagnostics.diagnostic import Diagnostic, Diagnostics, Edit, Related, Severity

@@ -1,8 +1,7 @@
-"""A diagnostic is data: what is wrong, where, and what to write instead.
+"""Data types for diagnostics: the error, its location and the suggested fix.
 
-Nothing here knows how it will be shown; `diagnostics.render` has one file per output format. The
-permanent identity is the code (`PLC0203`); its name, title and long explanation stand in the tables
-of `diagnostics.codes`.
+`diagnostics.render` has one module per output format. The code, such as `PLC0203`, is the permanent
+identity of a diagnostic. Its name, title and explanation are in `diagnostics.codes`.
 """
 
 from __future__ import annotations
@@ -25,7 +24,7 @@ class Severity(IntEnum):
 
 @dataclass(frozen=True, slots=True)
 class Edit:
-    """Replace the text of `span`; an empty span inserts."""
+    """A replacement for the text of `span`. An empty span is an insertion."""
 
     span: Span
     replacement: str
@@ -33,7 +32,7 @@ class Edit:
 
 @dataclass(frozen=True, slots=True)
 class Related:
-    """Another place that belongs to the story: "first declared here"."""
+    """A secondary location with a note, such as "first declared here"."""
 
     span: Span
     message: str
@@ -41,15 +40,15 @@ class Related:
 
 @dataclass(frozen=True, slots=True)
 class Diagnostic:
-    """One finding; `message` is a sentence without a final point, names in backquotes."""
+    """An error, warning or note. `message` has no final period and puts names in backquotes."""
 
     code: str
     message: str
     span: Span
     label: str = ""
-    """A few words under the caret."""
+    """A short text shown next to the caret."""
     help: str = ""
-    """What to write instead."""
+    """The suggested fix."""
     notes: tuple[str, ...] = ()
     related: tuple[Related, ...] = ()
     fix: tuple[Edit, ...] = ()
@@ -57,13 +56,13 @@ class Diagnostic:
 
     @property
     def sort_key(self) -> tuple[str, int, int, int, str, str]:
-        """Order by file, then place, then weight: the order in which a reader fixes them."""
+        """The key that orders diagnostics by file, position and severity."""
         span = self.span
         return (span.path, span.start, span.end, self.severity, self.code, self.message)
 
 
 class Diagnostics:
-    """A set of diagnostics: sorted, unique. Truth means that there is at least one."""
+    """A sorted set of diagnostics. It is truthy if it is not empty."""
 
     __slots__ = ("_items",)
 

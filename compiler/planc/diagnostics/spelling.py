@@ -1,8 +1,8 @@
-"""The nearest known word, for "did you mean".
+"""Spelling suggestions for "did you mean".
 
-Distance is Damerau-Levenshtein in its optimal string alignment form: two neighbouring letters
-swapped are one mistake, not two, because that is how people mistype. Words of several parts are
-also known by their parts in another order.
+The distance is the optimal string alignment variant of Damerau-Levenshtein. It counts a swap of
+adjacent letters as one edit, because that is a common typo. Hyphenated words also match if their
+parts are reordered.
 """
 
 from __future__ import annotations
@@ -11,9 +11,9 @@ from collections.abc import Iterable
 
 
 def nearest(word: str, known: Iterable[str]) -> str | None:
-    """Return the known word closest to `word`, or None when none is close enough to be meant.
+    """Return the known word closest to `word`, or None if none is close enough.
 
-    Of words equally close it is one that begins alike.
+    Ties go to a word with the same first two letters.
     """
     known = tuple(known)
     limit = 1 if len(word) <= 3 else 2 if len(word) <= 7 else 3
@@ -30,7 +30,7 @@ def nearest(word: str, known: Iterable[str]) -> str | None:
 
 
 def _reordered(word: str, known: Iterable[str]) -> str | None:
-    """Return the known word of the same parts in another order or form: per-sender-order."""
+    """Return a known word with the same parts in another order or form, as in per-sender-order."""
     parts = word.split("-")
     for candidate in sorted(set(known)):
         others = candidate.lower().split("-")
@@ -46,9 +46,9 @@ def _same_stem(part: str, other: str) -> bool:
 
 
 def did_you_mean(word: str, known: Iterable[str]) -> str:
-    """Return "did you mean `x`?", or "" when nothing known is near `word`.
+    """Return "did you mean `x`?", or "" if no known word is close.
 
-    Never the word itself: where it is known and still wrong, something else is the matter.
+    The word itself is never suggested: if it is known, the error has another cause.
     """
     found = nearest(word, (each for each in known if each != word))
     return f"did you mean `{found}`?" if found else ""

@@ -1,8 +1,8 @@
-"""One style for all plans, without options.
+"""Plan formatter, with one style and no options.
 
-Only what lies between the words is changed: spaces, line breaks, columns. So comments stay where
-they are, and the meaning cannot change. Two spaces for each block, one statement a line, settings
-and tables in columns, at most one blank line.
+It changes only whitespace between tokens, so comments keep their position and the meaning cannot
+change. The style has two spaces per block level, one statement per line, aligned settings and
+tables, and at most one consecutive blank line.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ __all__ = ["ChunkLayout", "NotFormatted", "format_file", "format_source", "join_
 
 
 class NotFormatted(ValueError):
-    """The file has errors; `diagnostics` says which. Nothing is laid out that cannot be read."""
+    """The file cannot be formatted because of the syntax errors in `diagnostics`."""
 
     def __init__(self, diagnostics: list[Diagnostic]) -> None:
         super().__init__(f"{len(diagnostics)} errors")
@@ -26,7 +26,7 @@ class NotFormatted(ValueError):
 
 
 def format_file(source: SourceFile) -> str:
-    """Return the text of a plan in the one style; raise NotFormatted if it has syntax errors."""
+    """Return the formatted text of a plan. Raise NotFormatted if it has syntax errors."""
     lexer = RecordingLexer(source, 0, len(source.text))
     _, found = parse(source, lexer)
     if found:
@@ -35,5 +35,5 @@ def format_file(source: SourceFile) -> str:
 
 
 def format_source(text: str) -> str:
-    """Return a plan in the one style; see `format_file`."""
+    """Format a plan given as a string. See `format_file`."""
     return format_file(from_text(text))

@@ -1,4 +1,4 @@
-"""Blank lines: none at the edges of a block, one around declarations of several lines."""
+"""Blank line rules: none at the edges of a block, and one around multi-line declarations."""
 
 from __future__ import annotations
 
@@ -9,16 +9,16 @@ from planc.format.layout import Line
 
 
 def trim(lines: Sequence[Line]) -> None:
-    """Leave no blank line at the edges of a block."""
+    """Remove blank lines at the start and end of each block."""
     for before, line in pairwise(lines):
         if line.blank_before and (_opens(before) or _closes(line)):
             line.blank_before = False
 
 
 def separate_declarations(lines: Sequence[Line], blanks: Sequence[bool]) -> list[bool]:
-    """Return for each line at the margin whether a blank line goes before it.
+    """Return, for each top-level line, whether a blank line must precede it.
 
-    `blanks` says before which there is one now; none is added between declarations of one line.
+    `blanks` gives the existing blank lines. None is added between one-line declarations.
     """
     separators = [False, *blanks[1:]][: len(lines)]
     for start, end in list(_declarations(lines, separators)):
@@ -30,7 +30,7 @@ def separate_declarations(lines: Sequence[Line], blanks: Sequence[bool]) -> list
 
 
 def _declarations(lines: Sequence[Line], blanks: Sequence[bool]) -> Iterator[tuple[int, int]]:
-    """Yield where each declaration begins, comments above it included, and where it ends."""
+    """Yield the line range of each declaration, including the comments above it."""
     starts = [
         _with_comments_above(lines, blanks, index)
         for index, line in enumerate(lines)

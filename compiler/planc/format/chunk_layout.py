@@ -1,8 +1,8 @@
-"""A part of a file that begins at the left margin: laid out by itself, put together with others.
+"""Layout of top-level chunks, which the language server caches.
 
-Nothing inside of a declaration depends on what stands around it, so that a part is laid out once
-for its text. What does depend on neighbours is decided among the few lines at the margin: the blank
-lines around declarations, and the common column of comments that follow one another.
+The layout of a declaration does not depend on its surroundings, so each chunk is laid out once per
+text. Joining chunks looks only at their top-level lines. It decides the blank lines between
+declarations and the column of consecutive trailing comments.
 """
 
 from __future__ import annotations
@@ -19,22 +19,22 @@ from planc.syntax.tokens import Token
 
 @dataclass(frozen=True, slots=True)
 class TopLevelLine:
-    """A line at the margin, with the lines of the blocks that it opens."""
+    """A top-level line and the content of the blocks that it opens."""
 
     line: Line
     text: str
     inner: str
-    """Finished, each line with its newline."""
+    """The formatted inner lines, each with its newline."""
 
 
 class ChunkLayout:
-    """The layout of one part; `words` and `comments` are those of `text` alone."""
+    """The layout of one chunk. `tokens` and `comments` are relative to `text`."""
 
     def __init__(self, text: str, tokens: Sequence[Token], comments: Sequence[Comment]) -> None:
         last = max([0, *(token.end for token in tokens[-1:] if token.kind != "_NL"),
                     *(comment.span.end for comment in comments[-1:])])  # fmt: skip
         self.newlines = text.count("\n", last)
-        """How many follow the last word or comment."""
+        """The number of newlines after the last token or comment."""
         self.top_lines = tuple(_tops(Layout(text, tokens, comments).lines()))
 
 
@@ -53,9 +53,9 @@ def _tops(lines: list[Line]) -> Iterator[TopLevelLine]:
 
 
 def join_chunks(parts: Sequence[ChunkLayout]) -> list[str]:
-    """Return the text of each part of a file, with the blank line that follows it.
+    """Return the formatted text of each chunk, including a following blank line.
 
-    Every part but the first begins with a line at the margin.
+    Every chunk except the first must start with a top-level line.
     """
     top_lines = [top for part in parts for top in part.top_lines]
     blanks = separate_declarations([top.line for top in top_lines], list(_blanks(parts)))
@@ -75,7 +75,7 @@ def join_chunks(parts: Sequence[ChunkLayout]) -> list[str]:
 
 
 def _blanks(parts: Iterable[ChunkLayout]) -> Iterator[bool]:
-    """Yield for each line at the margin whether a blank line stood before it."""
+    """Yield, for each top-level line, whether a blank line preceded it."""
     newlines = 0
     for part in parts:
         for index, top in enumerate(part.top_lines):
@@ -84,7 +84,7 @@ def _blanks(parts: Iterable[ChunkLayout]) -> Iterator[bool]:
 
 
 def _finished(top_lines: Sequence[TopLevelLine]) -> Iterator[str]:
-    """Yield the text of each; a block between them parts comments."""
+    """Yield the text of each top-level line with its blocks. A block ends a comment column."""
     neighbours: list[TopLevelLine] = []
     for top in top_lines:
         neighbours.append(top)

@@ -1,4 +1,4 @@
-"""Lines become text: settings, tables and comments that follow one another stand in columns."""
+"""Column alignment of consecutive settings, table rows and trailing comments."""
 
 from __future__ import annotations
 
@@ -11,18 +11,18 @@ from planc.syntax.tokens import Token
 from planc_grammar.terminal_sets import kinds
 
 _SETTING_BLOCKS = frozenset({"PLAN", "SERVICE", "CLUSTER", "WORKLOAD", "TEXT"})
-"""A text begins the steps that show an anomaly."""
+"""The kinds of block that contain settings. `TEXT` is an anomaly block in a schedule."""
 _SCENARIO_SETTINGS = kinds("COVERS CATCHES TAGS SEVERITY TIMEOUT SEED SIMULATOR")
 
 _TIMELINE = kinds("AT ALWAYS NEVER")
 _WIDE = kinds("AT WEIGHT EVENTUALLY STAYS")
-"""After their moment or weight two spaces, so that one sees where it ends."""
+"""Statements with two spaces after their time or weight, to set it apart."""
 _NAMED = kinds("PARAM SET ENV PLANT ROLE")
 _OPERATORS = kinds("AND OR IN CONTAINS MATCHES")
 
 
 def in_columns(lines: Sequence[Line]) -> list[str]:
-    """Return the words of each line as text; neither margins nor comments are there yet."""
+    """Return the text of each line without indentation or comments."""
     texts = [""] * len(lines)
     for group in _groups(lines):
         if len(group) == 1 and not lines[group[0]].tokens:
@@ -33,7 +33,7 @@ def in_columns(lines: Sequence[Line]) -> list[str]:
 
 
 def with_comments(lines: Sequence[Line], texts: Sequence[str]) -> Iterator[str]:
-    """Yield the lines whole; comments of lines that follow one another stand in one column."""
+    """Yield complete lines, with the trailing comments of consecutive lines aligned."""
     for run in _runs_of_comments(lines, texts):
         width = max((len(texts[index]) for index in run if lines[index].comment), default=0)
         for index in run:
@@ -46,10 +46,10 @@ def with_comments(lines: Sequence[Line], texts: Sequence[str]) -> Iterator[str]:
 
 
 def _groups(lines: Sequence[Line]) -> Iterator[list[int]]:
-    """Return the indices of lines that share columns; most lines stand for themselves.
+    """Yield groups of line indices that share columns. Most groups have one line.
 
-    A group is a run of statements of one form in one block. Blank lines part groups; what goes on
-    over several lines, or holds a block, does not.
+    A group is a run of statements of the same form in one block. A blank line ends a group.
+    Continuation lines and nested blocks do not.
     """
     groups: dict[int, list[int]] = {}
     for index, line in enumerate(lines):
@@ -72,7 +72,7 @@ def _groups(lines: Sequence[Line]) -> Iterator[list[int]]:
 
 
 def _form(line: Line) -> str:
-    """Return what kind of columns a line has: only lines of one kind are aligned."""
+    """Return the column layout of a line. Only lines with the same layout are aligned."""
     if not line.tokens:
         return ""
     kind = line.tokens[0].kind
@@ -88,7 +88,7 @@ def _form(line: Line) -> str:
 
 
 def _key_length(line: Line) -> int:
-    """Return how many words stand in the first column; 0 where there are no columns."""
+    """Return the number of tokens in the first column, or 0 if the line has no columns."""
     tokens, kind = line.tokens, line.tokens[0].kind
     length = 0
     if kind in ("ALWAYS", "NEVER"):
@@ -106,7 +106,7 @@ def _key_length(line: Line) -> int:
 
 
 def _time_clause_end(tokens: Sequence[Token]) -> int:
-    """Return the number of words of `eventually within 5s`."""
+    """Return the number of tokens in a prefix such as `eventually within 5s`."""
     end = 3
     depth = int(tokens[2].kind == "LPAR")
     while depth > 0 and end < len(tokens):
@@ -118,7 +118,7 @@ def _time_clause_end(tokens: Sequence[Token]) -> int:
 
 
 def _begins_statement(token: Token) -> bool:
-    """Tell `at 5s crash n1` from `at 5s + x crash n1` and `at 5s {`."""
+    """Distinguish `at 5s crash n1` from `at 5s + x crash n1` and `at 5s {`."""
     return token.text[0].isalpha() and token.kind not in _OPERATORS
 
 
@@ -138,7 +138,7 @@ def _columns(lines: Sequence[Line]) -> list[str]:
 
 
 def _rest(line: Line, lines: Sequence[Line]) -> str:
-    """Return what follows the first column; the names in `param a = 1` have one width too."""
+    """Return the text after the first column. Names, as in `param a = 1`, are also aligned."""
     tokens = line.tokens[_key_length(line) :]
     kind = line.tokens[0].kind
     if len(tokens) < 2 or kind not in _NAMED:
@@ -171,7 +171,7 @@ def _table(rows: list[list[str]]) -> list[str]:
 
 
 def _runs_of_comments(lines: Sequence[Line], texts: Sequence[str]) -> Iterator[list[int]]:
-    """Return runs of lines; those of a run that end in comments have them in one column."""
+    """Yield runs of line indices whose trailing comments share a column."""
 
     def key(index: int) -> tuple[int, bool, int]:
         line = lines[index]

@@ -1,4 +1,4 @@
-"""Words and comments become lines: what stands in which, and how far to the right."""
+"""Line breaking and indentation of tokens and comments."""
 
 from __future__ import annotations
 
@@ -20,15 +20,15 @@ class Line:
     comment: str = ""
     blank_before: bool = False
     block: int = 0
-    """The number of the block it stands in; lines of one block are laid out in columns."""
+    """The number of the enclosing block. Only lines of the same block are aligned."""
     kind: str = ""
-    """Of that block: the kind of the word that begins the line in which it is opened."""
+    """The kind of the token that starts the enclosing block's statement."""
     begins: bool = True
-    """Whether a statement begins here, rather than going on."""
+    """False for a continuation line."""
 
 
 class Layout:
-    """Lays out a text. `open` holds what is open: kind of sign, block number, kind of block."""
+    """Splits tokens into lines. `open` holds (bracket kind, block number, block kind) entries."""
 
     def __init__(self, text: str, tokens: Sequence[Token], comments: Iterable[Comment]) -> None:
         self.text = text
@@ -39,15 +39,15 @@ class Layout:
         self.line: Line | None = None
         self.blocks = 0
         self.statement = ""
-        """The kind of the word with which the present statement begins."""
+        """The kind of the first token of the current statement."""
         self.position = 0
         self.must_break = False
         self.hangs = True
-        """Whether the present word is set further right than its statement if it begins a line."""
+        """Whether the current token gets a hanging indent if it starts a line."""
         self.after_statement = True
 
     def lines(self) -> list[Line]:
-        """Return the lines; `blank_before` says where blank lines stood."""
+        """Return the lines. `blank_before` records the blank lines of the source."""
         for token, following in zip_longest(self.tokens, self.tokens[1:]):
             kind, start = token.kind, token.start
             if kind == "RBRACE" and self.open[-1][0] == "LBRACE":
@@ -68,7 +68,7 @@ class Layout:
     # --- comments ---
 
     def _end_of_statement_before(self, end: int) -> None:
-        """End the last statement of a block where comments in lines of their own follow it."""
+        """End a block's last statement if comment lines follow it."""
         while self._comment_before_offset(end) and not self.comments[-1].own_line:
             self._comments_until(self.comments[-1].span.end)
         if self._comment_before_offset(end):
@@ -93,7 +93,7 @@ class Layout:
     def _blank_before(self, start: int) -> bool:
         return self.text.count("\n", self.position, start) > 1
 
-    # --- words ---
+    # --- tokens ---
 
     def _place(self, token: Token, following: Token | None) -> None:
         if token.kind in _CLOSING:
@@ -169,7 +169,7 @@ class Layout:
             self.done.append(self.line)
             self.line = None
 
-    # --- where things stand ---
+    # --- indentation ---
 
     @property
     def _block(self) -> tuple[int, str]:

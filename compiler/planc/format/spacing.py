@@ -1,4 +1,4 @@
-"""What stands between two words of one line: a space, or nothing."""
+"""Spacing between the tokens of a line."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ from planc_grammar.terminal_sets import SOFT_NAMES, kinds
 _OPERANDS = SOFT_NAMES | kinds(
     "NAME NUMBER QUANTITY TEXT RPAR RSQB RBRACE TRUE FALSE NONE OTHERS DASHED"
 )
-"""What can end an operand: a minus after one of these subtracts."""
+"""Tokens that can end an operand. A minus after one of them is binary."""
 _CALLED = SOFT_NAMES | kinds("NAME RPAR RSQB TEXT ANY ALL")
 _NOTHING_BEFORE = frozenset({"COMMA", "SEMICOLON", "COLON", "RPAR", "RSQB", "DOT", "RANGE"})
 _NOTHING_AFTER = frozenset({"LPAR", "LSQB", "DOT", "RANGE"})
 
 
 def join_tokens(tokens: Sequence[Token]) -> str:
-    """Return the words of one line with the right spaces between them."""
+    """Join the tokens of one line with standard spacing."""
     parts: list[str] = []
     for index, token in enumerate(tokens):
         if index and _gap(tokens, index):
@@ -44,7 +44,7 @@ def _is_unary(tokens: Sequence[Token], index: int) -> bool:
 
 
 def _follows_time_clause(tokens: Sequence[Token], index: int) -> bool:
-    """Say whether a condition begins here: `eventually within patience (...)`."""
+    """Return whether a condition starts here, as in `eventually within patience (...)`."""
     if tokens[0].kind not in ("EVENTUALLY", "STAYS"):
         return False
     start = index - 1

@@ -1,11 +1,11 @@
-"""The language server: what an editor asks while a plan is written.
+"""Language server for plans.
 
-    text ── pieces ── names ── project ── one module per question of the protocol ── server
+    text ── chunks ── name index ── project ── one module per LSP request ── server
 
-A file is cut into pieces at its left margin (`pieces`), each of which is parsed once and knows its
-own names (`names`), in places that count from its own beginning; so a keystroke costs one piece,
-however long the file is. `project` joins pieces to files and files to each other. What is wrong is
-found by the compiler itself, on whole files, in a thread of its own (`checking`).
+A file is split into chunks at its top-level declarations (`parsed_chunks`). Each chunk is parsed
+once and has its own `name_index` with chunk-relative offsets, so a keystroke reparses one chunk
+regardless of the file size. `project` resolves names across chunks and files. The compiler computes
+diagnostics on whole files in a separate process (`diagnostics_worker`).
 
-Nothing a plan names is run or imported here.
+The server never runs or imports code that a plan names.
 """

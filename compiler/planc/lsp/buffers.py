@@ -1,4 +1,4 @@
-"""An open file as the editor has it, kept up to date by the changes it tells."""
+"""Text buffer of an open file, updated by the editor's incremental changes."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ _LINE = re.compile(r"\r\n|\n|\r")
 
 
 class Buffer:
-    """The text with the line ends that the editor uses; places are told in its units."""
+    """The text with the editor's line endings. Positions use the editor's encoding."""
 
     def __init__(
         self, project: Project, path: str, text: str, version: int, encoding: Encoding
@@ -25,7 +25,7 @@ class Buffer:
         self.encoding = encoding
 
     def change(self, change: lsp.TextDocumentContentChangeEvent) -> None:
-        """Replace a stretch of the text, or all of it."""
+        """Replace a range or the whole text."""
         if isinstance(change, lsp.TextDocumentContentChangeWholeDocument):
             self.text = change.text
             return

@@ -1,4 +1,4 @@
-"""Code actions: the fixes that diagnostics bring, one by one or all at once."""
+"""Code actions that apply the fixes of diagnostics, individually or all at once."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ FIX_ALL = "source.fixAll.planc"
 
 
 class Actions:
-    """Makes actions of what was found in one file."""
+    """Creates the code actions for the diagnostics of one file."""
 
     def __init__(self, found: Iterable[Diagnostic], positions: PositionsOf, uri_of: UriOf) -> None:
         self.found = [each for each in found if each.fix]
@@ -22,14 +22,14 @@ class Actions:
         self.uri_of = uri_of
 
     def at(self, start: int, end: int, wanted: Callable[[str], bool]) -> list[lsp.CodeAction]:
-        """Return the fixes of what touches a stretch of the text, and one for all of the file."""
+        """Return the quick fixes that overlap a range, and a fix-all action for the file."""
         made = []
         if wanted(lsp.CodeActionKind.QuickFix):
             touched = (x for x in self.found if x.span.start <= end and start <= x.span.end)
             made = [self._fix(each) for each in touched]
         if wanted(FIX_ALL) and self.found:
             edits = [edit for each in select_edits(self.found).values() for edit in each]
-            title = "Mend everything planc can mend"
+            title = "Fix all auto-fixable problems"
             made.append(lsp.CodeAction(title, kind=FIX_ALL, edit=self._edit(edits)))
         return made
 
@@ -54,5 +54,5 @@ def _title(found: Diagnostic) -> str:
     first = found.fix[0]
     if len(found.fix) == 1 and first.replacement and len(first.replacement) <= 40:
         written = first.replacement.strip()
-        return f"Write `{written}`" if written and "\n" not in written else f"Mend {found.code}"
-    return f"Remove it ({found.code})" if not first.replacement else f"Mend {found.code}"
+        return f"Write `{written}`" if written and "\n" not in written else f"Fix {found.code}"
+    return f"Remove it ({found.code})" if not first.replacement else f"Fix {found.code}"

@@ -1,4 +1,4 @@
-"""Completion: names that mean something here, and the words the parser could take."""
+"""Completion of visible names and of the keywords that the parser accepts at the cursor."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ VALUES = ("let", "cluster", "workload", "mock", "machine", "client")
 
 @dataclass(slots=True)
 class Candidate:
-    """One proposal, in the order in which they are shown: the smaller `rank` first."""
+    """A completion candidate. Candidates with a lower `rank` are listed first."""
 
     label: str
     kind: Kind
@@ -56,7 +56,7 @@ class Candidate:
 
 @dataclass(slots=True)
 class CompletionContext:
-    """The place that was asked about."""
+    """The position of a completion request and its surroundings."""
 
     project: Project
     document: Document
@@ -75,7 +75,7 @@ def complete(
     snippets: bool,
     markdown: bool,
 ) -> list[lsp.CompletionItem]:
-    """Return what could be written at a place, best first."""
+    """Return the completion items at an offset, best first."""
     positioned = document.at(offset)
     cursor = cursor_at(positioned.chunk.text, offset - positioned.start)
     if cursor is None:
@@ -131,7 +131,7 @@ def _offers(context: CompletionContext) -> Iterator[Candidate]:
         yield from _keywords(context)
 
 
-# --- words of the language ----------------------------------------------------------------------
+# --- keywords and snippets ---
 
 
 def _keywords(context: CompletionContext) -> Iterator[Candidate]:
@@ -146,7 +146,7 @@ def _keywords(context: CompletionContext) -> Iterator[Candidate]:
 
 
 def _statements(context: CompletionContext) -> Iterator[Candidate]:
-    """Offer whole statements, or whole declarations at the top of a file."""
+    """Yield statement snippets, or declaration snippets at the top level."""
     expected = context.cursor.expected
     if not context.cursor.blocks and not context.cursor.statement:
         for word, pattern in patterns.DECLARATIONS.items():
@@ -180,7 +180,7 @@ def _snippet(
 
 
 def _faults(context: CompletionContext) -> Iterator[Candidate]:
-    """Offer the faults that are declared, as calls."""
+    """Yield a call snippet for each declared fault."""
     for name, _, found in context.project.declared(context.document):
         if found.declaration.kind == "fault":
             parameters = [each.id for each in found.declaration.node.parameters]
@@ -216,11 +216,11 @@ def _named(context: CompletionContext, what: str) -> Iterator[Candidate]:
 
 
 _MEASURES = {"latency": "p99 latency", "metric": "increase of metric"}
-"""What is offered of measures that have several forms."""
+"""The completion text of measures that have several forms."""
 
 
 def _values(context: CompletionContext) -> Iterator[Candidate]:
-    """Offer what an expression can be made of."""
+    """Yield the names and functions that can start an expression."""
     for local in context.positioned.chunk.names.visible(context.offset - context.positioned.start):
         yield Candidate(local.name, KINDS.get(local.kind, Kind.Variable), detail=local.kind, rank=1)
     for name, _, found in context.project.declared(context.document):
@@ -246,7 +246,7 @@ def _values(context: CompletionContext) -> Iterator[Candidate]:
 
 
 def _paths(context: CompletionContext) -> Iterator[Candidate]:
-    """Offer the libraries that `use` could name."""
+    """Yield the library paths for `use`."""
     if context.cursor.kinds != "USE":
         return
     folder = os.path.dirname(context.document.path)

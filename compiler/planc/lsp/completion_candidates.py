@@ -1,4 +1,4 @@
-"""Where the names come from that a place takes: one function for each kind of names."""
+"""Sources of completion candidates, with one function per kind of name."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from planc.vocabulary import (
 )
 
 NameInfo = tuple[str, str, str]
-"""A name, its kind, and a few words about it."""
+"""A name, its kind and a short description."""
 _WORDS: Mapping[str, tuple[str, ...]] = {
     "protocol": CLIENT_PROTOCOLS,
     "distribution": DISTRIBUTIONS,
@@ -53,7 +53,7 @@ _DECLARED = (
 def names_for(
     project: Project, document: Document, positioned: PositionedChunk, cursor: Cursor, what: str
 ) -> Iterator[NameInfo]:
-    """Yield the names of one kind that can be said at a place."""
+    """Yield the names of one kind that are visible at the cursor."""
     if what in _WORDS:
         yield from ((word, what, what) for word in _WORDS[what])
     elif what in _DECLARED:
@@ -92,7 +92,7 @@ def operations_of(project: Project, document: Document, client: str) -> Iterator
 def _operation_of_client(
     p: Project, document: Document, positioned: PositionedChunk, at: Cursor
 ) -> Iterator[NameInfo]:
-    """Yield what the client of the workload or machine around can do."""
+    """Yield the operations of the enclosing workload's or state machine's client."""
     name = at.blocks[-1][1].text if at.blocks and len(at.blocks[-1]) > 1 else ""
     found = document.symbols.get(name)
     for each in getattr(found.declaration.node, "body", ()) if found else ():
@@ -114,7 +114,7 @@ def _operations(
 def _parameters(
     p: Project, document: Document, positioned: PositionedChunk, at: Cursor
 ) -> Iterator[NameInfo]:
-    """Yield the parameters of services that the file's clusters could set."""
+    """Yield the service parameters that a cluster in this file can set."""
     for _, declaration in _of_kind(p, document, "service"):
         for each in declaration.node.body:
             if isinstance(each, n.Setting) and each.word == "param":
@@ -181,7 +181,7 @@ def _used_in_project(group: str) -> Callable[..., Iterator[NameInfo]]:
 def _rows(
     p: Project, document: Document, positioned: PositionedChunk, at: Cursor
 ) -> Iterator[NameInfo]:
-    """Yield the rows of the catalogue, and those that plans cover without one."""
+    """Yield the catalogue's rows, followed by all rows that plans cover."""
     covered = dict.fromkeys(
         name for name, *_ in _used_in_project("cover")(p, document, positioned, at)
     )
@@ -208,7 +208,7 @@ def _nodes(
 
 
 def node_names(cluster: n.Cluster) -> list[str]:
-    """Return the names of a cluster's nodes, where their numbers are written down."""
+    """Return the names of a cluster's nodes, for lines whose count is a literal."""
     found: list[str] = []
     plain = 0
     for each in cluster.body:

@@ -1,7 +1,7 @@
-"""What is offered at a place: a table from the words before the cursor to kinds of names.
+"""Table that maps the tokens before the cursor to the kind of name to complete.
 
-The first line whose block and statement fit decides; a place that no line describes takes what the
-parser accepts: names of values in an expression, and keywords everywhere.
+The first row that matches the block and the statement applies. If no row matches, completion offers
+the keywords that the parser accepts, and value names inside an expression.
 """
 
 from __future__ import annotations
@@ -64,7 +64,7 @@ PREFERRED_UNITS: tuple[tuple[str, str], ...] = (
 
 
 def candidate_kind(block: str, statement: str) -> str:
-    """Return what kind of names a place takes; "" where the grammar alone decides."""
+    """Return the kind of name to complete, or "" if only the grammar applies."""
     for blocks, pattern, what in _COMPILED:
         if (not blocks or block in blocks) and pattern.search(statement):
             return what
@@ -72,6 +72,6 @@ def candidate_kind(block: str, statement: str) -> str:
 
 
 def likely_unit(statement: str) -> str:
-    """Return the type of a number that most likely stands here; "" when nothing tells."""
+    """Return the most likely type of a quantity here, or "" if it is unknown."""
     found = (kind for pattern, kind in PREFERRED_UNITS if re.search(pattern, statement))
     return next(found, "")

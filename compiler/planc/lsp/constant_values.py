@@ -1,7 +1,7 @@
-"""Values that the plan fixes, as the compiler computes them: of lets, of clusters, of timelines.
+"""Compile-time values for hover and inlay hints: constants, clusters and timelines.
 
-Only what is asked for is analysed, with everything it needs; places in the result count from the
-beginning of the piece that was analysed.
+Only the requested declaration and its dependencies are analysed. Offsets in the result are relative
+to the analysed chunk.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ _UNITS: dict[str, Callable[[float], str]] = {
 
 
 class Values:
-    """The analysis of one file as it is now."""
+    """On-demand analysis of the current version of one file."""
 
     def __init__(self, project: Project, document: Document) -> None:
         self.document = document
@@ -36,12 +36,12 @@ class Values:
         self.symbols = self.analyzer.symbols(self.file)
 
     def declaration(self, name: str) -> m.Declaration | None:
-        """Return a declaration with its defaults filled in."""
+        """Return the model of a declaration, with defaults applied."""
         symbol = self.symbols.find(name)
         return symbol.model if symbol else None
 
     def scenario(self, positioned: PositionedChunk) -> tuple[m.Scenario, Timeline] | None:
-        """Return the scenario of a piece, and when what happens in it."""
+        """Return the model and the timeline of the scenario in a chunk."""
         node = next((each for each in positioned.chunk.items if isinstance(each, n.Scenario)), None)
         if node is None:
             return None
@@ -58,7 +58,7 @@ class Values:
 
 
 def format_constant(expression: m.Expression) -> str:
-    """Return the value of an expression that the plan fixes; "" for any other."""
+    """Format the value of a constant expression, or return "" if it is not constant."""
     match expression:
         case m.Constant(value=value) | m.Reference(known=True, value=value):
             return scalar(value, expression.type)

@@ -1,7 +1,8 @@
-"""What the parser could take at the cursor, and what stands before it in its statement.
+"""Parser state at the cursor: the expected tokens and the statement so far.
 
-The piece is parsed as far as the cursor, where a word is put in: when the parser asks for that
-word, its stacks say which terminals could come instead. Mistakes on the way are mended as always.
+The chunk is parsed up to the cursor, where a placeholder word is inserted. When the parser reads
+the placeholder, its stacks show which terminals it would accept. Earlier syntax errors go through
+normal error recovery.
 """
 
 from __future__ import annotations
@@ -25,26 +26,26 @@ _PLACEHOLDER = "word"
 
 @dataclass(slots=True)
 class Cursor:
-    """The situation at one place of a piece."""
+    """The syntactic context of an offset in a chunk."""
 
     start: int
-    """Where the word that is being written begins."""
+    """The start of the word that is being typed."""
     end: int
     partial: str = ""
     expected: frozenset[str] = frozenset()
-    """The terminals that could stand there."""
+    """The terminals that the parser accepts here."""
     statement: list[Token] = field(default_factory=list)
-    """The words of the statement before the cursor."""
+    """The tokens of the current statement before the cursor."""
     blocks: list[list[Token]] = field(default_factory=list)
-    """The heads of the blocks around it, the innermost last."""
+    """The header tokens of the enclosing blocks, innermost last."""
     text: int | None = None
-    """Where the text begins in which the cursor stands, outside of an interpolation."""
+    """The start of the enclosing string, if the cursor is in one but not in an interpolation."""
     number: bool = False
-    """Whether a number is being written, to which a unit may belong."""
+    """Whether the cursor is at the end of a number that can take a unit."""
 
     @property
     def block(self) -> str:
-        """The kind of the innermost block: its first word."""
+        """The kind of the first token of the innermost block's header."""
         return self.blocks[-1][0].kind if self.blocks and self.blocks[-1] else ""
 
     @property
@@ -57,7 +58,7 @@ class Cursor:
 
     @property
     def begins(self) -> bool:
-        """Whether a statement begins at the cursor."""
+        """Whether a statement starts at the cursor."""
         return "BROKEN" in self.expected or {"CRASH", "RUN"} <= self.expected
 
     @property
@@ -66,7 +67,7 @@ class Cursor:
 
 
 def cursor_at(text: str, offset: int) -> Cursor | None:
-    """Look at a place of a piece; None inside of a comment."""
+    """Return the context of an offset in a chunk, or None inside a comment."""
     before = text[:offset]
     number = _NUMBER.search(before)
     if number:
@@ -93,7 +94,7 @@ class _AtCursor(Exception):
 
 
 class _CursorLexer(RecordingLexer):
-    """Stops at the cursor, whatever stands there."""
+    """A lexer that raises `_AtCursor` when it reaches the cursor."""
 
     def __init__(self, source: SourceFile, start: int, end: int, cursor: int) -> None:
         super().__init__(source, start, end)
@@ -136,7 +137,7 @@ class _SilentRecovery:
         return self.recovery.resume(parser, kind)
 
     def stop(self, parser: LalrParser, kind: str) -> str:
-        """End at the first mistake: in an interpolation there is nothing to go on with."""
+        """Stop at the first error, because an interpolation has no recovery point."""
         if kind == OPEN_TEXT and parser.lexer.end >= self.cursor:
             self.inside = parser.lexer.start
         raise _AtCursor
@@ -153,7 +154,7 @@ def _describe(parser: LalrParser, lexer: RecordingLexer, cut: int, offset: int) 
 
 
 def _statement(tokens: list[Token]) -> list[Token]:
-    """Return the words after the last beginning of a statement."""
+    """Return the tokens of the last statement."""
     for index in range(len(tokens) - 1, -1, -1):
         if tokens[index].kind in ("_NL", "LBRACE", "BROKEN"):
             return tokens[index + 1 :]
@@ -163,7 +164,7 @@ def _statement(tokens: list[Token]) -> list[Token]:
 def _in_text(
     source: SourceFile, parser: LalrParser, lexer: RecordingLexer, start: int, offset: int
 ) -> Cursor:
-    """Describe a place in a text: in one of its interpolations, or in its plain part."""
+    """Describe a cursor inside a string, either in an interpolation or in literal text."""
     cut = len(source.text) - len(_PLACEHOLDER)
     shape = scan_string(source.text, start, len(source.text))
     found = _describe(parser, lexer, start, offset)

@@ -1,4 +1,4 @@
-"""From planc's diagnostics and edits to those of the protocol."""
+"""Conversion of planc diagnostics and spans to LSP types."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def range_of(span: Span, positions: PositionsOf) -> lsp.Range:
 
 
 def diagnostic(found: Diagnostic, positions: PositionsOf, uri_of: UriOf) -> lsp.Diagnostic:
-    """Translate one finding; what to write instead stands in its message."""
+    """Convert one diagnostic. Its help text and notes become part of the message."""
     parts = [found.message + (f" ({found.label})" if found.label else "")]
     parts += [f"help: {found.help}"] if found.help else []
     parts += [f"note: {note}" for note in found.notes]

@@ -1,8 +1,8 @@
-"""The checker's process, as the server sees it: asked, waited for, replaced if it fails.
+"""RPC client for the diagnostics worker process, which it restarts after a failure.
 
-A check of a large project takes longer than an answer may. In a thread it would hold the
-interpreter; in a process of its own it costs requests nothing, and one that does not end can be
-ended. The thread here only waits for it.
+Checking a large project takes longer than a request may take. A thread would hold the GIL, whereas
+a process does not delay requests and can be killed if it hangs. The thread here only waits for
+responses.
 """
 
 from __future__ import annotations
@@ -18,15 +18,15 @@ from typing import IO
 from planc.lsp.diagnostics_worker import LENGTH, CheckResult, Request
 
 CHECK_TIMEOUT = 120.0
-"""Seconds after which a check is given up: a project of a thousand plans takes a tenth of that."""
+"""The timeout of a check in seconds. A project with 1,000 plans takes a tenth of this."""
 
 
 class CheckFailed(Exception):
-    """A check that brought nothing; the next one is tried in a new process."""
+    """A check produced no result. If the worker died, the next check starts a new one."""
 
 
 class DiagnosticsClient:
-    """One process for all projects of a session, started when it is first needed."""
+    """Manages one lazily started worker for all projects of a session."""
 
     def __init__(self, timeout: float = CHECK_TIMEOUT) -> None:
         self.timeout = timeout
@@ -36,7 +36,7 @@ class DiagnosticsClient:
         self._ended = False
 
     async def check(self, request: Request) -> CheckResult:
-        """Return what a check finds; raise Failed if it does not end, or its process did."""
+        """Run a check. Raise CheckFailed if it times out or the worker exits."""
         loop = asyncio.get_running_loop()
         async with self._lock:
             alarm = loop.call_later(self.timeout, self._kill)
@@ -44,7 +44,7 @@ class DiagnosticsClient:
                 response = await loop.run_in_executor(self._thread, self._send, request)
             except (OSError, EOFError, pickle.UnpicklingError, struct.error) as error:
                 raise CheckFailed(
-                    "its process has ended, or was ended for taking too long"
+                    "the worker process exited or was killed after a timeout"
                 ) from error
             finally:
                 alarm.cancel()
@@ -53,11 +53,11 @@ class DiagnosticsClient:
         raise CheckFailed(f"{type(response).__name__}: {response}")
 
     def prepare(self) -> None:
-        """Start the process before it is needed: it takes a moment."""
+        """Start the worker early to hide its startup time."""
         self._thread.submit(self._start)
 
     def end(self) -> None:
-        """End the process, whatever it is doing; nothing can be checked any more."""
+        """Kill the worker. No further checks are possible."""
         self._ended = True
         self._kill()
         self._thread.shutdown(wait=False, cancel_futures=True)
@@ -69,7 +69,7 @@ class DiagnosticsClient:
     def _start(self) -> subprocess.Popen[bytes]:
         process = self._process
         if process is None or process.poll() is not None:
-            # -P: nothing is imported from the folder that the editor has open.
+            # -P prevents imports from the directory that the editor has open.
             command = (sys.executable, "-P", "-m", "planc.lsp.diagnostics_worker")
             pipe = subprocess.PIPE
             process = self._process = subprocess.Popen(command, stdin=pipe, stdout=pipe)

@@ -1,12 +1,12 @@
-"""What is wrong with the open files: the compiler's own answer, from a process of its own.
+"""Worker process that computes diagnostics for the language server.
 
-A check works on a picture of the buffers; the server answers requests meanwhile, and need not share
-its interpreter. Trees of files that have not changed are kept from one check to the next.
+A check runs the compiler on a snapshot of the open buffers while the server keeps handling
+requests. Syntax trees of unchanged files are reused between checks.
 
     python -m planc.lsp.diagnostics_worker
 
-reads requests from standard input until that ends, and writes what it found: pickled, each after
-its length. Both sides are this very module, in the same version.
+The worker reads requests from standard input until it closes, and writes responses to standard
+output. Messages are length-prefixed pickles, and both processes run the same planc version.
 """
 
 from __future__ import annotations
@@ -34,12 +34,12 @@ from planc.syntax.nodes import File
 
 Parsed = tuple[SourceFile, File, list[Diagnostic]]
 LENGTH = struct.Struct("!Q")
-"""Stands before each message between the server and its checker."""
+"""The length prefix of each message between the server and the worker."""
 
 
 @dataclass(frozen=True)
 class CheckResult:
-    """What a check found, by file, with the texts of the files in which it found something."""
+    """Diagnostics by file, and the sources of the files that have any."""
 
     found: Mapping[str, list[Diagnostic]]
     sources: Mapping[str, SourceFile]
@@ -47,13 +47,13 @@ class CheckResult:
 
 @dataclass
 class ProjectChecker:
-    """The checks of one project, one at a time."""
+    """Checks one project and caches its syntax trees. It is not thread-safe."""
 
     root: str
     _parsed_files: dict[str, Parsed] = field(default_factory=dict)
 
     def check(self, texts: Mapping[str, str], paths: Iterable[str]) -> CheckResult:
-        """Analyse some files with all they use; `texts` are those that are open."""
+        """Analyse files and their libraries. `texts` holds the content of the open files."""
         now: dict[str, Parsed] = {}
 
         def read(path: str) -> tuple[File, list[Diagnostic]]:
@@ -82,7 +82,7 @@ class ProjectChecker:
 
 @dataclass(frozen=True)
 class Request:
-    """A check that is asked for; see `Checker.check`."""
+    """The arguments of `ProjectChecker.check`, and the project root."""
 
     root: str
     texts: Mapping[str, str]
@@ -90,13 +90,13 @@ class Request:
 
 
 def serve() -> None:
-    """Answer requests until their pipe is closed, which the server's end at the latest does."""
+    """Handle requests until the pipe closes, which happens at the latest when the server exits."""
     waiting: SimpleQueue[Request] = SimpleQueue()
     Thread(target=_read, args=(sys.stdin.buffer, waiting), daemon=True).start()
     responses = os.fdopen(os.dup(1), "wb")
-    # What a library prints must not come between the answers.
+    # Redirect stdout so that output from libraries cannot corrupt the responses.
     os.dup2(2, 1)
-    # The keyboard of a terminal is the server's; this process ends with its pipe.
+    # Ctrl-C is meant for the server. This process exits when its pipe closes.
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     checkers: dict[str, ProjectChecker] = {}
     while True:
@@ -113,14 +113,14 @@ def serve() -> None:
 
 
 def _read(requests: IO[bytes], waiting: SimpleQueue[Request]) -> None:
-    """Pass requests on, and end this process with their pipe, whatever a check is stuck in."""
+    """Queue requests, and exit the process when the pipe closes, even if a check is stuck."""
     while header := requests.read(LENGTH.size):
         waiting.put(pickle.loads(requests.read(*LENGTH.unpack(header))))
     os._exit(0)
 
 
 if __name__ == "__main__":
-    # Under its real name, by which what it pickles is found.
+    # Import the module under its real name, which pickle records for its classes.
     from planc.lsp import diagnostics_worker
 
     diagnostics_worker.serve()

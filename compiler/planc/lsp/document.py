@@ -1,4 +1,4 @@
-"""A file as the editor shows it: its pieces, where each begins, and the names at its top."""
+"""Parsed document: the chunks of one file, their offsets and the top-level symbols."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from planc.syntax import nodes as n
 
 @dataclass(frozen=True, slots=True, eq=False)
 class PositionedChunk:
-    """A piece at its place in a file."""
+    """A chunk with its offset and index in a file."""
 
     chunk: Chunk
     start: int
@@ -28,7 +28,7 @@ class PositionedChunk:
 
 @dataclass(frozen=True, slots=True)
 class DeclarationSite:
-    """Where a name at the top of a file is declared."""
+    """The location of a top-level declaration."""
 
     positioned: PositionedChunk
     declaration: Declaration
@@ -39,7 +39,7 @@ class DeclarationSite:
 
 
 class Document:
-    """One version of one file; pieces of the version before are taken over as they are."""
+    """One version of a file. It reuses the unchanged chunks of the previous version."""
 
     def __init__(self, path: str, source: SourceFile, before: Document | None = None) -> None:
         self.path = path
@@ -58,13 +58,13 @@ class Document:
         return {each.chunk.text: each.chunk for each in self.positioned}
 
     def at(self, offset: int) -> PositionedChunk:
-        """Return the piece that an offset lies in."""
+        """Return the chunk that contains an offset."""
         index = bisect_right([each.start for each in self.positioned], offset) - 1
         return self.positioned[max(index, 0)]
 
     @cached_property
     def symbols(self) -> dict[str, DeclarationSite]:
-        """The declarations by name; of two with one name the first counts."""
+        """The declarations by name. For a duplicate name, the first one wins."""
         found: dict[str, DeclarationSite] = {}
         for positioned in self.positioned:
             for name, declaration in positioned.chunk.names.declared.items():
@@ -90,7 +90,7 @@ class Document:
         return positioned.chunk.names.locals.get(start)
 
     def tree(self) -> n.File:
-        """Return the file as one tree, whose places count from the beginning of each piece."""
+        """Return the file as one tree. Its spans are relative to each chunk."""
         items = [item for each in self.positioned for item in each.chunk.items]
         rest = tuple(item for item in items if not isinstance(item, n.Header))
         return n.File(self.source.span(0, 0), self.header, rest)  # type: ignore[arg-type]

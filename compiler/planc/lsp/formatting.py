@@ -1,7 +1,7 @@
-"""Formatting: the one style there is, as few changes as it takes.
+"""Document, range and on-type formatting with minimal edits.
 
-Each piece of a file keeps its layout, so that a keystroke costs that of one piece; only pieces
-whose text differs from it are told to the editor, from their first line that changes to their last.
+Each chunk caches its layout, so a keystroke reformats one chunk. An edit is sent only for a chunk
+that changes, and covers its first to its last changed line.
 """
 
 from __future__ import annotations
@@ -18,13 +18,13 @@ from planc.syntax.top_level_checks import check_order
 
 _LINE = re.compile(r"[^\n]*\n|[^\n]+")
 Change = tuple[int, int, str]
-"""From one offset to another, other text."""
+"""A start offset, an end offset and the replacement text."""
 
 
 def changes(document: Document, within: tuple[int, int] | None = None) -> Iterator[Change]:
-    """Yield what formats a file, in order; or those lines of it that touch a stretch of the text.
+    """Yield the edits, in order, that format a file or the lines that overlap `within`.
 
-    Of a file that cannot be read as a plan there are none: its diagnostics say why.
+    A file with syntax errors yields no edits.
     """
     if not is_valid(document):
         return
@@ -40,9 +40,9 @@ def changes(document: Document, within: tuple[int, int] | None = None) -> Iterat
 
 
 def while_typing(document: Document, offset: int, typed: str) -> Iterator[Change]:
-    """Yield what formats the lines that are done: above a new line, or of a block just closed.
+    """Yield the edits for the line above a new line, or for a block that was just closed.
 
-    The line that is being written on is left to its writer, and no line comes or goes.
+    The line that is being typed is not changed, and no lines are added or removed.
     """
     text = document.source.text
     line = text.rfind("\n", 0, offset) + 1
@@ -62,7 +62,7 @@ def while_typing(document: Document, offset: int, typed: str) -> Iterator[Change
 
 
 def is_valid(document: Document) -> bool:
-    """Say whether the parser has nothing to say about a file."""
+    """Return whether a file has no syntax errors."""
     if document.source.problems or not all(each.chunk.is_valid for each in document.positioned):
         return False
     found: list[Diagnostic] = []
@@ -72,7 +72,7 @@ def is_valid(document: Document) -> bool:
 
 
 def _trimmed(start: int, old: str, new: str) -> Change:
-    """Leave out the lines that stay as they are at both ends."""
+    """Return an edit that omits the unchanged lines at both ends."""
     before, after = _lines(old), _lines(new)
     head = _common(before, after)
     tail = _common(before[head:][::-1], after[head:][::-1])
@@ -97,7 +97,7 @@ def _lines(text: str) -> list[str]:
 
 
 def _common(a: list[str], b: list[str]) -> int:
-    """Return how many items are the same at the beginning."""
+    """Return the length of the common prefix."""
     count = 0
     for one, other in zip(a, b, strict=False):
         if one != other:

@@ -1,4 +1,4 @@
-"""Hover: what a name stands for, what a value comes to, what the language says of a word."""
+"""Hover text for names, constant values and keywords."""
 
 from __future__ import annotations
 
@@ -22,11 +22,10 @@ from planc.syntax.tokens import Token
 from planc.vocabulary import FAULTS, MEASURES, UNITS
 
 _MAX_DECLARATION_LINES = 12
-"""Lines of a declaration that are shown."""
 
 
 def hover(project: Project, path: str, offset: int) -> tuple[str, int, int] | None:
-    """Return Markdown for a place, and the stretch that it is about."""
+    """Return the Markdown for an offset, and the range that it describes."""
     found = symbol_at(project, path, offset)
     if found is not None:
         site, resolved = found
@@ -53,7 +52,7 @@ def _word_at(positioned: PositionedChunk, offset: int) -> Token | None:
 def about_name(
     project: Project, document: Document, positioned: PositionedChunk, resolved: ResolvedSymbol
 ) -> str:
-    """Describe what a name stands for; "" when there is nothing to say."""
+    """Describe the symbol that a name refers to, or return ""."""
     match resolved.kind:
         case "function":
             return about_function(resolved.name)
@@ -87,7 +86,7 @@ def _local(
 
 
 def _bound(project: Project, document: Document, positioned: PositionedChunk, name: str) -> str:
-    """Say what a `let` of a scenario comes to, where the plan fixes it."""
+    """Describe the value of a scenario's `let`, if it is known at compile time."""
     found = Values(project, document).scenario(positioned)
     for each in m.walk(found[0]) if found else ():
         if isinstance(each, m.Bind) and each.name == name and each.value is not None:
@@ -129,7 +128,7 @@ def _declared(project: Project, resolved: ResolvedSymbol) -> str:
 
 
 def _fact(model: m.Declaration | None) -> str:
-    """Say what the compiler has found out about a declaration."""
+    """Describe the properties of a declaration that the compiler has derived."""
     match model:
         case m.Let(value=value):
             return _describe_value(value)
@@ -143,12 +142,12 @@ def _fact(model: m.Declaration | None) -> str:
                 else "an open loop"
             )
         case m.Workload():
-            return "a closed loop: each client waits for its answer"
+            return "a closed loop: each client waits for its response"
     return ""
 
 
 def comment_above(text: str, start: int) -> str:
-    """Return the comment lines directly above the line in which `start` lies."""
+    """Return the comment lines directly above the line that contains `start`."""
     lines: list[str] = []
     end = text.rfind("\n", 0, start)
     while end > 0:
@@ -161,11 +160,11 @@ def comment_above(text: str, start: int) -> str:
     return "\n".join(reversed(lines))
 
 
-# --- words of the language ----------------------------------------------------------------------
+# --- keywords ---
 
 
 def about_word(positioned: PositionedChunk, token: Token) -> str:
-    """Describe a keyword, a quantity, or a word of one of the closed sets."""
+    """Describe a keyword, a quantity or a history property."""
     if token.kind == "QUANTITY":
         return _quantity(token.text)
     if not token.text[0].isalpha():
@@ -182,7 +181,7 @@ def about_word(positioned: PositionedChunk, token: Token) -> str:
 
 
 def _measure(statement: list[Token], token: Token) -> str:
-    """Describe an expectation by the words that it has to itself."""
+    """Describe the measure or log expectation that a token belongs to."""
     if not any(each.kind == "EXPECT" for each in statement) or token not in statement:
         return ""
     texts, at = [each.text for each in statement], statement.index(token)
@@ -200,7 +199,7 @@ _OF_METRICS = ("increase", "rate", "max", "min", "mean")
 
 
 def _fault(statement: list[Token], token: Token) -> str:
-    """Describe a fault by the first words of its form."""
+    """Describe the fault that starts with this token."""
     index = statement.index(token) if token in statement else -1
     after = statement[index + 1].text if 0 <= index < len(statement) - 1 else ""
     for kind in (f"{token.text}_{after}", token.text, f"{token.text}_{after}s"):
@@ -222,7 +221,7 @@ def _statement_of(positioned: PositionedChunk, token: Token) -> list[Token]:
 
 
 def _block_of(positioned: PositionedChunk, token: Token) -> str:
-    """Return the kind of the outermost block in which a word stands."""
+    """Return the kind of the top-level declaration whose body contains a token."""
     item = next((each for each in positioned.chunk.items
                  if each.span.start <= token.start < each.span.end), None)  # fmt: skip
     is_head = item is None or token.start == item.span.start

@@ -1,8 +1,7 @@
-"""Inlay hints: when the statements of a scenario happen, counted from its beginning.
+"""Inlay hints that show the time of each statement relative to the start of its scenario.
 
-A step that waits for something ends when that comes true: what follows happens at the latest at the
-time shown (`≤`). After a step of which nobody knows how long it takes, times are those without it
-(`+`).
+A step that waits for a condition can end early, so later times are upper bounds (`≤`). Steps of
+unknown duration are not counted, so times after them are marked `+`.
 """
 
 from __future__ import annotations
@@ -17,16 +16,16 @@ from planc.show.source_text import seconds
 from planc.show.timelines import Bar
 
 Hint = tuple[int, str, str]
-"""Offset, text, and what it means."""
+"""The offset, label and tooltip of a hint."""
 _MEANING = {
-    "": "from the beginning of the scenario",
-    "≤": "from the beginning of the scenario, at the latest: what is waited for may come sooner",
-    "+": "from the beginning of the scenario, without steps whose length nobody knows",
+    "": "time since the start of the scenario",
+    "≤": "latest time since the start of the scenario: an earlier wait can end sooner",
+    "+": "time since the start of the scenario, excluding steps of unknown duration",
 }
 
 
 def hints(project: Project, document: Document, start: int, end: int) -> Iterator[Hint]:
-    """Yield the hints of the scenarios in a stretch of a file."""
+    """Yield the hints for the scenarios in a range of a file."""
     values: Values | None = None
     for positioned in document.positioned:
         if positioned.end < start or positioned.start > end:
@@ -58,12 +57,12 @@ def _of_scenario(values: Values, positioned: PositionedChunk) -> Iterator[Hint]:
 
 
 def _is_timed(bar: Bar, scenario: m.Scenario) -> bool:
-    """Leave out what is judged when all is over: its time tells nothing."""
+    """Exclude expectations that are evaluated after the run, whose time is meaningless."""
     return not (bar.kind == "check" and bar.is_moment)
 
 
 def _code_end(positioned: PositionedChunk, line: int) -> int:
-    """Return the column at which a line's last word ends, its comment left out."""
+    """Return the column at which the code of a line ends, before any comment."""
     start = positioned.chunk.source.line_starts[line - 1]
     text = positioned.chunk.source.line(line)
     comment = next((c.span.start - start for c in positioned.chunk.comments if c.span.line == line),
@@ -72,7 +71,7 @@ def _code_end(positioned: PositionedChunk, line: int) -> int:
 
 
 def _signs(scenario: m.Scenario) -> list[tuple[int, str]]:
-    """Return from which lines on times are bounds, or leave something out."""
+    """Return the lines after which times are upper bounds (`≤`) or incomplete (`+`)."""
     found = []
     for each in scenario.body:
         may_end_early = isinstance(each, m.Run) and each.until is not None

@@ -1,7 +1,6 @@
-"""What the language's own documentation says of a word.
+"""Hover and completion documentation for keywords, faults, functions and measures.
 
-The reference is made from comments of the grammar; a word at the cursor is looked up in the same
-comments, by the rules that they explain.
+Keyword text comes from the grammar comments that also generate the language reference.
 """
 
 from __future__ import annotations
@@ -25,7 +24,7 @@ _ANY = re.compile(r'"([a-z]\w*)"')
 
 @cache
 def _entries() -> dict[str, list[Entry]]:
-    """Return the entries by each word that begins one of their rules, then by all others."""
+    """Index the reference entries by keyword, preferring entries whose rule starts with it."""
     firsts: dict[str, list[Entry]] = {}
     others: dict[str, list[Entry]] = {}
     for page in read_pages():
@@ -39,10 +38,10 @@ def _entries() -> dict[str, list[Entry]]:
 
 
 def about_keyword(word: str, statement: str = "", block: str = "") -> str:
-    """Return what the reference says of a keyword, as Markdown; "" for what it does not know.
+    """Return the reference text for a keyword as Markdown, or "" if there is none.
 
-    `statement` is the word that begins the statement, `block` that of the block around it: a
-    `timeout` of a client is another one than that of a scenario.
+    `statement` and `block` are the keywords of the enclosing statement and block. They distinguish,
+    for example, a client's `timeout` from a scenario's.
     """
     found = _entries().get(word, [])
     if not found and statement:
@@ -53,7 +52,7 @@ def about_keyword(word: str, statement: str = "", block: str = "") -> str:
 
 
 def about_expectations() -> str:
-    """Return what the reference says of all that can be expected."""
+    """Return the reference text for `expect`."""
     entries = (entry for page in read_pages() for entry in page.entries)
     return next(_format_entry(entry) for entry in entries if entry.title == "expect")
 
@@ -67,11 +66,11 @@ def about_fault(kind: str) -> str:
     fault = FAULTS[kind]
     able = [name for name, backend in BACKENDS.items() if fault.capability in backend.capabilities]
     where = (
-        "needs a service with a hook for it" if fault.capability == "hooks" else
-        f"can be done on {', '.join(able)}" if able else "no backend of ours can do it"
+        "it needs a hook in the service" if fault.capability == "hooks" else
+        f"supported on {', '.join(able)}" if able else "no built-in backend supports it"
     )  # fmt: skip
-    kept = "" if fault.lasts else "; it leaves nothing to be mended"
-    return f"{fenced(fault.form)}\n\nA fault of the {fault.category}: {where}{kept}."
+    kept = "" if fault.lasts else "; it is instantaneous and needs no healing"
+    return f"{fenced(fault.form)}\n\nFault ({fault.category}): {where}{kept}."
 
 
 def about_function(name: str) -> str:
@@ -81,7 +80,11 @@ def about_function(name: str) -> str:
     more = " ..." if function.variadic else ""
     by = " [by FIELD]" if function.by else ""
     listed = ", ".join(function.parameters)
-    when = "\n\nIt looks at the running nodes." if function.needs == "world" else ""
+    when = (
+        "\n\nThis function reads the state of the running nodes."
+        if function.needs == "world"
+        else ""
+    )
     return fenced(f"{name}({listed}{more}{by}) -> {function.returns}") + when
 
 

@@ -1,7 +1,7 @@
-"""What lint has to say in an editor: its findings beside the errors, its rules after `allow`.
+"""Lint integration: findings as diagnostics, and rule names for `allow`.
 
-Only planc's own rules: those that planc.yaml wants from other packages are left to `planc lint`,
-because opening a folder in an editor must not import what it names.
+Only built-in rules run here. Plug-in rules from planc.yaml are left to `planc lint`, because
+opening a directory in an editor must not import code that it names.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ log = logging.getLogger("planc.lsp")
 def lint(
     analyzer: Analyzer, plans: Mapping[str, m.Plan | None], sources: Mapping[str, SourceFile]
 ) -> list[Diagnostic]:
-    """Return the findings of the rules; none for what has errors, which no rule may see."""
+    """Return the lint findings. Files with errors are skipped, because rules assume valid input."""
     project = analyzer.project
     wrong = {each.span.path for each in project.problems.all() if each.severity is Severity.ERROR}
 
@@ -46,7 +46,7 @@ def lint(
 
 
 def selection(root: Path) -> Selection:
-    """Return the rules that planc.yaml wants, as far as they are planc's own."""
+    """Return the built-in rules that planc.yaml selects."""
     try:
         settings = load_config(root).lint
     except ConfigError:
@@ -58,11 +58,11 @@ def selection(root: Path) -> Selection:
 
 
 def rules() -> Iterator[tuple[str, str]]:
-    """Yield every rule's name and what it finds."""
+    """Yield the name and summary of each rule."""
     yield from ((each.name, each.summary) for each in all_rules().values())
 
 
 def about_rule(name: str) -> str:
-    """Return what a rule looks for and why, as Markdown; "" for no rule of ours."""
+    """Return a rule's summary and rationale as Markdown, or "" if it is not built in."""
     found = all_rules().get(name)
     return f"**{found.name}**: {found.summary}\n\n{found.why}" if found else ""

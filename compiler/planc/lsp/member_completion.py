@@ -1,4 +1,4 @@
-"""What can follow a dot: fields of nodes, ports, operations of a client, names of a library."""
+"""Completion after a dot: node fields, ports, client operations and library declarations."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _SETS = n.AnyOf | n.EachOf | n.AllOf | n.ZoneOf
 def fields_of(
     project: Project, document: Document, positioned: PositionedChunk, cursor: Cursor
 ) -> Iterator[NameInfo]:
-    """Yield what can be said after the dot at the cursor."""
+    """Yield the members that can follow the dot at the cursor."""
     tokens = cursor.statement[:-1]
     name = _name_before(tokens)
     if name is None:
@@ -52,7 +52,7 @@ def _fields(names: tuple[str, ...], what: str) -> Iterator[NameInfo]:
 
 
 def _name_before(tokens: list[Token]) -> str | None:
-    """Return the name that the dot belongs to; None where there is something else."""
+    """Return the name before the dot, or None if another kind of expression precedes it."""
     if _is_call(tokens):
         depth = 0
         for index in range(len(tokens) - 1, 0, -1):
@@ -79,7 +79,7 @@ def _of_local(local: LocalName) -> Iterator[NameInfo]:
     if local.kind == "cluster":
         yield from _of_cluster(local.node)
     elif isinstance(value, n.HttpCall):
-        yield from _fields(HTTP_RESULT, "a reply")
+        yield from _fields(HTTP_RESULT, "a response")
     elif isinstance(value, n.ExecCall):
         yield from _fields(EXEC_RESULT, "a command")
     elif local.kind in ("variable", "loop", "parameter"):

@@ -1,7 +1,7 @@
-"""The names in a piece: where each stands, and what it means as far as the piece alone can tell.
+"""Index of the names in one chunk, with their offsets and chunk-local bindings.
 
-What the piece cannot tell is left as a question for the file: `Declared` and `Free` are looked up
-among its declarations and those of its libraries, a `Member` among those of its owner.
+A name that the chunk cannot resolve is left to the project. `Declared` and `Free` are looked up in
+the file and its libraries, and a `Member` is looked up in its owner.
 """
 
 from __future__ import annotations
@@ -14,23 +14,23 @@ from planc.syntax import nodes as n
 
 @dataclass(frozen=True, slots=True)
 class Local:
-    """A name of this piece alone, known by where it is defined."""
+    """A name that is local to the chunk, identified by the offset of its definition."""
 
     kind: str
-    """variable, parameter, loop, column, or cluster."""
+    """One of variable, parameter, loop, column and cluster."""
     start: int
 
 
 @dataclass(frozen=True, slots=True)
 class Declared:
-    """A name at the top of a file; `alias.name` for one of a named library."""
+    """A top-level name, or `alias.name` for a declaration in an aliased library."""
 
     name: str
 
 
 @dataclass(frozen=True, slots=True)
 class Free:
-    """A name in an expression: of a node or of a declaration."""
+    """A name in an expression that can refer to a cluster node or a declaration."""
 
     name: str
 
@@ -45,20 +45,20 @@ Owner = Declared | Local
 
 @dataclass(frozen=True, slots=True)
 class Member:
-    """A name inside of a declaration: that of the first owner which has it.
+    """A name inside a declaration, resolved in the first owner that defines it.
 
-    A workload stands for its client, a cluster for its services, where they have it instead.
+    Lookup continues from a workload to its client, and from a cluster to its services.
     """
 
     owners: tuple[Owner, ...]
     group: str
-    """operation, param, port, role, plant, state, node."""
+    """One of operation, param, port, role, plant, state and node."""
     name: str
 
 
 @dataclass(frozen=True, slots=True)
 class Undeclared:
-    """A name that nobody declares: of a tag, a row of a catalogue, a function, a field."""
+    """A name that has no declaration, such as a tag, catalogue row, function or field."""
 
     group: str
     name: str
@@ -81,12 +81,12 @@ class Declaration:
     kind: str
     node: Any
     start: int
-    """Where its name stands."""
+    """The offset of its name."""
 
 
 @dataclass(frozen=True, slots=True)
 class LocalName:
-    """A local name and where it can be said."""
+    """A local name and the range in which it is visible."""
 
     name: str
     kind: str
@@ -101,15 +101,15 @@ class NameIndex:
     occurrences: list[Occurrence] = field(default_factory=list)
     declared: dict[str, Declaration] = field(default_factory=dict)
     members: dict[tuple[str, str, str], int] = field(default_factory=dict)
-    """(owner's name, group, name) -> where it is defined."""
+    """The offset of each definition, keyed by (owner name, group, name)."""
     locals: dict[int, LocalName] = field(default_factory=dict)
     uses: list[n.Use] = field(default_factory=list)
 
     def at(self, offset: int) -> Occurrence | None:
-        """Return the name that stands at a place, or ends there."""
+        """Return the name that contains an offset or ends at it."""
         found = [each for each in self.occurrences if each.start <= offset <= each.end]
         return max(found, key=lambda each: each.start, default=None)
 
     def visible(self, offset: int) -> list[LocalName]:
-        """Return the local names that can be said at a place, the innermost last."""
+        """Return the local names that are visible at an offset, innermost last."""
         return [each for each in self.locals.values() if each.first <= offset <= each.last]

@@ -1,4 +1,4 @@
-"""Definitions, references and highlights of the name at the cursor."""
+"""Go to definition, find references and document highlights."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class Location:
 
 
 def symbol_at(project: Project, path: str, offset: int) -> tuple[Site, ResolvedSymbol] | None:
-    """Return the name at a place, and what it stands for."""
+    """Return the name at an offset and the symbol that it refers to."""
     site = project.site(path, offset)
     if site is None:
         return None
@@ -32,7 +32,7 @@ def symbol_at(project: Project, path: str, offset: int) -> tuple[Site, ResolvedS
 
 
 def definition(project: Project, path: str, offset: int) -> list[Location]:
-    """Return where the name at a place is defined; of the path after `use`, the file."""
+    """Return the definition of the name at an offset, or the file for a path after `use`."""
     found = symbol_at(project, path, offset)
     if found is not None:
         place = project.defined_at(found[1])
@@ -53,7 +53,7 @@ def _used(project: Project, document: Document, offset: int) -> Iterator[Locatio
 
 
 def _node(project: Project, site: Site) -> Iterator[Location]:
-    """Yield the clusters that have a node of this name."""
+    """Yield the clusters that have a node with this name."""
     target = site.occurrence.target
     name = target.name.rpartition(".")[2] if isinstance(target, Declared | Free) else ""
     for _, document, found in project.declared(site.document):
@@ -65,7 +65,7 @@ def _node(project: Project, site: Site) -> Iterator[Location]:
 def references(
     project: Project, path: str, offset: int, *, declaration: bool = True
 ) -> list[Location]:
-    """Return every place where the name at the cursor is said, in all files."""
+    """Return all references in the project to the name at an offset."""
     found = symbol_at(project, path, offset)
     if found is None:
         return []
@@ -78,7 +78,7 @@ def references(
 
 
 def highlights(project: Project, path: str, offset: int) -> list[tuple[int, int, bool]]:
-    """Return the places of the same name in the same file: start, end, whether defined there."""
+    """Return (start, end, is definition) for each occurrence of a name in its file."""
     found = symbol_at(project, path, offset)
     site = project.site(path, offset)
     if site is None:

@@ -1,4 +1,4 @@
-"""The outline of a file, the symbols of the project, and what can be folded."""
+"""Document symbols, workspace symbols and folding ranges."""
 
 from __future__ import annotations
 
@@ -19,11 +19,11 @@ _KINDS: dict[type[n.Node], lsp.SymbolKind] = {
     n.Machine: Kind.Class, n.Schedule: Kind.Class,
 }  # fmt: skip
 MAX_SYMBOLS = 500
-"""Symbols that are returned for one search."""
+"""The maximum number of results of a workspace symbol search."""
 
 
 class Outline:
-    """Makes the symbols of one file."""
+    """Builds the document symbols of one file."""
 
     def __init__(self, document: Document, positions: PositionMap) -> None:
         self.document = document
@@ -96,7 +96,7 @@ def _title(positioned: PositionedChunk, name: n.Name | n.Text) -> str:
 
 
 def project_symbols(project: Project, query: str) -> Iterator[tuple[Document, int, int, str, str]]:
-    """Yield declarations and scenarios whose names hold the letters of `query` in order."""
+    """Yield the declarations and scenarios whose names contain `query` as a subsequence."""
     wanted = query.lower()
     for path in project.paths():
         document = project.document(path)
@@ -124,7 +124,7 @@ def _holds(text: str, wanted: str) -> bool:
 
 
 def folds(document: Document) -> Iterator[tuple[int, int, bool]]:
-    """Yield stretches that can be folded, from their first line to their last; comments marked."""
+    """Yield (start, end, is comment) for each foldable range."""
     for positioned in document.positioned:
         opened: list[int] = []
         for word in positioned.chunk.tokens:

@@ -1,8 +1,7 @@
-"""A piece: a stretch of a file that begins with a declaration at the left margin.
+"""Chunks, the unit of incremental parsing. Each starts at an unindented declaration.
 
-The parser closes whatever is open where such a line begins, so that a piece means the same alone as
-in its file. It is parsed once, whatever happens around it, and all places in it count from its own
-beginning.
+The parser closes all open brackets at such a line, so a chunk parses the same alone as in its file.
+It is parsed once, and its offsets are relative to its own start.
 """
 
 from __future__ import annotations
@@ -28,7 +27,7 @@ _SKIPPED = re.compile(r'#[^\n]*|"')
 
 
 class Chunk:
-    """The text of a stretch, and what can be known of it without its file."""
+    """The text of a chunk and the results that do not depend on the rest of the file."""
 
     def __init__(self, text: str) -> None:
         self.text = text
@@ -36,9 +35,9 @@ class Chunk:
         self.tokens: list[Token] = []
         self.comments: list[Comment] = []
         self.broken: list[Broken] = []
-        """The stretches that could not be read."""
+        """The ranges that could not be parsed."""
         self.is_valid = True
-        """Whether the parser has nothing to say about it."""
+        """False if the chunk has syntax errors."""
         self.items: tuple[Node, ...] = tuple(self._parsed())
         self.header = next((item for item in self.items if isinstance(item, Header)), None)
 
@@ -60,7 +59,7 @@ class Chunk:
 
     @cached_property
     def layout(self) -> ChunkLayout:
-        """The one style of it, as far as that does not depend on its neighbours."""
+        """The formatted layout, excluding what depends on neighbouring chunks."""
         return ChunkLayout(self.text, self.tokens, self.comments)
 
     @cached_property
@@ -73,7 +72,7 @@ class _TooManyErrors(Exception):
 
 
 class _SilentRecovery:
-    """Goes on after a mistake as the parser does, and tells nobody."""
+    """Performs the parser's normal error recovery without creating diagnostics."""
 
     def __init__(self, builder: TreeBuilder, broken: list[Broken]) -> None:
         self.recovery = Recovery(builder.span)
@@ -94,7 +93,7 @@ class _SilentRecovery:
 
 
 def chunk_starts(text: str) -> list[int]:
-    """Return where the pieces of a text begin; the first begins at 0."""
+    """Return the start offset of each chunk. The first is 0."""
     starts = [match.start() for match in DECLARATION_START.finditer(text)]
     if '"""' in text:
         starts = _outside_texts(text, starts)
@@ -102,7 +101,7 @@ def chunk_starts(text: str) -> list[int]:
 
 
 def _outside_texts(text: str, starts: list[int]) -> list[int]:
-    """Leave out what only stands in a text of several lines."""
+    """Remove the offsets that are inside multi-line strings."""
     kept: list[int] = []
     position = 0
     for start in starts:

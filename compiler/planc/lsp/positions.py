@@ -1,7 +1,7 @@
-"""Places as editors count them: lines from 0, and units of an encoding within a line.
+"""Conversion between character offsets and LSP positions.
 
-An editor that was asked nothing counts UTF-16 units: an emoji is two. Everything inside planc
-counts characters.
+LSP lines start at 0, and columns count code units of the negotiated encoding. The default is
+UTF-16, in which an emoji is two units. planc itself counts characters.
 """
 
 from __future__ import annotations
@@ -14,13 +14,13 @@ from planc.source import SourceFile
 
 
 class Encoding:
-    """What one unit of a column is; "utf-8", "utf-16" or "utf-32"."""
+    """The position encoding: "utf-8", "utf-16" or "utf-32"."""
 
     def __init__(self, name: str = "utf-16") -> None:
         self.name = name
 
     def units(self, text: str) -> int:
-        """Return the length of a stretch of a line in units."""
+        """Return the length of a string in code units."""
         if text.isascii() or self.name == "utf-32":
             return len(text)
         if self.name == "utf-8":
@@ -28,7 +28,7 @@ class Encoding:
         return len(text) + sum(character > "\uffff" for character in text)
 
     def characters(self, line: str, units: int) -> int:
-        """Return how many characters of `line` come before a column; past its end, all."""
+        """Return the number of characters before a column, clamped to the line length."""
         if line.isascii() or self.name == "utf-32":
             return min(units, len(line))
         passed = 0
@@ -40,7 +40,9 @@ class Encoding:
 
 
 class PositionMap:
-    """The places of one text, from offsets to positions and back; nothing is out of range."""
+    """Converts between the offsets and positions of one text, clamping values that are out of
+    range.
+    """
 
     def __init__(self, source: SourceFile, encoding: Encoding) -> None:
         self.source = source

@@ -1,4 +1,4 @@
-"""The files of one project, open ones as the editor has them, and what names mean among them."""
+"""Project model of the language server: open and on-disk files, and cross-file name resolution."""
 
 from __future__ import annotations
 
@@ -34,20 +34,20 @@ from planc.syntax import nodes as n
 
 @dataclass(frozen=True, slots=True)
 class ResolvedSymbol:
-    """What a name stands for; two names mean the same when their meanings are equal."""
+    """The symbol that a name refers to. Two names refer to the same thing if these are equal."""
 
     kind: str
-    """let, service, ..., variable, parameter, ..., operation, port, ..., tag, function, field."""
+    """A declaration kind, local kind, member group or undeclared group, such as "service"."""
     path: str
-    """The file that declares it; "" for words that nobody declares."""
+    """The declaring file, or "" for an undeclared name."""
     owner: str
-    """Of members the declaration's name, of local names their piece and place."""
+    """The owning declaration of a member, or "chunk index:offset" for a local name."""
     name: str
 
 
 @dataclass(frozen=True, slots=True)
 class Site:
-    """A name somewhere in the project."""
+    """An occurrence of a name in the project."""
 
     document: Document
     positioned: PositionedChunk
@@ -63,7 +63,7 @@ class Site:
 
 
 class Project:
-    """Everything below one root; `texts` are the open files, by their paths."""
+    """All files under one root. `texts` maps the paths of open files to their content."""
 
     def __init__(self, root: str) -> None:
         self.root = root
@@ -81,7 +81,7 @@ class Project:
         self.texts.pop(path, None)
 
     def document(self, path: str) -> Document:
-        """Return a file as it is now; a missing one is unreadable and empty."""
+        """Return the current document for a path. A missing file is empty and marked unreadable."""
         text = self.texts.get(path)
         stamp: object = text if text is not None else self._stamp(path)
         before = self._views.get(path)
@@ -105,7 +105,7 @@ class Project:
 
     @property
     def config(self) -> Config:
-        """What planc.yaml says; one that cannot be used says nothing."""
+        """The settings of planc.yaml, or the defaults if it is invalid."""
         stamp = tuple(map(self._stamp, CONFIGS))
         if self._config is None or self._config[0] != stamp:
             try:
@@ -115,17 +115,17 @@ class Project:
         return self._config[1]
 
     def rows(self) -> list[str]:
-        """Return the rows of the catalogue that planc.yaml names; none where there is no such."""
+        """Return the row IDs of the project's catalogue, if it has one."""
         found = read_catalogue(self.root, self.config.catalogue)
         return list(found.lines) if found is not None else []
 
     def paths(self) -> list[str]:
-        """Return every plan and library: those of the folder of plans, and those open."""
+        """Return the paths of all open files and of all files in the plans directory."""
         found, _ = find_plans(self.root, self.config, [])
         return sorted({*found, *self.texts})
 
     def used(self, document: Document) -> dict[str, str | None]:
-        """Return the files that a file uses, with the names it gives them."""
+        """Return the libraries that a file uses, with their aliases."""
         known = self._uses.get(document.path)
         if known is not None and known[0] is document:
             return known[1]
@@ -138,19 +138,19 @@ class Project:
         return found
 
     def target_of(self, document: Document, node: n.Use) -> str | None:
-        """Return the file that a `use` leads to."""
+        """Return the path that a `use` resolves to."""
         text = "".join(part for part in node.path.parts if isinstance(part, str))
         found = resolve(Path(self.root), document.path, text)
         return found.path if isinstance(found, ResolvedPath) else None
 
     def users(self, path: str) -> list[Document]:
-        """Return the files that use a file."""
+        """Return the files that use `path` directly."""
         return [
             document for each in self.paths() if path in self.used(document := self.document(each))
         ]
 
     def reach(self, path: str) -> list[Document]:
-        """Return a file and all that it uses, directly or not."""
+        """Return a file and its transitive libraries."""
         found: dict[str, Document] = {}
         waiting = [path]
         while waiting:
@@ -163,7 +163,9 @@ class Project:
     # --- names ----------------------------------------------------------------------------------
 
     def lookup(self, document: Document, name: str) -> tuple[Document, DeclarationSite] | None:
-        """Find a declaration by its name in a file: `alias.name`, own ones, those of libraries."""
+        """Find a declaration by plain or qualified name, in the file first and then its
+        libraries.
+        """
         alias, dot, inner = name.partition(".")
         if not dot and name in document.symbols:
             return document, document.symbols[name]
@@ -175,7 +177,7 @@ class Project:
         return None
 
     def declared(self, document: Document) -> Iterator[tuple[str, Document, DeclarationSite]]:
-        """Yield every declaration that can be said in a file, as it is said there."""
+        """Yield each declaration that is visible in a file, with the name that it has there."""
         for name, found in document.symbols.items():
             yield name, document, found
         for path, alias in self.used(document).items():
@@ -230,7 +232,7 @@ class Project:
     def meaning(
         self, document: Document, positioned: PositionedChunk, target: Target
     ) -> ResolvedSymbol | None:
-        """Say what a name stands for; None when nothing is known of it."""
+        """Resolve a name to its symbol, or return None if it is unknown."""
         match target:
             case Local(kind=kind, start=start):
                 local = document.local(positioned, start)
@@ -268,7 +270,7 @@ class Project:
         return None
 
     def defined_at(self, resolved: ResolvedSymbol) -> tuple[Document, int, int] | None:
-        """Return the place where what a name means is defined."""
+        """Return the document and range of a symbol's definition."""
         if not resolved.path:
             return None
         document = self.document(resolved.path)
@@ -298,14 +300,14 @@ class Project:
         )
 
     def site(self, path: str, offset: int) -> Site | None:
-        """Return the name at a place."""
+        """Return the name at an offset."""
         document = self.document(path)
         positioned = document.at(offset)
         found = positioned.chunk.names.at(offset - positioned.start)
         return Site(document, positioned, found) if found else None
 
     def sites(self, resolved: ResolvedSymbol) -> Iterator[Site]:
-        """Yield every place of the project where a name means this."""
+        """Yield every occurrence of a symbol in the project."""
         for document in self.documents_in_scope(resolved):
             for positioned, occurrence in document.occurrences():
                 same = occurrence.name == resolved.name
@@ -324,7 +326,7 @@ class Project:
     # --- values ---------------------------------------------------------------------------------
 
     def analyzer(self) -> Analyzer:
-        """Return an analyzer of the files as they are now, which has analysed nothing yet."""
+        """Return a new analyzer over the current content of the files."""
 
         def read(path: str) -> tuple[n.File, list[Diagnostic]]:
             return self.document(path).tree(), []
@@ -333,7 +335,7 @@ class Project:
 
 
 def qualified_name(node: n.Node) -> str:
-    """Return a name as it is said: `lib.kv`."""
+    """Return a name as written, such as `lib.kv`."""
     if isinstance(node, n.Attribute) and isinstance(node.value, n.Name):
         return f"{node.value.id}.{node.name}"
     return node.id if isinstance(node, n.Name) else ""

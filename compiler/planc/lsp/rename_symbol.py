@@ -1,7 +1,7 @@
-"""Rename: every place of a name, or a reason why not.
+"""Rename refactoring, which returns all occurrences of a symbol or rejects the rename.
 
-Whether the plans would still mean the same is not argued but tried: the files are changed in
-memory, and every name in them, and in the files that see them, must mean what it meant before.
+A rename is verified by applying it in memory. Every name in the affected files must then resolve to
+the same symbol as before.
 """
 
 from __future__ import annotations
@@ -23,55 +23,55 @@ _RENAMABLE_KINDS = frozenset(
 )  # fmt: skip
 _VERBS = {name for verb in VERBS.values() for name in verb.names}
 _REJECTION_REASONS = {
-    "port": "the name of a port is also said by programs and texts outside the plans",
-    "role": "the name of a role has a meaning: `leader(store)` looks for it",
-    "plant": "the name of a planted bug is what the service under test is told",
-    "cover": "the rows of a catalogue are declared outside the plans",
-    "field": "the fields of a value come from outside the plans",
-    "node": "nodes get their names from their cluster: change `as NAME` there",
+    "port": "a port name is also used by programs and strings outside the plans",
+    "role": "a role name is significant: `leader(store)` depends on it",
+    "plant": "the name of a planted bug is passed to the service under test",
+    "cover": "catalogue rows are declared outside the plans",
+    "field": "the fields of a value are defined outside the plans",
+    "node": "node names come from their cluster: change `as NAME` there",
 }
 
 
 class RenameError(Exception):
-    """The name cannot be renamed; the message says why."""
+    """The name cannot be renamed. The message gives the reason."""
 
 
 def prepare(project: Project, path: str, offset: int) -> Site:
-    """Return the name that would be renamed; raises Refused."""
+    """Return the occurrence to rename, or raise RenameError."""
     found = symbol_at(project, path, offset)
     if found is None:
-        raise RenameError("there is no name here that planc could rename")
+        raise RenameError("there is no name here that can be renamed")
     site, resolved = found
     if resolved.kind not in _RENAMABLE_KINDS:
-        what = _REJECTION_REASONS.get(
-            resolved.kind, f"a {resolved.kind} is no name that a plan declares"
-        )
+        what = _REJECTION_REASONS.get(resolved.kind, f"a {resolved.kind} is not declared in a plan")
         raise RenameError(what)
     if project.defined_at(resolved) is None:
-        raise RenameError(f"nothing declares `{resolved.name}`")
+        raise RenameError(f"`{resolved.name}` is not declared")
     if resolved.kind == "operation":
         _check_operation(project, resolved)
     return site
 
 
 def _check_operation(project: Project, resolved: ResolvedSymbol, to: str = "") -> None:
-    """Refuse what checkers or Python code know by its name."""
+    """Reject an operation whose name is significant to checkers or to Python code."""
     found = project.document(resolved.path).symbols.get(resolved.owner)
     client = found.declaration.node if found else None
     if isinstance(client, n.Client) and client.protocol == "python":
-        raise RenameError("the operations of this client are methods in Python")
+        raise RenameError("the operations of this client are Python methods")
     for name in (resolved.name, to):
         if name in _VERBS:
-            raise RenameError(f"`{name}` tells the checkers what the operation does")
+            raise RenameError(f"checkers infer the kind of operation from the name `{name}`")
 
 
 def rename(project: Project, path: str, offset: int, to: str) -> dict[str, list[Site]]:
-    """Return the places to change, by file; raises Refused."""
+    """Return the occurrences to change, by file, or raise RenameError."""
     site = prepare(project, path, offset)
     resolved = project.meaning(site.document, site.positioned, site.occurrence.target)
     assert resolved is not None
     if not _NAME.fullmatch(to):
-        raise RenameError(f"`{to}` is no name: letters, digits and _, and a letter first")
+        raise RenameError(
+            f"`{to}` is not a valid name: use letters, digits and _, and do not start with a digit"
+        )
     if to == resolved.name:
         return {}
     if resolved.kind == "operation":
@@ -89,7 +89,7 @@ def rename(project: Project, path: str, offset: int, to: str) -> dict[str, list[
 
 
 def _check_unread(project: Project, resolved: ResolvedSymbol) -> None:
-    """Refuse where the name may stand in lines that could not be read."""
+    """Reject the rename if the name may occur in lines that could not be parsed."""
     word = re.compile(rf"\b{re.escape(resolved.name)}\b")
     for document in project.documents_in_scope(resolved):
         for positioned in document.positioned:
@@ -98,14 +98,14 @@ def _check_unread(project: Project, resolved: ResolvedSymbol) -> None:
                 if word.search(stretch):
                     line = document.source.line_and_column(positioned.start + each.span.start)[0]
                     raise RenameError(
-                        f"`{document.path}` has a mistake in line {line}: mend it first"
+                        f"`{document.path}` has a syntax error in line {line}: fix it first"
                     )
 
 
 def _try(
     project: Project, resolved: ResolvedSymbol, files: Mapping[str, list[Site]], to: str
 ) -> None:
-    """Change the files in memory; refuse when any name would mean something else."""
+    """Apply the rename in memory, and reject it if any name would resolve differently."""
     views = project.documents_in_scope(resolved)
     before = {document.path: _meanings(project, document) for document in views}
     tried = Project(project.root)
@@ -120,32 +120,35 @@ def _try(
         wanted = [_renamed(each, mine, to) for each in old]
         found = new
         if len(found) != len(wanted) or _broken(document) > _broken(project.document(path)):
-            raise RenameError(f"`{to}` cannot be said everywhere in `{path}`")
+            raise RenameError(f"`{to}` is not valid in every position in `{path}`")
         for index, (was, now) in enumerate(zip(wanted, found, strict=True)):
             if was != now:
                 raise RenameError(_clash(tried, document, index))
 
 
 def _check_unique(project: Project, resolved: ResolvedSymbol, to: str) -> None:
-    """Refuse a name that another declaration already has where this one can be said."""
+    """Reject a new name that is already declared in a file where the symbol is visible."""
     if resolved.owner or not resolved.path or resolved.kind == "alias":
         return
     for document in project.documents_in_scope(resolved):
         taken = project.lookup(document, to)
         if taken is not None:
             kind = taken[1].declaration.kind
-            raise RenameError(f"in `{document.path}` the name `{to}` is already that of a {kind}")
+            raise RenameError(f"in `{document.path}`, `{to}` is already the name of a {kind}")
 
 
 def _clash(tried: Project, document: Document, index: int) -> str:
     positioned, occurrence = list(document.occurrences())[index]
     line = document.source.line_and_column(positioned.start + occurrence.start)[0]
     name = occurrence.name
-    return f"`{document.path}`: with this, `{name}` in line {line} would mean something else"
+    return (
+        f"`{document.path}`: after the rename, `{name}` in line {line} would refer to "
+        "something else"
+    )
 
 
 def _meanings(project: Project, document: Document) -> list[ResolvedSymbol | None]:
-    """Return what every name of a file means, in order."""
+    """Resolve every name of a file, in order."""
     return [
         _without_offset(project.meaning(document, positioned, each.target), document)
         for positioned, each in document.occurrences()
@@ -153,7 +156,7 @@ def _meanings(project: Project, document: Document) -> list[ResolvedSymbol | Non
 
 
 def _without_offset(resolved: ResolvedSymbol | None, document: Document) -> ResolvedSymbol | None:
-    """Know a local name by its number among those of its piece: the places move."""
+    """Identify a local name by its index in its chunk, because a rename shifts offsets."""
     if resolved is None or ":" not in resolved.owner:
         return resolved
     index, start = map(int, resolved.owner.split(":"))
@@ -164,7 +167,7 @@ def _without_offset(resolved: ResolvedSymbol | None, document: Document) -> Reso
 def _renamed(
     each: ResolvedSymbol | None, resolved: ResolvedSymbol, to: str
 ) -> ResolvedSymbol | None:
-    """Return what a name must mean afterwards."""
+    """Return the symbol that a name must resolve to after the rename."""
     if each is None:
         return None
     is_owner = not resolved.owner and each.path == resolved.path and each.owner == resolved.name

@@ -1,7 +1,7 @@
-"""Semantic tokens told as what has changed since they were told last.
+"""Delta encoding of semantic tokens.
 
-A keystroke moves one line: of thousands of tokens, each told relative to the one before, all but a
-few numbers stay. What lies between the first number that differs and the last is one edit.
+Each token is encoded relative to the previous one, so a keystroke changes only a few of thousands
+of numbers. The delta is one edit that spans the first to the last difference.
 """
 
 from __future__ import annotations
@@ -12,14 +12,14 @@ from lsprotocol import types as lsp
 
 
 class TokenCache:
-    """The tokens that the editor has of each file, under the name they were given."""
+    """The tokens last sent for each file, with their result ID."""
 
     def __init__(self) -> None:
         self._numbers = count(1)
         self._sent: dict[str, tuple[str, list[int]]] = {}
 
     def all(self, uri: str, data: list[int]) -> lsp.SemanticTokens:
-        """Return the tokens of a file whole, to be told changes of."""
+        """Return all tokens of a file, and remember them for later deltas."""
         name = str(next(self._numbers))
         self._sent[uri] = (name, data)
         return lsp.SemanticTokens(data, result_id=name)
@@ -27,7 +27,9 @@ class TokenCache:
     def since(
         self, uri: str, former: str, data: list[int]
     ) -> lsp.SemanticTokens | lsp.SemanticTokensDelta:
-        """Return what has changed since `former`; all of it when that is not what was told last."""
+        """Return the delta from the result `former`, or all tokens if that is not the last
+        result.
+        """
         name, known = self._sent.get(uri, ("", []))
         whole = self.all(uri, data)
         if name != former or whole.result_id is None:
@@ -46,6 +48,6 @@ def _edit(old: list[int], new: list[int]) -> lsp.SemanticTokensEdit:
 
 
 def _common(a: list[int], b: list[int]) -> int:
-    """Return how many numbers are the same at the beginning."""
+    """Return the length of the common prefix."""
     pairs = enumerate(zip(a, b, strict=False))
     return next((i for i, (x, y) in pairs if x != y), min(len(a), len(b)))

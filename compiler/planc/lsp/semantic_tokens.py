@@ -1,7 +1,7 @@
-"""Semantic tokens: what a grammar of patterns cannot know.
+"""Semantic tokens, which refine the editor's pattern-based highlighting.
 
-Words of the language are keywords only where the parser took them for such, and a name is coloured
-by what it stands for.
+A word is a keyword only where the parser treated it as one, and a name is classified by what it
+refers to.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ SemanticToken = tuple[int, int, int, int]
 
 
 def tokens(project: Project, document: Document, start: int, end: int) -> Iterator[SemanticToken]:
-    """Yield the tokens of a stretch of a file, in order."""
+    """Yield the tokens in a range of a file, in order."""
     for positioned in document.positioned:
         if positioned.end < start or positioned.start > end:
             continue
@@ -67,7 +67,7 @@ def tokens(project: Project, document: Document, start: int, end: int) -> Iterat
 
 
 def encode_tokens(positions: PositionMap, found: Iterator[SemanticToken]) -> list[int]:
-    """Return tokens as the protocol wants them: each relative to the one before."""
+    """Encode tokens in the LSP format, in which each is relative to the previous one."""
     data: list[int] = []
     before_line = before_column = 0
     source, encoding = positions.source, positions.encoding

@@ -1,7 +1,7 @@
-"""The server: every question of the protocol that planc answers, one short handler each.
+"""LSP request handlers.
 
-A handler that fails answers with nothing, and says why on stderr: an editor must not lose its
-session because of one odd file.
+A handler that raises logs the exception to stderr and returns null, so that one unusual file cannot
+end the editor's session.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from pygls.exceptions import JsonRpcException, JsonRpcInvalidParams
 from pygls.lsp.server import LanguageServer
 from pygls.uris import to_fs_path
 
-from planc.lsp import semantic_tokens as highlighting
+from planc.lsp import semantic_tokens
 from planc.lsp.code_actions import FIX_ALL, Actions
 from planc.lsp.completion import complete
 from planc.lsp.document import Document
@@ -38,7 +38,9 @@ log = logging.getLogger("planc.lsp")
 
 
 class Server(LanguageServer):
-    """A language server for plans; `session` holds all that changes, `told` its colours."""
+    """The language server. `session` holds its state, and `token_cache` the sent semantic
+    tokens.
+    """
 
     def __init__(self, version: str) -> None:
         super().__init__("planc", version)
@@ -60,7 +62,7 @@ class Server(LanguageServer):
         )
 
     def can(self, *words: str) -> bool:
-        """Say whether the client has an ability, given by the path of its attributes."""
+        """Return whether the client has the capability at this attribute path."""
         found: Any = self.client_capabilities
         for word in words:
             found = getattr(found, word, None)
@@ -68,7 +70,7 @@ class Server(LanguageServer):
 
 
 def log_exceptions(handler: Handler) -> Handler:
-    """Make a handler answer with nothing where it would fail."""
+    """Wrap a handler so that an exception is logged and the response is null."""
 
     @functools.wraps(handler)
     def guarded(*arguments: Any) -> Any:
@@ -77,14 +79,14 @@ def log_exceptions(handler: Handler) -> Handler:
         except JsonRpcException:
             raise
         except Exception:
-            log.exception("no answer to %s", handler.__name__)
+            log.exception("the handler %s failed", handler.__name__)
             return None
 
     return guarded  # type: ignore[return-value]
 
 
 def make(version: str) -> Server:
-    """Return a server with all its handlers."""
+    """Create a server with all handlers registered."""
     server = Server(version)
     for method, options, handler in _HANDLERS:
         server.feature(method, options)(log_exceptions(handler))
@@ -102,7 +104,7 @@ def handles(method: str, options: Any = None) -> Callable[[Handler], Handler]:
     return add
 
 
-# --- the session --------------------------------------------------------------------------------
+# --- session ---
 
 
 @handles(lsp.INITIALIZED)
@@ -148,7 +150,7 @@ def files_changed(server: Server, params: lsp.DidChangeWatchedFilesParams) -> No
     server.session.files_changed()
 
 
-# --- writing ------------------------------------------------------------------------------------
+# --- editing ---
 
 
 @handles(lsp.TEXT_DOCUMENT_COMPLETION, lsp.CompletionOptions(trigger_characters=[".", '"', "{"]))
@@ -232,7 +234,7 @@ def _texts(kinds: Any) -> list[str]:
     return [str(getattr(each, "value", each)) for each in kinds]
 
 
-# --- reading ------------------------------------------------------------------------------------
+# --- navigation and display ---
 
 
 @handles(lsp.TEXT_DOCUMENT_HOVER)
@@ -332,16 +334,16 @@ def folding_range(server: Server, params: lsp.FoldingRangeParams) -> list[lsp.Fo
         first, last = positions.position(start).line, positions.position(end).line
         kind = lsp.FoldingRangeKind.Comment if is_comment else None
         if last > first:
-            # The line of a closing brace stays in sight.
+            # Keep the line with the closing brace visible.
             found.append(lsp.FoldingRange(first, last if is_comment else last - 1, kind=kind))
     return found
 
 
-_LEGEND = lsp.SemanticTokensLegend(list(highlighting.TYPES), list(highlighting.MODIFIERS))
+_LEGEND = lsp.SemanticTokensLegend(list(semantic_tokens.TYPES), list(semantic_tokens.MODIFIERS))
 
 
 @handles(lsp.TEXT_DOCUMENT_SEMANTIC_TOKENS_FULL, _LEGEND)
-def semantic_tokens(server: Server, params: lsp.SemanticTokensParams) -> lsp.SemanticTokens:
+def semantic_tokens_full(server: Server, params: lsp.SemanticTokensParams) -> lsp.SemanticTokens:
     uri = params.text_document.uri
     return server.token_cache.all(uri, _all_tokens(server, uri))
 
@@ -356,8 +358,8 @@ def semantic_tokens_delta(
 
 def _all_tokens(server: Server, uri: str) -> list[int]:
     project, document, positions = server.file(uri)
-    return highlighting.encode_tokens(
-        positions, highlighting.tokens(project, document, 0, len(document.source.text))
+    return semantic_tokens.encode_tokens(
+        positions, semantic_tokens.tokens(project, document, 0, len(document.source.text))
     )
 
 
@@ -367,8 +369,8 @@ def semantic_tokens_range(
 ) -> lsp.SemanticTokens:
     project, document, positions = server.file(params.text_document.uri)
     start, end = positions.offset(params.range.start), positions.offset(params.range.end)
-    found = highlighting.tokens(project, document, start, end)
-    return lsp.SemanticTokens(highlighting.encode_tokens(positions, found))
+    found = semantic_tokens.tokens(project, document, start, end)
+    return lsp.SemanticTokens(semantic_tokens.encode_tokens(positions, found))
 
 
 @handles(lsp.TEXT_DOCUMENT_INLAY_HINT)

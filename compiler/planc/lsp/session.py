@@ -1,4 +1,4 @@
-"""One editor's session: its projects, its open files, and what was last found wrong with them."""
+"""State of an editor session: its projects, open files and published diagnostics."""
 
 from __future__ import annotations
 
@@ -22,12 +22,12 @@ from planc.lsp.project import Project
 
 Publish = Callable[[lsp.PublishDiagnosticsParams], None]
 DELAY = 0.15
-"""Seconds of silence after which what was typed is checked."""
+"""The debounce delay in seconds between the last edit and a check."""
 log = logging.getLogger("planc.lsp")
 
 
 class Session:
-    """Knows every file by its URI; `publish` sends diagnostics to the editor."""
+    """Tracks files by URI. `publish` sends diagnostics to the editor."""
 
     def __init__(self, publish: Publish) -> None:
         self.publish = publish
@@ -39,14 +39,14 @@ class Session:
         self.waiting: dict[str, asyncio.TimerHandle] = {}
         self.running: set[asyncio.Task[None]] = set()
         self.found: dict[str, list[Diagnostic]] = {}
-        """By URI, of the text that the editor shows now."""
+        """The diagnostics for the current text of each URI."""
         self.shown: dict[str, set[str]] = {}
-        """By root, the files whose diagnostics the editor shows."""
+        """The paths that have published diagnostics, by project root."""
 
     # --- files ----------------------------------------------------------------------------------
 
     def locate(self, uri: str) -> tuple[Project, str]:
-        """Return the project of a file and its path there; any URI has one."""
+        """Return the project of a URI and the path within it. This succeeds for any URI."""
         file = to_fs_path(uri) if urlsplit(uri).scheme == "file" else None
         if not file:
             name = os.path.basename(unquote(urlsplit(uri).path)) or "untitled"
@@ -64,7 +64,7 @@ class Session:
         return self.folder if file.startswith(inside) and not is_marked else root
 
     def uri(self, project: Project, path: str) -> str:
-        """Return a file's URI, as the editor spelt it where it has the file open."""
+        """Return a file's URI, in the editor's spelling if the file is open."""
         for uri, buffer in self.buffers.items():
             if buffer.project is project and buffer.path == path:
                 return uri
@@ -73,7 +73,7 @@ class Session:
     def positions(self, project: Project, path: str) -> PositionMap:
         return PositionMap(project.document(path).source, self.encoding)
 
-    # --- what the editor does -------------------------------------------------------------------
+    # --- editor notifications ---
 
     def open(self, uri: str, text: str, version: int) -> None:
         project, path = self.locate(uri)
@@ -86,7 +86,7 @@ class Session:
     ) -> None:
         buffer = self.buffers.get(uri)
         if buffer is None:
-            log.warning("a change of a file that is not open: %s", uri)
+            log.warning("received a change for a file that is not open: %s", uri)
             return
         for each in changes:
             buffer.change(each)
@@ -104,14 +104,14 @@ class Session:
             self.check_soon(buffer.project)
 
     def files_changed(self) -> None:
-        """Look again at everything: somebody else wrote files."""
+        """Check all projects again after files changed on disk."""
         for project in self.projects.values():
             self.check_soon(project)
 
-    # --- what is wrong --------------------------------------------------------------------------
+    # --- diagnostics ---
 
     def check_soon(self, project: Project) -> None:
-        """Check a project when nothing has been typed for a moment."""
+        """Schedule a check of a project after the debounce delay."""
         if handle := self.waiting.pop(project.root, None):
             handle.cancel()
         loop = asyncio.get_running_loop()
@@ -138,7 +138,7 @@ class Session:
     def _publish_result(
         self, project: Project, findings: CheckResult, versions: dict[str, int]
     ) -> None:
-        """Publish what was found, but not about a text that has changed since."""
+        """Publish diagnostics, except for files that were edited during the check."""
         open_now = {each.path: (uri, each) for uri, each in self.buffers.items()
                     if each.project is project}  # fmt: skip
 
@@ -160,7 +160,7 @@ class Session:
         self.shown[project.root] = {path for path in reported if findings.found.get(path)}
 
     def end(self) -> None:
-        """Stop all that goes on beside the answers."""
+        """Cancel all background work."""
         for handle in self.waiting.values():
             handle.cancel()
         for task in self.running:

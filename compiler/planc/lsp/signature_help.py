@@ -1,4 +1,4 @@
-"""Signature help: the parameters of the function, operation or fault that is being called."""
+"""Signature help for calls of functions, operations and declared faults."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ class Signature:
 
 
 def signature(project: Project, document: Document, offset: int) -> Signature | None:
-    """Return the signature of the innermost call around a place."""
+    """Return the signature of the innermost call around an offset."""
     positioned = document.at(offset)
     cursor = cursor_at(positioned.chunk.text, offset - positioned.start)
     if cursor is None or cursor.text is not None:

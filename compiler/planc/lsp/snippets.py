@@ -1,4 +1,4 @@
-"""Statements and declarations as they are first written, with places to fill in."""
+"""Completion snippets for statements, expectations and declarations."""
 
 from __future__ import annotations
 
@@ -77,9 +77,9 @@ _PLACE = re.compile(r"\{\{|\}\}|\{([^{}]*)\}")
 
 
 def render_snippet(pattern: str, *, snippets: bool) -> str:
-    """Return a pattern as an editor's snippet, or as plain text for editors without snippets.
+    """Render a pattern as an LSP snippet, or as plain text for editors without snippets.
 
-    `{word}` is a place to fill in, `{{` a brace.
+    `{word}` is a placeholder, and `{{` is a literal brace.
     """
     number = 0
 
@@ -99,7 +99,7 @@ def render_snippet(pattern: str, *, snippets: bool) -> str:
 
 @cache
 def fault_patterns() -> dict[str, tuple[str, str]]:
-    """Return (form, pattern) of every fault of the list, by its kind."""
+    """Return the label and snippet pattern of each built-in fault, by kind."""
     found = {}
     for kind, fault in FAULTS.items():
         words = [word for word in fault.form.split() if word not in ("[from", "T]")]

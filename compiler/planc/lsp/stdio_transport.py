@@ -1,7 +1,8 @@
-"""The server's life: it speaks over standard input and output until the editor ends the session.
+"""Main loop of the language server over standard input and output.
 
-pygls reads its input in a thread, three steps for each message; where the system can tell that
-input has come, none is needed, and a keystroke and the questions after it are read at once.
+pygls normally reads input in a thread, with three handoffs per message. If the event loop can poll
+the input, this module reads it directly, so a keystroke and its follow-up requests are read
+together.
 """
 
 from __future__ import annotations
@@ -19,17 +20,17 @@ from pygls.io_ import StdinAsyncReader, StdoutWriter, run_async
 from planc.lsp.server import Server, make
 
 EXIT_WITHOUT_SHUTDOWN = 1
-"""The status of a server whose editor went away, or ended it without `shutdown`."""
+"""The exit status if the editor disconnects or sends `exit` without `shutdown`."""
 _LONGEST_HEADER = 64 * 1024
 log = logging.getLogger("planc.lsp")
 
 
 def serve(version: str) -> int:
-    """Serve on standard input and output; return the exit status that the protocol asks for."""
+    """Serve on standard input and output. Return the exit status that LSP specifies."""
     logging.basicConfig(stream=sys.stderr, level=logging.WARNING, format="planc: %(message)s")
-    # It warns of every answer that came before it was cancelled.
+    # pygls warns whenever a request is cancelled after its response was sent.
     logging.getLogger("pygls").setLevel(logging.ERROR)
-    # What anything prints must not come between the answers.
+    # Redirect stdout so that stray output cannot corrupt the responses.
     output = os.fdopen(os.dup(1), "wb")
     os.dup2(2, 1)
     try:
@@ -37,7 +38,7 @@ def serve(version: str) -> int:
     except SystemExit as end:
         return int(end.code or 0)
     except (BrokenPipeError, IncompleteReadError, KeyboardInterrupt):
-        log.warning("the editor is gone")
+        log.warning("the editor disconnected")
     return EXIT_WITHOUT_SHUTDOWN
 
 
@@ -55,7 +56,7 @@ async def _serve(server: Server, source: BinaryIO, output: BinaryIO) -> None:
 
 
 async def _reader(source: BinaryIO, output: BinaryIO, server: Server) -> Any:
-    """Return what reads the input; a thread does where the system has no better way."""
+    """Return an input reader. Fall back to a thread if the input cannot be polled."""
     loop = asyncio.get_running_loop()
     if not _is_same_file(source, output):
         reader = StreamReader(_LONGEST_HEADER)
@@ -63,10 +64,12 @@ async def _reader(source: BinaryIO, output: BinaryIO, server: Server) -> Any:
             await loop.connect_read_pipe(lambda: StreamReaderProtocol(reader), source)
             return reader
         except (NotImplementedError, OSError, ValueError):
-            log.debug("input that cannot be waited for is read by a thread")
+            log.debug("the input cannot be polled, so a thread reads it")
     return StdinAsyncReader(source, server.thread_pool)
 
 
 def _is_same_file(source: BinaryIO, output: BinaryIO) -> bool:
-    """Say whether both are one socket or terminal: what waits for input would not wait to write."""
+    """Return whether both are one socket or terminal, whose writes would become non-blocking
+    too.
+    """
     return os.path.sameopenfile(source.fileno(), output.fileno())

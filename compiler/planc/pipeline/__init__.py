@@ -1,9 +1,9 @@
-"""The compiler as one call: from paths of plans to modules, diagnostics, and an index.
+"""Compiler pipeline: from plan paths to modules, diagnostics and a scenario index.
 
-    find the plans -> unchanged? then what is kept -> read, parse, analyse, emit -> keep it
+    find plans -> use the cache if unchanged -> otherwise parse, analyse, emit -> cache
 
-Verbs, pytest's collector and the language server go through `check` and `compile`; nobody else
-joins the phases. Nothing heavy is imported while nothing has changed.
+Commands and the pytest collector call `check` and `compile` instead of combining the phases
+themselves. No expensive module is imported if no plan has changed.
 """
 
 from planc.pipeline.compiler import check, compile, models

@@ -1,4 +1,4 @@
-"""`planc check --on BACKEND`: everything that is known to keep a scenario from running there."""
+"""Checks of `planc check --on BACKEND`, which predict why a scenario cannot run there."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def check_backends(
     on: Sequence[str],
     machine: HostProbe | None,
 ) -> list[Diagnostic]:
-    """Report what the backends cannot do; with a `machine`, also what is missing on this one."""
+    """Report what the backends do not support and, with `machine`, what this host lacks."""
     found = check_capabilities(results, on, machine)
     refused = {each.label for each in found}
     build = Build(Inputs(root), None, config)
@@ -45,7 +45,7 @@ def check_backends(
             found += strict.all()
             prerequisites = Prerequisites(Path(root), config, plan, backend)
             for scenario in selected:
-                # What a scenario would need is of no interest once the backend cannot run it.
+                # Prerequisites are irrelevant if the backend cannot run the scenario at all.
                 if f'needed by "{scenario.name}"' not in refused:
                     unsupported = prerequisites.unsupported(scenario)
                     found += unsupported or (prerequisites.missing(scenario) if machine else ())

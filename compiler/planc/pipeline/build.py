@@ -1,4 +1,4 @@
-"""Read, parse, analyse and emit plans that have changed."""
+"""Build of changed plans: reading, parsing, analysis and code generation."""
 
 from __future__ import annotations
 
@@ -21,14 +21,14 @@ from planc.syntax.nodes import File
 
 
 class Build:
-    """One run of the compiler: every file is read, parsed and analysed once."""
+    """One compiler invocation, in which each file is read, parsed and analysed once."""
 
     def __init__(
         self, inputs: Inputs, plan_cache: Cache | None, config: Config | None = None
     ) -> None:
         self.inputs = inputs
         self.config = config or Config()
-        """What decides where modules lie; of no account where none are wanted."""
+        """Determines the module paths. It is unused if no modules are generated."""
         self.plan_cache = plan_cache
         self.project = Project(Path(inputs.root), self.read)
         self.analyzer = Analyzer(self.project)
@@ -37,7 +37,9 @@ class Build:
         return parse(self.source(path))
 
     def source(self, path: str) -> SourceFile:
-        """Make a source of the bytes that were hashed; say why when there are none."""
+        """Decode the bytes that were hashed. If they are missing or too large, `load` reports
+        it.
+        """
         data = self.inputs.data(path)
         if data is None or len(data) > MAX_BYTES:
             return load(Path(self.inputs.root, path), Path(self.inputs.root))
@@ -46,7 +48,7 @@ class Build:
     # --- one plan -------------------------------------------------------------------------------
 
     def plan(self, path: str, *, modules: bool) -> Entry:
-        """Build one plan or library and keep what came of it."""
+        """Build one plan or library and cache the result."""
         plan = self.analyzer.plan(path) or library(self.analyzer, path)
         file = self.project.load(path)
         reach = [path, *(each.path for each in file.reach())]
@@ -72,13 +74,13 @@ class Build:
         )
         if self.plan_cache is not None and not failed:
             tried = {place for each in file.reach() for place in each.tried}
-            # Where modules lie, seen from each other, follows from the configuration.
+            # The configuration is an input, because it determines the modules' relative paths.
             files = sorted({*reach, *tried, *CONFIGS})
             self.plan_cache.put(path, files, value, state=state)
         return FreshEntry(value, state)
 
     def finished(self, plan: Plan | Library, modules: bool) -> dict[str, object]:
-        """Return the module, if it is wanted, and the index of a plan without errors."""
+        """Return the index of a valid plan, and its module if `modules` is true."""
         if isinstance(plan, Library):
             return {"module": self.library_module(plan)} if modules else {}
         from planc.pipeline.scenario_index import index
@@ -99,12 +101,12 @@ class Build:
         return emit_library(library, partial(self.place, own))
 
     def place(self, module: str, library: str) -> str:
-        """Return where the module of a library lies, seen from another module."""
+        """Return the path of a library's module relative to another module."""
         found = output_path(self.config, library, library=True)
         return posixpath.relpath(found, posixpath.dirname(module))
 
     def model(self, path: str) -> Plan | None:
-        """Return the resolved plan, if it is a plan and nothing is wrong with it."""
+        """Return the model of a plan, or None for a library or a plan with errors."""
         plan = self.analyzer.plan(path)
         reach = {each.path for each in self.project.load(path).reach()}
         wrong = (
@@ -115,7 +117,7 @@ class Build:
 
 
 class FreshEntry(Entry):
-    """What was just made, which needs no decoding."""
+    """A newly built entry, which needs no decoding."""
 
     def __init__(self, value: dict[str, object], state: str) -> None:
         super().__init__(state, "")

@@ -1,4 +1,4 @@
-"""Diagnostics and models in the form in which the cache keeps them."""
+"""JSON encoding of diagnostics for the compilation cache."""
 
 from __future__ import annotations
 

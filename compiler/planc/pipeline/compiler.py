@@ -1,4 +1,4 @@
-"""The compiler on one page."""
+"""Entry points of the compiler: `check`, `compile` and `models`."""
 
 from __future__ import annotations
 
@@ -30,11 +30,11 @@ def check(
     machine: HostProbe | None = None,
     cache: bool = True,
 ) -> Result:
-    """Say what is wrong with plans; `on` names backends that must be able to run them.
+    """Check plans for errors. `on` lists backends that must be able to run them.
 
-    With a `machine`, they must be able to do so on that one.
-    `paths` are plans or folders of plans, relative to the current folder; none means all plans of
-    the project. Raises ConfigError for a planc.yaml that cannot be used.
+    With `machine`, the backends must also be able to run them on that host. `paths` are plans or
+    directories relative to the current directory, and default to all plans of the project. Raise
+    ConfigError if planc.yaml is invalid.
     """
     return _results(paths, root, on, cache, modules=False, machine=machine)
 
@@ -46,7 +46,7 @@ def compile(
     on: Sequence[str] = (),
     cache: bool = True,
 ) -> Result:
-    """Check plans and generate their modules, in memory: `write` puts them where they belong."""
+    """Check plans and generate their modules in memory. `write` saves them."""
     return _results(paths, root, on, cache, modules=True)
 
 
@@ -92,7 +92,7 @@ def _start(inputs: Inputs, plan_cache: Cache | None, config: Config) -> Build:
 
 
 def _clashes(results: list[PlanResult]) -> Iterable[Diagnostic]:
-    """Two plans must not become one module."""
+    """Report plans that compile to the same module."""
     outputs = [result.output for result in results]
     if len(set(outputs)) == len(outputs):
         return []
@@ -104,10 +104,7 @@ def _clashes(results: list[PlanResult]) -> Iterable[Diagnostic]:
 def models(
     paths: Paths = (), *, root: str | os.PathLike[str] | None = None
 ) -> tuple[dict[str, Plan], Diagnostics]:
-    """Resolve plans for those who read the model itself: lint, diff, diagrams, the editor.
-
-    Only plans without errors are in the result; all that was found is beside it.
-    """
+    """Return the models of the valid plans, and the diagnostics of all plans."""
     from planc.diagnostics import Diagnostics
 
     paths = list(paths)

@@ -1,7 +1,7 @@
-"""Two versions of a project, resolved for comparison; what is the same on both is left out.
+"""Snapshots of two versions of a project for `planc diff`, without the unchanged plans.
 
-Of a thousand plans most are as they were. A plan whose file is the same on both sides, with every
-file that it may use, cannot have changed its meaning: it is not even parsed.
+A plan whose file and possible dependencies are identical in both versions cannot have changed its
+meaning, so it is not parsed.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ from planc.source import SourceFile, Span
 from planc.syntax import nodes as n
 
 Progress = Callable[[int, int], None]
-"""Told how many of how many plans are read."""
+"""A callback that receives the number of plans read and the total."""
 
 _USE = re.compile(rb"""\buse\b[^"\n]*"([^"\n]*)\"""")
 
@@ -46,10 +46,10 @@ def snapshots(
     *,
     files: tuple[Sequence[str], Sequence[str]] | None = None,
 ) -> tuple[Snapshot, Snapshot]:
-    """Resolve the plans of two projects as far as they differ.
+    """Resolve the plans that differ between two projects.
 
-    `files` are the plans of each, relative to its root; without it they are what planc.yaml says.
-    Raises ConfigError for a planc.yaml that cannot be used.
+    `files` lists the plans of each project relative to its root, and defaults to those that
+    planc.yaml selects. Raise ConfigError if planc.yaml is invalid.
     """
     sides = [Inputs(old_root), Inputs(new_root)]
     plans = list(files) if files else [_plans(each.root) for each in sides]
@@ -64,7 +64,7 @@ def snapshots(
 
 
 def _with_code(old: Snapshot, new: Snapshot, sides: Sequence[Inputs]) -> tuple[Snapshot, Snapshot]:
-    """Add the Python that the plans name, and what of the project it imports."""
+    """Add the Python code that the plans name, and the project modules that it imports."""
     named = {place for side in (old, new) for plan in side.plans.values()
              for place, _ in code_references(plan)}  # fmt: skip
     before, after = hash_references((sides[0], sides[1]), named)
@@ -72,7 +72,7 @@ def _with_code(old: Snapshot, new: Snapshot, sides: Sequence[Inputs]) -> tuple[S
 
 
 def snapshot(root: str, paths: Iterable[str]) -> Snapshot:
-    """Resolve the plans at some paths relative to the root, with the text of all they use."""
+    """Resolve the plans at `paths`, relative to the root, with the sources of their libraries."""
     return _snapshot(Inputs(root), paths, lambda done: None)
 
 
@@ -84,12 +84,12 @@ def _plans(root: str) -> list[str]:
 
 
 def _with_settings(found: Snapshot, root: str) -> Snapshot:
-    """Add what planc.yaml says that is no plan's business, but a reviewer's."""
+    """Add the settings of planc.yaml that a reviewer should see."""
     return replace(found, removed=_removed(root), settings=settings_of(root))
 
 
 def settings_of(root: str) -> Settings:
-    """Return planc.yaml and its catalogue as they are compared."""
+    """Return planc.yaml and its catalogue in comparable form."""
     from planc.config.flatten import flatten_config
 
     flat = flatten_config(root)
@@ -130,7 +130,7 @@ def _snapshot(inputs: Inputs, paths: Iterable[str], progress: Callable[[int], No
 
 
 class _Sources(Mapping[str, SourceFile]):
-    """The files that were read, decoded again when somebody wants to see them."""
+    """The files that were read, decoded again on demand."""
 
     def __init__(self, build: Build) -> None:
         self.build = build
@@ -150,14 +150,14 @@ class _Sources(Mapping[str, SourceFile]):
         return len(self.build.project.files)
 
 
-# --- what is worth reading ----------------------------------------------------------------------
+# --- change detection ---
 
 
 def _changed(
     old: Inputs, new: Inputs, old_plans: Sequence[str], new_plans: Sequence[str]
 ) -> tuple[list[str], list[str]]:
-    """Return the plans of both sides that are not the same, byte for byte, with all they use."""
-    both = {*old_plans} & {*new_plans}  # A file that is no plan any more may still be there.
+    """Return, for each version, the plans whose bytes or dependencies differ."""
+    both = {*old_plans} & {*new_plans}  # A file can still exist although it is no longer a plan.
     shared = {path for path in both if old.hash(path) == new.hash(path) != "-"}
     names = {PurePosixPath(path).name for path in {*old_plans, *new_plans} - shared}
     other_code = _with_other_code(old, new, _reached(new, shared))
@@ -170,7 +170,7 @@ def _changed(
 
 
 def _reached(inputs: Inputs, paths: Iterable[str]) -> set[str]:
-    """Return plans and the libraries that they may use, by their paths."""
+    """Return the paths of the plans and of the libraries that they may use."""
     found = set(paths)
     waiting = list(found)
     while waiting:
@@ -186,7 +186,7 @@ def _reached(inputs: Inputs, paths: Iterable[str]) -> set[str]:
 
 
 def _with_other_code(old: Inputs, new: Inputs, paths: Iterable[str]) -> set[str]:
-    """Return the plans and libraries that name Python which has changed."""
+    """Return the plans and libraries that name changed Python code."""
     same: dict[CodeReference, bool] = {}
     found = set()
     for path in paths:
@@ -199,9 +199,10 @@ def _with_other_code(old: Inputs, new: Inputs, paths: Iterable[str]) -> set[str]
 
 
 def _users(inputs: Inputs, paths: Iterable[str], changed: set[str]) -> set[str]:
-    """Return the files that may use a changed one, directly or not: rather too many than too few.
+    """Return a superset of the files that use a changed file, directly or indirectly.
 
-    A file is looked for by its name alone; one that lies outside the plans may have changed, too.
+    Libraries are matched by file name only. A library outside the plan list is assumed to have
+    changed.
     """
     uses = {path: _used(inputs.data(path) or b"") for path in paths}
     known = {PurePosixPath(path).name for path in uses} | changed
@@ -220,7 +221,7 @@ def _users(inputs: Inputs, paths: Iterable[str], changed: set[str]) -> set[str]:
 
 
 def _used(data: bytes) -> set[str] | None:
-    """Return the names of the files after `use`; None when they cannot be told."""
+    """Return the file names after `use`, or None if they contain escapes or interpolations."""
     found = _USE.findall(data)
     if any(b"\\" in each or b"{" in each for each in found):
         return None

@@ -1,4 +1,4 @@
-"""What to tell of modules that are not what the plans say, each with the command that mends it."""
+"""Diagnostics for missing, stale and orphaned modules, each with the command that fixes it."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from planc.pipeline.result import Result
 
 
 def drift_diagnostics(result: Result, drifts: Iterable[Drift]) -> list[Diagnostic]:
-    """Return a diagnostic for each drift; its command works from the current folder."""
+    """Return a diagnostic for each drift. Its command works from the current directory."""
     return [_diagnostic(result, each) for each in drifts]
 
 
@@ -28,7 +28,7 @@ def _diagnostic(result: Result, drift: Drift) -> Diagnostic:
         )
     if drift.kind == "orphaned":
         plan = os.path.join(result.root, drift.plan)
-        why = "is not compiled to it any more" if os.path.exists(plan) else "is gone"
+        why = "no longer compiles to it" if os.path.exists(plan) else "no longer exists"
         return Diagnostic(
             code_of("orphaned-module"),
             f"`{drift.path}` is orphaned: `{drift.plan}` {why}",
@@ -39,14 +39,14 @@ def _diagnostic(result: Result, drift: Drift) -> Diagnostic:
         return not_generated(drift.path, drift.plan)
     return Diagnostic(
         code_of("stale-module"),
-        f"`{drift.path}` is stale: it is not what `{drift.plan}` says",
+        f"`{drift.path}` is stale: it does not match `{drift.plan}`",
         whole_file(drift.path),
-        help=f"`{_command(result, drift.plan)}` writes it anew; --diff shows the difference",
+        help=f"`{_command(result, drift.plan)}` regenerates it; --diff shows the difference",
     )
 
 
 def _command(result: Result, plan: str = "") -> str:
-    """Return the call of planc that mends a module of this plan, or whatever is orphaned."""
+    """Return the command that regenerates a plan's module, or without `plan` removes orphans."""
     here = os.getcwd()
     root = os.path.abspath(result.root)
     if not plan and os.path.commonpath([here, root]) == root:

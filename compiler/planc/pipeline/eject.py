@@ -1,7 +1,6 @@
-"""A scenario as a test of one's own, for the day when the language is not enough.
+"""Export of one scenario as a standalone pytest module, for `planc eject`.
 
-What is left of it is a pytest module like any other: it names no plan that it was generated from,
-its lines point nowhere else, and nothing that planc compiles will ever write over it.
+The module has no generated-code header and no references to its plan, so planc never overwrites it.
 """
 
 from __future__ import annotations
@@ -14,7 +13,7 @@ from planc.emit.module import emit
 
 
 def eject(plan: m.Plan, scenario: m.Scenario, path: str) -> str:
-    """Return the module of one scenario, to be put at `path` (relative to the project's root)."""
+    """Return the module for one scenario. `path` is its destination, relative to the root."""
     alone = plan.changed(
         path=path, scenarios=(scenario,), declarations=_needed(plan, scenario), allows=()
     )
@@ -23,7 +22,7 @@ def eject(plan: m.Plan, scenario: m.Scenario, path: str) -> str:
 
 
 def _needed(plan: m.Plan, scenario: m.Scenario) -> tuple[m.AnyDeclaration, ...]:
-    """Return what a scenario is made of, in the plan's order."""
+    """Return the declarations that a scenario depends on, in the plan's order."""
     keys = {*m.references(scenario), *scenario.clusters, *scenario.mocks}
     waiting = list(keys)
     declared = {each.key: each for each in plan.declarations}
@@ -36,7 +35,7 @@ def _needed(plan: m.Plan, scenario: m.Scenario) -> tuple[m.AnyDeclaration, ...]:
 
 
 def _without_comments(text: str) -> str:
-    """Take out the comments that lead back to the plan; the header keeps its two lines."""
+    """Remove the comments that refer to the plan, except for the two header lines."""
     lines = text.splitlines(keepends=True)
     for token in tokenize.generate_tokens(io.StringIO(text).readline):
         if token.type == tokenize.COMMENT and token.start[0] > 2:

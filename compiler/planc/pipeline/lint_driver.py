@@ -1,7 +1,7 @@
-"""Plans made ready for `planc lint`: resolved, with trees and texts; and what a fix makes of them.
+"""Driver for `planc lint`, which prepares the input of the rules and applies their fixes.
 
-A fix is tried in memory first. What comes out must be a plan without errors, or nothing of that
-round is kept: a file is written once, whole, when nothing more can be mended.
+Fixes are applied in memory, in rounds. A round that introduces an error is discarded. The caller
+writes each file once, after the last round.
 """
 
 from __future__ import annotations
@@ -18,13 +18,13 @@ from planc.pipeline.build import Build
 from planc.source import SourceFile
 
 MAX_FIX_ROUNDS = 20
-"""Rounds of fixes; each rests on the plan that the one before has left."""
+"""Each round of fixes lints the result of the previous round."""
 
 Progress = Callable[[int, int], None]
 
 
 class EditedInputs(Inputs):
-    """The files of a project, some of them as they would be."""
+    """A project's files, with some replaced by in-memory text."""
 
     def __init__(self, root: str, texts: Mapping[str, str]) -> None:
         super().__init__(root)
@@ -36,14 +36,14 @@ class EditedInputs(Inputs):
 @dataclass(frozen=True)
 class LintResult:
     found: Diagnostics
-    """What the rules say."""
+    """The lint findings."""
     errors: Diagnostics
-    """Of files that have mistakes, which no rule has seen."""
+    """The compile errors. Files with errors are not linted."""
     sources: Mapping[str, SourceFile]
     texts: Mapping[str, str] = field(default_factory=dict)
-    """What fixes have made of files, by path."""
+    """The fixed text of each changed file, by path."""
     fixed: int = 0
-    """How many findings are gone."""
+    """The number of findings that were fixed."""
 
 
 def lint_files(
@@ -55,7 +55,7 @@ def lint_files(
     texts: Mapping[str, str] | None = None,
     progress: Progress = lambda done, all: None,
 ) -> LintResult:
-    """Look at the files at some paths relative to the root; raises UnknownRule, RuleFailed."""
+    """Lint the files at `paths`, relative to the root. May raise UnknownRule or RuleFailed."""
     rows = None if catalogue is None else frozenset(catalogue)
     build = Build(EditedInputs(root, texts or {}), None)
     wanted = list(dict.fromkeys(paths))
@@ -87,7 +87,7 @@ def apply_fixes(
     *,
     catalogue: Iterable[str] | None = None,
 ) -> LintResult:
-    """Apply every fix, again until there is none left; nothing is written."""
+    """Apply fixes in memory until none remain."""
     paths = list(paths)
     rows = None if catalogue is None else frozenset(catalogue)
     now = lint_files(root, paths, selection, catalogue=rows)
@@ -108,7 +108,7 @@ def _broken(linted: LintResult) -> set[tuple[str, str]]:
 
 
 def _round(linted: LintResult) -> tuple[dict[str, str], int]:
-    """Return the texts after one round, and how many findings it mends."""
+    """Apply one round of fixes. Return the new texts and the number of fixed findings."""
     edits = select_edits(linted.found)
     texts = dict(linted.texts)
     for path, each in edits.items():

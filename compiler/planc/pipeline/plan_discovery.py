@@ -1,4 +1,4 @@
-"""Which plans are meant by the paths a user gives."""
+"""Discovery of plan files under the paths that a user gives."""
 
 from __future__ import annotations
 
@@ -15,16 +15,16 @@ SUFFIX = ".plan"
 _ENVIRONMENT = "pyvenv.cfg"
 _MODULES = "node_modules"
 _REPORT_FILES = {"source.plan", "summary.json"}
-"""What the folder of a scenario in a report has."""
+"""The files that identify a scenario's report directory."""
 
 
 def find_plans(
     root: str, config: Config, paths: Sequence[str | os.PathLike[str]]
 ) -> tuple[list[str], list[Diagnostic]]:
-    """Return the plans below the given paths, relative to `root`, sorted, each once.
+    """Return the sorted, unique plan paths relative to `root`, and errors for paths outside it.
 
-    A folder means every plan below it (`plans_below`). Without paths the project's folder of plans
-    is meant, or the whole project where there is none.
+    A directory selects all plans under it (see `plans_below`). The default is the project's plans
+    directory, or the whole project if that directory does not exist.
     """
     if not paths:
         folder = os.path.join(root, config.plans)
@@ -43,10 +43,10 @@ def find_plans(
 
 
 def plans_below(folder: str | os.PathLike[str]) -> Iterator[str]:
-    """Yield the plans that somebody wrote below a folder, sorted.
+    """Yield the plans under a directory, sorted.
 
-    Not those in hidden folders, in environments of Python and Node or behind links to folders, and
-    not the copies that reports keep of what was run.
+    Skip hidden directories, virtual environments, node_modules, linked directories and the copies
+    of plans in reports.
     """
     for parent, folders, files in os.walk(folder):
         if _ENVIRONMENT in files or _REPORT_FILES.issubset(files):

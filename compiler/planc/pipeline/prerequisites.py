@@ -1,7 +1,7 @@
-"""What a scenario needs in order to start on one backend: programs, modules and directories.
+"""Checks for the programs, modules and directories that a scenario needs on a backend.
 
-`planc check --on BACKEND` reports here what would otherwise be a skip or an error of the run.
-The results depend on the machine, so they are never cached.
+`planc check --on BACKEND` reports what would otherwise be a skip or an error at run time. The
+results depend on the host, so they are never cached.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from planc_vocabulary import program_lookup
 from planc_vocabulary.limits import LOCAL_NODES
 
 _VALUE = "\U000f0000"
-"""Stands for a value in a command that only the run knows."""
+"""The placeholder for a value in a command that is known only at run time."""
 
 Problem = tuple[Span, str, str]
 """A location, a message and a fix."""
@@ -44,7 +44,7 @@ class Prerequisites:
         self._python = cache(PythonReferenceChecker(root).missing)
 
     def unsupported(self, scenario: m.Scenario) -> list[Diagnostic]:
-        """Report what the backend cannot run on any machine."""
+        """Report what the backend cannot run on any host."""
         parts = self._parts(scenario)
         found = (
             self._not_simulated(parts) if self.backend == "sim" else self._not_real(scenario, parts)
@@ -52,7 +52,7 @@ class Prerequisites:
         return self._reported("backend-cannot-start", scenario, found)
 
     def missing(self, scenario: m.Scenario) -> list[Diagnostic]:
-        """Report what is not installed on this machine."""
+        """Report what is not installed on this host."""
         parts = self._parts(scenario)
         services = [part for part in parts if isinstance(part, m.Service)]
         found = [each for service in services for each in self._of_service(service)]
@@ -90,17 +90,17 @@ class Prerequisites:
                         waiting.append(used)
         return found
 
-    # --- what the backend cannot run ------------------------------------------------------------
+    # --- unsupported features ---
 
     def _not_simulated(self, parts: list[m.Part]) -> Iterator[Problem]:
         for part in parts:
             match part:
                 case m.Service(python=None, command=command) if command is not None:
                     message = f"`sim` cannot run the program of the service `{part.name}`"
-                    yield command.span, message, 'give it a `python "module:main"` form'
+                    yield command.span, message, 'give it a `python "module:main"` entry point'
                 case m.Service(command=None, setup=setup) if setup is not None:
                     message = f"`sim` cannot run the setup command of the service `{part.name}`"
-                    yield setup.span, message, "do the setup in its Python"
+                    yield setup.span, message, "move the setup into its Python code"
                 case m.Client(over="sql"):
                     message = f"`sim` cannot run the driver of the SQL client `{part.name}`"
                     yield part.span, message, "run it `--on local`"
@@ -137,7 +137,7 @@ class Prerequisites:
             return
         lacking = [need for need in service.needs if not self._is_met(need, folders)]
         for need in lacking:
-            message = f"the service `{service.name}` needs `{need.name}`, which is not here"
+            message = f"the service `{service.name}` needs `{need.name}`, which is not installed"
             yield need.span, message, " or ".join(map(_install_hint, need.sources))
         if service.tls and program_lookup.find_module("cryptography") is None:
             message = "certificates need the Python package `cryptography`"
@@ -162,21 +162,25 @@ class Prerequisites:
         cwd, user = _written(service.cwd), _written(service.user)
         settled = _VALUE not in cwd and service.setup is None
         if service.cwd and settled and not any((folder / cwd).is_dir() for folder in folders):
-            fix = "a path begins at this file, or at the project's root"
+            fix = "the path is relative to this file or to the project root"
             yield service.cwd.span, f"there is no directory `{cwd}`", fix
         switches = self.backend == "local" and service.command is not None and os.geteuid() == 0
         if service.user and switches and user and _VALUE not in user and not _is_user(user):
             fix = "install the package that creates this user"
-            yield service.user.span, f"there is no user `{user}` on this machine", fix
+            yield service.user.span, f"there is no user `{user}` on this host", fix
 
     def _program(
         self, command: m.Expression, services: list[m.Service], *, starts: bool = False
     ) -> Iterator[Problem]:
-        """Look for the program of a command. `starts` says that it is the node's own."""
+        """Search for a command's program. `starts` is true for the command that starts the node."""
         try:
             name = shlex.split(_written(command))[0]
         except (ValueError, IndexError):
-            yield command.span, "the command is empty, or a quote is open", "correct the command"
+            yield (
+                command.span,
+                "the command is empty or has an unclosed quote",
+                "correct the command",
+            )
             return
         needs = [(need, service) for service in services for need in service.needs]
         if _VALUE in name or any(need.name == name for need, _ in needs):
@@ -229,7 +233,7 @@ class Prerequisites:
 
 
 def _reference(part: m.Part) -> str | None:
-    """Return the Python that a part of a plan names."""
+    """Return the Python reference in a model element, if it has one."""
     match part:
         case m.PythonCall(reference=reference) | m.Client(python=str() as reference):
             return reference
@@ -250,7 +254,7 @@ def _generates(part: m.Part) -> bool:
 
 
 def _written(text: m.Expression | None) -> str:
-    """Return a text with a placeholder for each value that is not known."""
+    """Return a string with a placeholder for each value that is not known at compile time."""
     match text:
         case None:
             return ""
@@ -262,7 +266,7 @@ def _written(text: m.Expression | None) -> str:
 
 
 def _locate(need: m.Need, folders: tuple[Path, Path]) -> Path | None:
-    """Find a program in the order of a run: in its wheel, in the project, on the PATH."""
+    """Search for a program in the same order as a run: its wheel, the project, the PATH."""
     sources = {source.form: source.name for source in need.sources}
     if need.form != "binary":
         return None
@@ -277,7 +281,7 @@ def _locate(need: m.Need, folders: tuple[Path, Path]) -> Path | None:
 
 def _install_hint(source: m.Source) -> str:
     if source.form == "path":
-        return f"put it at `{source.name}`, from this file or from the project's root"
+        return f"put it at `{source.name}`, relative to this file or to the project root"
     return f"`{'pip' if source.form == 'wheel' else 'apt'} install {source.name}`"
 
 

@@ -1,4 +1,4 @@
-"""Check a reference such as `module:function` by reading source files. Nothing is imported."""
+"""Static check of references such as `module:function`. It reads source and imports nothing."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from planc.diagnostics import did_you_mean
 from planc_vocabulary.program_lookup import find_module
 
 _DYNAMIC = ("import *", "__getattr__", "globals()", "sys.modules", "setattr(", "exec(")
-"""A module with one of these may have names that its source does not show."""
+"""A module that contains one of these can define names that its source does not show."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,7 +21,7 @@ class UnresolvedReference:
 
 
 class PythonReferenceChecker:
-    """Looks into the modules of one project. Installed packages only have to exist."""
+    """Inspects the modules of one project. Installed packages only have to exist."""
 
     def __init__(self, root: Path) -> None:
         self._root = root
@@ -32,9 +32,9 @@ class PythonReferenceChecker:
         folders: Sequence[Path],
         methods: Collection[str] = (),
     ) -> UnresolvedReference | None:
-        """Say why a reference cannot be loaded, or return None.
+        """Return the reason why a reference cannot be loaded, or None.
 
-        `methods` are those that its class needs.
+        `methods` lists the methods that the referenced class must have.
         """
         module, _, name = reference.partition(":")
         if find_module(module, folders) is None:
@@ -94,7 +94,7 @@ class PythonReferenceChecker:
 
 
 def _source(module: str, folders: Sequence[Path]) -> Path | None:
-    """Return the file of a module of the project."""
+    """Return the source file of a project module."""
     path = module.replace(".", "/")
     files = (folder / f"{path}{end}" for folder in folders for end in ("/__init__.py", ".py"))
     return next((file for file in files if file.is_file()), None)
@@ -109,7 +109,7 @@ def _imports(tree: ast.Module) -> Iterator[tuple[str, int]]:
 
 
 def _bound(tree: ast.AST) -> set[str]:
-    """Return every name that is bound anywhere in a tree. Too many is safe, too few is not."""
+    """Return every name that is bound anywhere in a tree. Overapproximating avoids false errors."""
     found = set()
     for node in ast.walk(tree):
         match node:

@@ -1,4 +1,4 @@
-"""What a compilation gives: diagnostics, modules, and an index of the tests in them."""
+"""Result types of a compilation: diagnostics, modules and the scenario index."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ if TYPE_CHECKING:
 
 
 class PlanResult:
-    """What became of one file: a plan, or a library, whose module has no tests."""
+    """The result for one plan or library. A library's module has no tests."""
 
     def __init__(self, path: str, config: Config, entry: Entry) -> None:
         self.path = path
         """Relative to the root, with forward slashes."""
         self.output = output_path(config, path, library=entry.library)
-        """Where its module belongs, likewise."""
+        """The path of its generated module, in the same form."""
         self.clean = entry.clean
         self._entry = entry
         self._value: dict[str, Any] | None = None
@@ -34,17 +34,15 @@ class PlanResult:
 
     @property
     def text(self) -> str | None:
-        """The module; None when there are errors, or after a mere check."""
+        """The module's source, or None if there are errors or the plan was only checked."""
         text = self.value["module"]
         return text if isinstance(text, str) else None
 
     @property
     def index(self) -> dict[str, Any] | None:
-        """The scenarios and their tests, as JSON; None for a library or with errors.
+        """The scenario index as JSON, or None for a library or a plan with errors.
 
-        title, owner, severity, tags, line, module; scenarios: title, test, line, severity, tags,
-        covers, catches, clusters, mocks, abilities, timeout, seed, only_on, skip_on, cases (the
-        parameters of each test, empty without a table).
+        `planc.pipeline.scenario_index` defines its keys.
         """
         index = self.value["index"]
         return index if isinstance(index, dict) else None
@@ -55,7 +53,7 @@ class PlanResult:
 
     @property
     def uses(self) -> list[str]:
-        """The libraries it was made of, those that they use included."""
+        """The paths of its transitive libraries."""
         return list(self.value["uses"])
 
     def diagnostics(self) -> list[Diagnostic]:
@@ -65,7 +63,7 @@ class PlanResult:
 
 
 class Result:
-    """The results of every file that was asked for, in order of their paths."""
+    """The results for all requested files, sorted by path."""
 
     def __init__(
         self,
@@ -84,7 +82,7 @@ class Result:
 
     @property
     def modules(self) -> list[PlanResult]:
-        """The plans, and behind them the libraries that they use and nobody had asked for."""
+        """The requested files, followed by the other libraries that they use."""
         if self._used is None:
             asked = {plan.path for plan in self.plans}
             used = {path for plan in self.plans for path in plan.uses} - asked
@@ -93,15 +91,15 @@ class Result:
 
     @property
     def clean(self) -> bool:
-        """Whether there is nothing at all to tell; known without looking at any diagnostic."""
+        """Whether there are no diagnostics. This does not decode the cache entries."""
         return not self._further and all(plan.clean for plan in self.plans)
 
     @property
     def diagnostics(self) -> Diagnostics:
-        """All that was found, of all files, sorted, each once."""
+        """The diagnostics of all files, sorted and without duplicates."""
         from planc.diagnostics import Diagnostics
 
-        # An error of `check --on` replaces the warning that says the same without a backend.
+        # An error from `check --on` replaces the identical backend-independent warning.
         errors = {(each.span, each.message) for each in self._further}
         all_found = (each for plan in self.plans for each in plan.diagnostics())
         found = [each for each in all_found if (each.span, each.message) not in errors]
@@ -112,5 +110,5 @@ class Result:
         return not self.clean and self.diagnostics.has_errors
 
     def add(self, diagnostics: Iterable[Diagnostic]) -> None:
-        """Add what was found later, for instance while writing."""
+        """Add diagnostics that arise later, such as write errors."""
         self._further.extend(diagnostics)

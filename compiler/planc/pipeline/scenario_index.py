@@ -1,4 +1,4 @@
-"""The index of a plan: its scenarios and their tests, as plain data for those who run them."""
+"""Scenario index of a plan: JSON metadata that lets the runner and pytest list its tests."""
 
 from __future__ import annotations
 
@@ -75,10 +75,9 @@ def _services(plan: m.Plan, scenario: m.Scenario) -> dict[str, list[str]]:
 
 
 def _needs(plan: m.Plan, scenario: m.Scenario) -> list[list[Any]]:
-    """Return where each ability is first needed: the ability, the form it is written in, its span.
+    """Return [capability, syntax, span] for the first use of each required capability.
 
-    Faults need abilities, and so does a cluster that has a network of its own kind, and whoever
-    speaks of a node's IPv6 address.
+    Faults, a cluster's link settings and IPv6 addresses all require capabilities.
     """
     found: dict[str, list[Any]] = {}
     for fault in builtin_faults(plan, scenario):
@@ -94,7 +93,7 @@ def _needs(plan: m.Plan, scenario: m.Scenario) -> list[list[Any]]:
 
 
 def _network(cluster: m.Cluster) -> list[tuple[str, str, Span]]:
-    """Return what the normal state of a cluster's links needs."""
+    """Return the capabilities that a cluster's baseline link settings require."""
     found = []
     if (links := cluster.links) is not None:
         wanted = (
@@ -109,20 +108,20 @@ def _network(cluster: m.Cluster) -> list[tuple[str, str, Span]]:
 
 
 def _addresses(plan: m.Plan, cluster: m.Cluster) -> Iterator[tuple[str, str, Span]]:
-    """Yield the IPv6 addresses that the services of a cluster speak of."""
+    """Yield the uses of IPv6 addresses in a cluster's services."""
     for service in _services_of(plan, cluster):
         yield from _ipv6(service)
 
 
 def _of_steps(plan: m.Plan, scenario: m.Scenario) -> Iterator[tuple[str, str, Span]]:
-    """Yield what the steps of a scenario and of its clusters need, faults apart."""
+    """Yield the capabilities that steps other than faults require, including `after ready`."""
     clusters = _clusters(plan, scenario)
     setup = [each.after_ready for cluster in clusters for each in _services_of(plan, cluster)]
     for item in (*m.walk_scenario(plan, scenario), *m.walk((*clusters, *setup))):
         if isinstance(item, m.Member) and item.field == "ip6":
             yield "ipv6", "{node.ip6}", item.span
         elif isinstance(item, m.ClientCall | m.HttpCall) and item.origin is not None:
-            # A backend that cannot tell links apart has one address for all callers.
+            # A backend that cannot partition links has one source address for all callers.
             yield "partition", "call ... from HOST", item.origin.span
 
 
@@ -134,18 +133,18 @@ def _ipv6(part: m.Service) -> Iterator[tuple[str, str, Span]]:
 
 
 def builtin_faults(plan: m.Plan, scenario: m.Scenario) -> list[m.FaultInjection]:
-    """Return every fault of the list that a scenario uses, through declared ones too."""
+    """Return the built-in faults that a scenario uses, directly or through declared faults."""
     return [part for part in m.walk_scenario(plan, scenario) if isinstance(part, m.FaultInjection)]
 
 
 def _parameters(scenario: m.Scenario) -> list[str]:
-    """Return the names that a test of a table has values for; none without a table."""
+    """Return the parameter names of a scenario's test cases."""
     columns = scenario.cases.columns if scenario.cases else ()
     return [*(loop.name for loop in scenario.loops), *columns]
 
 
 def _cases(plan: m.Plan, scenario: m.Scenario) -> list[dict[str, Any]]:
-    """Return the parameters of each test of a table, in the order in which pytest runs them."""
+    """Return the parameters of each test case, in pytest's order."""
     tables: list[list[dict[str, Any]]] = []
     for loop in scenario.loops:
         tables.append([{loop.name: value} for value in _members(plan, loop.values)])
@@ -159,7 +158,7 @@ def _cases(plan: m.Plan, scenario: m.Scenario) -> list[dict[str, Any]]:
 
 
 def _members(plan: m.Plan, values: m.Expression) -> list[Any]:
-    """Return the values that a loop goes through, written down or named by a `let`."""
+    """Return the values of a loop over a list literal or a `let` that names one."""
     match values:
         case m.ListOf(items=items):
             return [_shown(item) for item in items]
@@ -170,7 +169,7 @@ def _members(plan: m.Plan, values: m.Expression) -> list[Any]:
 
 
 def _shown(cell: m.Expression) -> Any:
-    """Return a cell's value where it is known, as it was written where it is not."""
+    """Return a cell's constant value, the name that it refers to, or None."""
     match cell:
         case m.Constant(value=value):
             return value

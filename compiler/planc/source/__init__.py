@@ -1,4 +1,4 @@
-"""Source files: their text, their lines, and the places in them."""
+"""Source files, line indexes and spans."""
 
 from planc.source.file import Problem, SourceFile
 from planc.source.load import MAX_BYTES, load

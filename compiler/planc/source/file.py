@@ -1,7 +1,7 @@
-"""One source file in memory, with an index of its lines.
+"""In-memory source file with a line index.
 
-What is wrong with the file itself (its encoding, its size, characters that hide) is kept as data in
-`problems`: this layer lies below the diagnostics and only says what it saw.
+Errors in the file itself, such as its encoding, size or hidden characters, are stored in
+`problems`, because this layer cannot import `diagnostics`.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from planc.source.span import Span
 
 @dataclass(frozen=True, slots=True)
 class Problem:
-    """Something wrong with a file before any of its words is read; `code` is the diagnostic's."""
+    """An error that is detected before lexing. `code` is its diagnostic code."""
 
     code: str
     message: str
@@ -24,15 +24,15 @@ class Problem:
     label: str = ""
     help: str = ""
     fatal: bool = True
-    """A fatal problem leaves nothing worth parsing."""
+    """A fatal problem prevents parsing."""
 
 
 @dataclass(frozen=True)
 class SourceFile:
-    """The text of a file, newlines normalised to line feeds, without byte order mark."""
+    """The text of a file, with LF line endings and without a byte order mark."""
 
     path: str
-    """As shown to the user: relative to the project root, with forward slashes."""
+    """The display path: relative to the project root, with forward slashes."""
     text: str
     problems: tuple[Problem, ...] = ()
 
@@ -54,7 +54,7 @@ class SourceFile:
         return Span(self.path, start, end, *self.line_and_column(start), *self.line_and_column(end))
 
     def line(self, number: int) -> str:
-        """Return the text of line `number` (from 1), without its newline; "" past the end."""
+        """Return line `number`, counted from 1, without its newline. Return "" past the end."""
         starts = self.line_starts
         if not 1 <= number <= len(starts):
             return ""

@@ -1,7 +1,7 @@
-"""Reading a file, and seeing at once what must not reach the parser.
+"""Source file loader, which validates size, encoding and characters before parsing.
 
-Loading never raises for what a user did: a missing, huge, binary or wrongly encoded file comes back
-as a `SourceFile` with the problem in it, so that a run over many files reports all of them.
+User errors never raise. A missing, oversized, binary or wrongly encoded file becomes a `SourceFile`
+with a problem, so that one command can report on many files.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from pathlib import Path
 from planc.source.file import Problem, SourceFile
 
 MAX_BYTES = 2 * 1024 * 1024
-"""A plan is written and reviewed by people; beyond this it is generated data in the wrong place."""
+"""Plans are written and reviewed by people. A larger file is probably generated data."""
 
 _BIDI = "\u061c\u200e\u200f\u202a\u202b\u202c\u202d\u202e\u2066\u2067\u2068\u2069"
 _INVISIBLE = (
@@ -22,9 +22,9 @@ _INVISIBLE = (
 )
 _JOINERS = "\u200c\u200d"
 _MODIFIERS = "\ufe0f\U0001f3fb\U0001f3fc\U0001f3fd\U0001f3fe\U0001f3ff"
-"""Colours of skin and the like, which belong to the emoji before them."""
+"""Variation selectors and skin tones, which modify the preceding emoji."""
 _VIRAMA = 9
-"""The combining class of the signs that join letters of Indian scripts."""
+"""The combining class of the characters that join letters in Indic scripts."""
 _HIDDEN = re.compile(
     f"[{_BIDI}{_INVISIBLE}\u2028\u2029\x01-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f"
     "\ufff9-\ufffb\U000e0000-\U000e007f]"
@@ -32,11 +32,11 @@ _HIDDEN = re.compile(
 
 
 def load(path: Path, root: Path) -> SourceFile:
-    """Read the file at `path`; the name shown is relative to `root` where it lies below it."""
+    """Read a file. Its display path is relative to `root` if the file is under it."""
     shown = shown_path(path, root)
     try:
         if path.is_dir():
-            return _with_problem(shown, "PLC0001", f"`{shown}` is a folder, not a plan file")
+            return _with_problem(shown, "PLC0001", f"`{shown}` is a directory, not a plan file")
         if path.exists() and not path.is_file():
             return _with_problem(shown, "PLC0001", f"`{shown}` is not a regular file")
         with path.open("rb") as file:
@@ -51,7 +51,7 @@ def load(path: Path, root: Path) -> SourceFile:
 
 
 def shown_path(path: Path, root: Path) -> str:
-    """Return `path` relative to `root` if it lies below it, else as it was given."""
+    """Return `path` relative to `root` if it is under it, and unchanged otherwise."""
     try:
         return path.absolute().relative_to(root.absolute()).as_posix()
     except ValueError:
@@ -59,7 +59,7 @@ def shown_path(path: Path, root: Path) -> str:
 
 
 def from_text(text: str, path: str = "<text>") -> SourceFile:
-    """Make a source of a text that is already in memory; the same checks apply."""
+    """Create a source file from a string, with the same checks as `load`."""
     size = len(text.encode("utf-8", "surrogatepass"))
     if size > MAX_BYTES:
         return _too_large(path, size)
@@ -67,7 +67,7 @@ def from_text(text: str, path: str = "<text>") -> SourceFile:
 
 
 def decode(data: bytes, path: str) -> SourceFile:
-    """Make a source of the bytes of a file: UTF-8, a byte order mark is dropped."""
+    """Create a source file from UTF-8 bytes, dropping a byte order mark."""
     if data.startswith((b"\xff\xfe", b"\xfe\xff")):
         return _with_problem(
             path,
@@ -97,7 +97,7 @@ def _checked(path: str, text: str) -> SourceFile:
                     f"`{path}` is empty",
                     0,
                     0,
-                    help='a plan begins with its title: plan "what it shows"',
+                    help='start the file with a header: plan "title"',
                 ),
             ),
         )
@@ -117,10 +117,10 @@ def _hidden(text: str) -> list[Problem]:
             Problem(
                 "PLC0006" if bidi else "PLC0007",
                 f"the character {name} "
-                + ("changes the direction of the text" if bidi else "cannot be seen"),
+                + ("changes the direction of the text" if bidi else "is invisible"),
                 match.start(),
                 match.end(),
-                label=f"{name} stands here",
+                label=f"{name} is here",
                 help="remove it: a reviewer must see exactly what the compiler sees",
                 fatal=False,
             )
@@ -129,9 +129,9 @@ def _hidden(text: str) -> list[Problem]:
 
 
 def _joins(text: str, place: int) -> bool:
-    """Say whether a joiner does what it is there for: it shapes an emoji, or letters of a script.
+    """Return whether a zero-width joiner or non-joiner legitimately shapes an emoji or letters.
 
-    Between Arabic letters and after a virama the one without width is spelling (RFC 5892, A.1).
+    Between Arabic letters and after a virama it is part of the spelling (RFC 5892, A.1).
     """
     before, after = (
         text[max(0, place - 4) : place].rstrip(_MODIFIERS)[-1:],
@@ -165,7 +165,7 @@ def _binary(path: str, detail: str) -> SourceFile:
         path,
         "PLC0003",
         f"`{path}` is a binary file: {detail}",
-        help="a plan is a text file in UTF-8",
+        help="a plan must be a UTF-8 text file",
     )
 
 
@@ -173,8 +173,8 @@ def _too_large(path: str, size: int) -> SourceFile:
     return _with_problem(
         path,
         "PLC0005",
-        f"`{path}` is {size / 1024 / 1024:.1f} MiB large; the limit is {MAX_BYTES // 1024**2} MiB",
-        help="split it into plans and libraries (`use`), or put data into files the plan names",
+        f"`{path}` is {size / 1024 / 1024:.1f} MiB; the limit is {MAX_BYTES // 1024**2} MiB",
+        help="split it into plans and libraries (`use`), or move its data into separate files",
     )
 
 

@@ -1,4 +1,4 @@
-"""Where something stands in a source file."""
+"""Source location type."""
 
 from __future__ import annotations
 
@@ -6,14 +6,14 @@ from typing import NamedTuple
 
 
 class Span(NamedTuple):
-    """Half open, in characters; lines and columns count from 1.
+    """A half-open range of characters. Lines and columns start at 1.
 
-    A named tuple, because the parser makes one for every node: a frozen dataclass of seven fields
-    takes five times as long to make and was a third of the parsing time.
+    This is a named tuple because the parser creates one per node. A frozen dataclass takes five
+    times as long to create, which would be a third of the parsing time.
     """
 
     path: str
-    """As the user would name it: relative to the project root, with forward slashes."""
+    """The display path: relative to the project root, with forward slashes."""
     start: int
     end: int
     line: int
@@ -22,7 +22,7 @@ class Span(NamedTuple):
     end_column: int
 
     def to(self, other: Span) -> Span:
-        """Return the span from the start of this one to the end of `other`, of the same file."""
+        """Return the span from the start of this span to the end of `other` in the same file."""
         return Span(
             self.path,
             self.start,

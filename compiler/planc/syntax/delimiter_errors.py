@@ -1,4 +1,4 @@
-"""Mistakes the parser sees by itself: something was opened and not closed, or closed twice."""
+"""Diagnostics for unbalanced braces, brackets and quotes."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _CLOSING = {"(": ")", "[": "]", "{": "}"}
 
 
 def unclosed(context: ErrorContext) -> Diagnostic | None:
-    """A brace that is open when the file ends, or when a new declaration begins."""
+    """Report a bracket that is still open at the end of the file or at the next declaration."""
     if context.kind != UNCLOSED:
         return None
     kind, position = _likely_unclosed(context)
@@ -28,33 +28,33 @@ def unclosed(context: ErrorContext) -> Diagnostic | None:
     else:
         where = "the next declaration begins"
         place = context.source.span(context.lexer.position, context.lexer.position + 1)
-        related = (Related(place, "here something new begins"),)
+        related = (Related(place, "the next declaration begins here"),)
     return Diagnostic(
         "PLC0103" if sign == "{" else "PLC0105",
         f"this `{sign}` is not closed before {where}",
         context.source.span(position, position + 1),
-        label=f"no `{closing}` belongs to it",
+        label=f"no matching `{closing}`",
         help=f"add a `{closing}`" + (_where(context, position) if sign == "{" else ""),
         related=related,
     )
 
 
 def _where(context: ErrorContext, brace: int) -> str:
-    """Say above which line the `}` belongs, as far as the indentation tells."""
+    """Describe where the `}` belongs, based on the indentation."""
     line = line_at(context.source, brace)
     end = context.source.text.find("\n", line.end) + len(indented_below(line))
     rest = context.source.text[end:].lstrip()
     if not rest or rest.startswith("}"):
-        return " in a line of its own"
+        return " on its own line"
     number = context.source.line_and_column(len(context.source.text) - len(rest))[0]
-    return f" in a line of its own, above line {number}"
+    return f" on its own line, above line {number}"
 
 
 def _likely_unclosed(context: ErrorContext) -> tuple[str, int]:
-    """Return the opening sign that is most likely the unclosed one.
+    """Return the opening bracket that is most likely unclosed.
 
-    If a `}` stands further left than the line whose `{` it closes, that `{` is the one; else it
-    is the innermost.
+    If a `}` is indented less than the line whose `{` it closes, return that `{`. Otherwise return
+    the innermost open bracket.
     """
     text, outer = context.source.text, context.lexer.brackets[0][1]
     open_lines: list[tuple[int, int]] = []
@@ -73,14 +73,14 @@ def _likely_unclosed(context: ErrorContext) -> tuple[str, int]:
 
 
 def open_text(context: ErrorContext) -> Diagnostic | None:
-    """A text without its closing quote."""
+    """Report an unterminated string."""
     if context.kind != OPEN_TEXT:
         return None
     triple = context.source.text.startswith('"""', context.start)
     quote, where = ('"""', "the file") if triple else ('"', "its line")
     return Diagnostic(
         "PLC0106",
-        f"this text is not closed: {where} ends before a `{quote}`",
+        f"this string is not closed: {where} ends before a `{quote}`",
         context.source.span(context.start, context.start + len(quote)),
         label="opened here",
         help=f"add `{quote}`" + ("" if triple else ', or use `"""` for several lines'),
@@ -88,22 +88,22 @@ def open_text(context: ErrorContext) -> Diagnostic | None:
 
 
 def stray_brace(context: ErrorContext) -> Diagnostic | None:
-    """A `}` at the top of a file."""
+    """Report a `}` at the top level of a file."""
     if context.kind != "RBRACE" or context.parser.open_blocks:
         return None
     if line := _unopened(context):
         raise MissingOpenBrace(context.source.text.index("\n", line.end), _brace_missing(line))
     return Diagnostic(
         "PLC0104",
-        "this `}` closes nothing",
+        "unmatched `}`",
         context.place,
-        label="no `{` belongs to it",
+        label="no matching `{`",
         help="remove it, or look above for a block that is closed too early",
     )
 
 
 def missing_brace(context: ErrorContext) -> Diagnostic | None:
-    """A line that begins a block, by what stands below it, and has no `{`."""
+    """Report a line that is followed by an indented block but has no `{`."""
     line = context.line
     if not context.line_ends or "LBRACE" not in context.expected or not indented_below(line):
         return None
@@ -111,7 +111,7 @@ def missing_brace(context: ErrorContext) -> Diagnostic | None:
 
 
 def _unopened(context: ErrorContext) -> Line | None:
-    """Return the line above a stray `}` that could open its block, by what stands below it."""
+    """Return the line above an unmatched `}` that probably lacks its `{`, based on indentation."""
     source = context.source
     top = max(
         (found.start() for found in DECLARATION_START.finditer(source.text, 0, context.start)),
@@ -132,16 +132,16 @@ def _brace_missing(line: Line) -> Diagnostic:
     end = line.source.span(line.end, line.end)
     return Diagnostic(
         "PLC0126",
-        "a block stands in braces: `{` is missing at the end of this line",
+        "a block needs braces: `{` is missing at the end of this line",
         line.source.span(line.end, min(line.end + 1, len(line.source.text))),
         label="here",
-        help=f"write `{line.text} {{`, and `}}` in a line of its own at the end of the block",
+        help=f"write `{line.text} {{`, and `}}` on its own line at the end of the block",
         fix=(Edit(end, " {"),),
     )
 
 
 def unclosed_bracket(context: ErrorContext) -> Diagnostic | None:
-    """A parenthesis, list or record in which the line, or its block, ends."""
+    """Report a parenthesis, list or record that is still open at the end of its line or block."""
     brackets = context.lexer.brackets
     new_line = "\n" in context.source.text[context.lexer.previous_end : context.start]
     if not brackets or brackets[-1][0] == "LBRACE" or not (new_line or context.kind == "RBRACE"):
@@ -153,6 +153,6 @@ def unclosed_bracket(context: ErrorContext) -> Diagnostic | None:
         "PLC0105",
         f"this `{sign}` is not closed",
         context.source.span(position, position + 1),
-        label=f"no `{closing}` belongs to it",
+        label=f"no matching `{closing}`",
         help=f"add a `{closing}`",
     )

@@ -1,8 +1,7 @@
-"""No tree is so deep that walking it by recursion could fail.
+"""Depth limit for syntax trees, which keeps recursive passes from overflowing the stack.
 
-Blocks and parentheses are counted by the lexer; this counts what needs none of them: `a + b + c
-...`, `not not ...`, `x.y.z...`, `at 1s at 2s ...`. The walk is a loop, for the sake of the tree it
-looks for.
+The lexer limits the nesting of blocks and brackets. This module limits nesting without delimiters,
+such as `a + b + c`, `not not x`, `x.y.z` and `at 1s at 2s`. It must not recurse itself.
 """
 
 from __future__ import annotations
@@ -17,7 +16,7 @@ _MAX_DEPTH = 100
 
 
 def check_depth(items: list[Node], builder: BuilderBase) -> list[Node]:
-    """Return the declarations; each that is too deep is reported and stands as `Broken`."""
+    """Report each declaration that is too deep, and return the list with those as `Broken`."""
     checked: list[Node] = []
     for item in items:
         deep = _too_deep(item)
@@ -27,16 +26,16 @@ def check_depth(items: list[Node], builder: BuilderBase) -> list[Node]:
         builder.report(
             "PLC0153",
             deep.span,
-            "this expression has too many parts in one another",
-            label=f"more than {_MAX_DEPTH} deep",
-            help="give parts of it a name with `let`",
+            "this expression is nested too deeply",
+            label=f"more than {_MAX_DEPTH} levels",
+            help="extract a part of it with `let`",
         )
         checked.append(Broken(item.span))
     return checked
 
 
 def _too_deep(root: Node) -> Node | None:
-    """Return a node at which the tree below `root` becomes too deep."""
+    """Return a node under `root` that exceeds the depth limit, if there is one."""
     stack: list[tuple[Any, int]] = [(root, 0)]
     while stack:
         value, depth = stack.pop()

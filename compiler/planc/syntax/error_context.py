@@ -1,4 +1,4 @@
-"""Where a syntax error happened, and what can be known of it."""
+"""Context of a syntax error: its location, the surrounding text and the expected tokens."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ _LAST_WORD = re.compile(r'("[^"\n]*"|[\w.%]+(?:/\w+)?|\S)$')
 _FIRST_WORD = re.compile(r"[\s}]*(\w*)")
 _BLANKS = re.compile(r"[ \t]+")
 _TIMELINE_PREFIX = re.compile(r"(?:at (?:\d[\d._]*[a-z]+|[A-Za-z_]\w*)|weight \d+) (?=\S)")
-"""What may stand before a statement in its line."""
+"""A prefix such as `at 5s` or `weight 3` before a statement."""
 _CONTEXT_CHARS = 200
-"""Characters of a line looked at on either side of an error; a line may have millions."""
+"""The number of characters examined on each side of an error. A line can have millions."""
 
 
 class ErrorContext:
-    """The parser cannot go on at a token of kind `kind`."""
+    """The state of a parse that has rejected a token of kind `kind`."""
 
     def __init__(self, source: SourceFile, parser: LalrParser, kind: str) -> None:
         self.source = source
@@ -41,7 +41,7 @@ class ErrorContext:
 
     @property
     def line_ends(self) -> bool:
-        """Say whether the line ended too early: the offending word stands in a later one."""
+        """Whether the line ended before its statement was complete."""
         if self.kind in ("_NL", END):
             return True
         in_bracket = bool(self.lexer.brackets) and self.lexer.brackets[-1][0] != "LBRACE"
@@ -49,7 +49,7 @@ class ErrorContext:
             return False
         text, end = self.source.text, self.lexer.previous_end
         if text[end - 1 : end] == "\n":
-            return False  # The newline was read: the offending word is the first of its line.
+            return False  # The newline was consumed, so the rejected token starts a statement.
         return "\n" in text[end : self.start]
 
     def _before(self) -> str:
@@ -65,7 +65,7 @@ class ErrorContext:
         return self._head(blocks[-1]) if blocks else ""
 
     def _head(self, brace: int) -> str:
-        """Return the first word of the line in which a block is opened."""
+        """Return the first word of the line that opens a block."""
         text = self.source.text
         line = text[text.rfind("\n", 0, brace) + 1 : brace]
         first = _FIRST_WORD.match(line)
@@ -73,7 +73,7 @@ class ErrorContext:
 
     @property
     def shown(self) -> str:
-        """What was found, as a sentence can say it."""
+        """The rejected token, formatted for a message."""
         if self.line_ends:
             return "the file ends" if self.kind == END else "the line ends"
         value = self.lexer.value
@@ -81,7 +81,7 @@ class ErrorContext:
 
     @property
     def place(self) -> Span:
-        """Where the caret goes: the offending word, or the end of the line before its newline."""
+        """The span for the caret: the rejected token, or the end of an incomplete line."""
         if self.line_ends:
             end = self.lexer.previous_end
             return self.source.span(end, min(end + 1, len(self.source.text)))
@@ -89,7 +89,7 @@ class ErrorContext:
 
     @property
     def line(self) -> Line:
-        """The line that cannot be read, or the one that ends too early."""
+        """The invalid or incomplete line."""
         return line_at(self.source, self.lexer.previous_end if self.line_ends else self.start)
 
     @property
@@ -100,7 +100,7 @@ class ErrorContext:
 
 
 def _statement(before: str) -> str:
-    """Return what stands before an error as if it stood alone, with one blank between words."""
+    """Return the text before an error with single spaces and without a timeline prefix."""
     line = _BLANKS.sub(" ", before)
     moment = _TIMELINE_PREFIX.match(line)
     return line[moment.end() :] if moment else line

@@ -1,9 +1,8 @@
-"""A syntax error in words: what was found, what could stand there, what was probably meant.
+"""Diagnostics for syntax errors: the unexpected token, the expected tokens and a likely fix.
 
-First come the mistakes that the parser sees by itself (something is not closed), then what people
-say who come from elsewhere (planc_grammar/habits.toml), the table of mistakes by example
-(planc_grammar/mistakes/syntax.toml), words that are misspelt or stand in the wrong place, and last
-the plain truth: this was found, that was expected.
+The checks run in this order: unbalanced delimiters, the syntax of other languages
+(planc_grammar/foreign_syntax.toml), the error table (planc_grammar/error_examples/syntax.toml), and
+misspelt or misplaced keywords. The fallback lists the expected tokens.
 """
 
 from __future__ import annotations
@@ -34,7 +33,9 @@ from planc_grammar.foreign_syntax import load_foreign_keywords
 
 
 def explain(source: SourceFile, parser: LalrParser, kind: str) -> tuple[Diagnostic, Line]:
-    """Return the diagnostic for the token at which the parser cannot go on, and its line."""
+    """Return the diagnostic for the token that the parser rejected, and the line that contains
+    it.
+    """
     context = ErrorContext(source, parser, kind)
     for check in _CHECKS:
         if found := check(context):
@@ -43,7 +44,7 @@ def explain(source: SourceFile, parser: LalrParser, kind: str) -> tuple[Diagnost
 
 
 def known_error(context: ErrorContext) -> Diagnostic | None:
-    """Look the error up in the table of mistakes by example; offer the line as it was meant."""
+    """Look the error up in the error table and the rewrite rules. A rewrite supplies the fix."""
     known = _in_table(context, vague=False)
     offer = suggest_rewrite(context.line, context.facts.inside)
     if known and offer:
@@ -52,7 +53,9 @@ def known_error(context: ErrorContext) -> Diagnostic | None:
 
 
 def _foreign_keyword(context: ErrorContext) -> Diagnostic | None:
-    """Explain a line that begins with a word for which the language needs none."""
+    """Explain a line that starts with a keyword of another tool that planc has no equivalent
+    for.
+    """
     line, inside = context.line, context.facts.inside
     first = re.match(r"[\w-]+", line.text)
     word = first[0].lower() if first else ""
@@ -63,9 +66,9 @@ def _foreign_keyword(context: ErrorContext) -> Diagnostic | None:
             span = line.source.span(line.start, line.start + len(word))
             return Diagnostic(
                 "PLC0115",
-                keyword.message.replace("{said}", first[0]),
+                keyword.message.replace("{found}", first[0]),
                 span,
-                label="a word of another language",
+                label="keyword of another language",
                 help=keyword.help,
             )
     return None
@@ -102,7 +105,7 @@ def _from_table_entry(context: ErrorContext, entry: ErrorExample) -> Diagnostic:
 
 
 def misspelt(context: ErrorContext) -> Diagnostic | None:
-    """Offer the keyword that the word before was meant to be, if the line can be read with it."""
+    """Suggest a keyword in place of the previous word, if that makes the line valid."""
     place, line = context.word_before, context.line
     word = context.source.text[place.start : place.end]
     if not word.isidentifier() or len(context.parser.states) < 2:
@@ -116,20 +119,20 @@ def misspelt(context: ErrorContext) -> Diagnostic | None:
         return None
     return Diagnostic(
         "PLC0101",
-        f"`{word}` is no word of the language",
+        f"`{word}` is not a keyword",
         place,
-        label="not known here",
+        label="unknown keyword",
         help=f"did you mean `{suggestion}`?",
         fix=(Edit(place, suggestion),),
     )
 
 
 def unexpected(context: ErrorContext) -> Diagnostic:
-    """Say what was found and what could have stood there."""
+    """Report the unexpected token and the expected ones."""
     wanted = describe(context.expected)
     before = context.source.text[context.word_before.start : context.word_before.end]
     alike = " or ".join(f"`{each}`" for each in examples(context.line.text))
-    write = f"for instance {alike}" if alike else ""
+    write = f"for example, {alike}" if alike else ""
     if before and wanted and not alike and " or " not in wanted:
         write = f"write {wanted} after `{before}`"
     known = keywords(context.expected)
@@ -140,20 +143,20 @@ def unexpected(context: ErrorContext) -> Diagnostic:
             "PLC0101",
             f"{context.shown} is not expected here",
             context.place,
-            label=f"expected {wanted}" if wanted else "cannot stand here",
+            label=f"expected {wanted}" if wanted else "not allowed here",
             help=f"write `{repaired_line}`",
             fix=(Edit(line.source.span(line.start, line.end), repaired_line),),
         )
     if context.line_ends:
         message = f"{context.shown} where {wanted or 'more'} was expected"
         return Diagnostic(
-            "PLC0126", message, context.place, label="something is missing", help=write
+            "PLC0126", message, context.place, label="incomplete statement", help=write
         )
     return Diagnostic(
         "PLC0101",
         f"{context.shown} is not expected here",
         context.place,
-        label=f"expected {wanted}" if wanted else "cannot stand here",
+        label=f"expected {wanted}" if wanted else "not allowed here",
         help=f"did you mean `{suggestion}`?" if suggestion else write,
         fix=(Edit(context.place, suggestion),) if suggestion else (),
     )

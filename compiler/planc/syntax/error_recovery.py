@@ -1,13 +1,12 @@
-"""After a syntax error: say what is wrong, then go on where the next statement begins.
+"""Panic-mode error recovery, which resumes parsing at the next statement.
 
-The grammar has a rule `BROKEN` wherever a statement, a setting or a declaration may stand. After an
-error the stacks are cut back to the innermost place where one of those could begin, `BROKEN` is put
-there, and the words up to the end of the line (or of the block that the line opens) are skipped.
+The grammar accepts the terminal `BROKEN` wherever a statement, setting or declaration can start.
+Recovery pops the stacks to the innermost such position and feeds `BROKEN`. It then skips to the end
+of the line, or to the end of the block that the line opens.
 
-Two mistakes are mended more gently. When the line goes on to open a block, and the block could
-follow here (perhaps after one missing word), the words before it are skipped, so that what stands
-in the block is still read. When a brace is not closed before the file or the declaration ends, it
-is closed.
+Two cases lose less input. If the line ends with a `{` that the parser can accept, possibly after
+one placeholder token, recovery skips to that brace so that the block is still parsed. Braces that
+are open at the end of a file or declaration are closed.
 """
 
 from __future__ import annotations
@@ -24,19 +23,19 @@ from planc.syntax.string_scanner import scan_string
 _WORD = re.compile(r'[ \t]*(?:(?P<comment>\#[^\n]*)|(?P<text>")|(?P<sign>[{}\n]))|[^"#{}\n]+|.')
 _ROW = re.compile(r"[ \t]*\|")
 _FILLERS = (("TEXT", '""'), ("QUANTITY", "0s"), ("NUMBER", "0"))
-"""What may stand for a missing word in front of a block; never a name, which would be looked up."""
+"""Placeholders for a missing token before a block. A name would cause a follow-on lookup error."""
 
 
 class Recovery:
-    """Repairs a parser's stacks; `span` makes the spans of the broken stretches."""
+    """Repairs the parser's stacks after an error. `span` creates the spans of `Broken` nodes."""
 
     def __init__(self, span: Callable[[int, int], Span]) -> None:
         self.span = span
         self.latest = -1
-        """Where the latest error was; a second one there means that its word must go."""
+        """The offset of the last error. A second error at this offset discards its token."""
 
     def resume(self, parser: LalrParser, kind: str) -> str:
-        """Bring the parser to a state in which the parse goes on; return the next token's kind."""
+        """Move the parser to a state in which it can continue. Return the next token's kind."""
         if kind == UNCLOSED:
             return self.close_braces(parser)
         lexer = parser.lexer
@@ -45,7 +44,8 @@ class Recovery:
         in_bracket = bool(lexer.brackets) and lexer.brackets[-1][0] != "LBRACE"
         lexer.position = lexer.start
         if kind == "RBRACE" and not parser.open_blocks and parser.accepts("_NL", "BROKEN"):
-            # What stands before a brace that closes nothing is complete: only the brace is broken.
+            # The input before an unmatched brace is complete, so only the brace is marked as
+            # broken.
             parser.feed("_NL", "", lexer.start, lexer.start)
         if again or (kind == "RBRACE" and not parser.open_blocks):
             lexer.position = max(lexer.end, lexer.start + 1)
@@ -58,11 +58,11 @@ class Recovery:
         return lexer.next(parser.row)
 
     def first_in_line(self, lexer: Lexer) -> bool:
-        """Say whether the offending token is in a later line than the one before it."""
+        """Return whether the rejected token is on a later line than the previous token."""
         return "\n" in lexer.text[lexer.previous_end : lexer.start]
 
     def reach_block(self, parser: LalrParser) -> bool:
-        """Skip to the `{` that ends this line if the parser could take a block there."""
+        """Skip to the `{` at the end of this line, if the parser accepts a block there."""
         lexer = parser.lexer
         position = self.block_in_line(lexer)
         if position is None:
@@ -79,7 +79,7 @@ class Recovery:
         return True
 
     def block_in_line(self, lexer: Lexer) -> int | None:
-        """Return where the `{` stands with which the present line ends."""
+        """Return the offset of the `{` that ends the current line, if there is one."""
         text = lexer.text
         end = text.find("\n", lexer.start, lexer.limit)
         line = text[lexer.start : lexer.limit if end < 0 else end]
@@ -88,7 +88,7 @@ class Recovery:
         return lexer.start + len(code) - 1 if code.endswith("{") else None
 
     def break_statement(self, parser: LalrParser) -> None:
-        """Cut the stacks to where a statement may begin, put BROKEN there, skip the statement."""
+        """Pop the stacks to the start of a statement, feed BROKEN, and skip the statement."""
         lexer = parser.lexer
         braces = 0
         while not parser.can_start_item():
@@ -103,7 +103,7 @@ class Recovery:
         parser.feed("BROKEN", Broken(span), span.start, span.end)
 
     def skip(self, lexer: Lexer, braces: int) -> None:
-        """Move the lexer to the end of the statement in which `braces` braces are open."""
+        """Advance the lexer to the end of a statement that has `braces` open braces."""
         position = lexer.position
         in_table = bool(_ROW.match(lexer.text, lexer.text.rfind("\n", 0, lexer.previous_end) + 1))
         while position < lexer.limit:
@@ -119,7 +119,7 @@ class Recovery:
                 braces -= 1
             elif sign == "\n" and braces <= 0:
                 if in_table and _ROW.match(lexer.text, match.end(), lexer.limit):
-                    position = match.end()  # Rows below a broken one belong to nothing any more.
+                    position = match.end()  # Later rows would have no table to belong to.
                     continue
                 break
             position = match.end()
@@ -130,7 +130,7 @@ class Recovery:
         lexer.kind = "BROKEN"
 
     def close_braces(self, parser: LalrParser) -> str:
-        """Close every block that is open; the statement in the midst of which it ends is broken."""
+        """Close all open blocks. An incomplete last statement is marked as broken."""
         lexer = parser.lexer
         position = lexer.start
         if not parser.accepts("RBRACE"):

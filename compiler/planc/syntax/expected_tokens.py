@@ -1,4 +1,4 @@
-"""What could stand somewhere, in words; and where a word that stands wrongly would belong."""
+"""Descriptions of expected tokens, and the keywords that each kind of block allows."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ _OPERATORS = kinds(
     "RBRACE BROKEN _NL"
 )
 _NAMES = {
-    "TEXT": "a text in quotes",
+    "TEXT": "a quoted string",
     "NAME": "a name",
     "DASHED": "a name",
     "NUMBER": "a number",
     "QUANTITY": "a quantity such as `5s`",
     "PERCENTILE": "a percentile",
     "COMPARE": "a comparison",
-    "_ROW": "a row of the table",
+    "_ROW": "a table row",
     "_RECORD": "a record",
 }
 _WORDS = {kind: word for word, kind in LITERALS.items()}
@@ -44,42 +44,42 @@ _HEADS: dict[str, str] = {
     "fault": "FAULT NAME LBRACE",
     "pick": "FAULT NAME LBRACE PICK ONE LBRACE",
 }
-"""How each kind of block begins, in terminals; all blocks of statements are like `fault`'s."""
+"""The terminals that open each kind of block. `fault` represents all statement blocks."""
 
 
 @cache
 def line_keywords(place: str) -> frozenset[str]:
-    """Return the keywords that can begin a line in such a block; "" is the top of a file."""
+    """Return the keywords that can start a line in a kind of block. "" is the top level."""
     found = expected_after(head_of(place))
     return frozenset(_WORDS[kind] for kind in found if _WORDS.get(kind, "-")[0].isalpha())
 
 
 def head_of(place: str) -> list[str]:
-    """Return the terminals with which such a block begins."""
+    """Return the terminals that open a kind of block."""
     return _HEADS.get(place, _HEADS["fault"]).split()
 
 
 def blocks_allowing(word: str) -> list[str]:
-    """Return the kinds of blocks in which a line can begin with `word`."""
+    """Return the kinds of block in which a line can start with `word`."""
     return [place for place in _HEADS if word in line_keywords(place)]
 
 
 def keywords(terminals: Iterable[str]) -> list[str]:
-    """Return the keywords among some terminals, as they are written."""
+    """Return the text of the keywords among `terminals`."""
     return sorted(
         word for kind in terminals if (word := _WORDS.get(kind, "")) and word[0].isalpha()
     )
 
 
 def insertable_tokens(terminals: Iterable[str]) -> list[str]:
-    """Return the keywords and signs among some terminals that stand between other words."""
+    """Return the text of the keywords and symbols among `terminals` that a repair may insert."""
     return sorted(_WORDS[kind] for kind in terminals if kind in _WORDS and kind not in _BRACKETS)
 
 
 def describe(terminals: frozenset[str]) -> str:
-    """Say what could stand where these terminals could: "a value", "`by`", "`to` or `over`".
+    """Describe expected terminals, as in "a value", "`by`" or "`to` or `over`".
 
-    "" if it is more than a reader would go through: an example helps then.
+    Return "" if there are too many to list. An example is more helpful in that case.
     """
     if terminals >= _STATEMENT:
         return "a statement"

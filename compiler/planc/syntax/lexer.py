@@ -1,9 +1,8 @@
-"""Words of a plan, one at a time, as the parser can use them.
+"""Contextual lexer for plans.
 
-The lexer is contextual: it is handed the row of the parser's state and makes a keyword of a word
-only if that state has a use for it; so `rate` and `client` stay good names. It also decides which
-newlines end a statement, which `{` opens a record, and where a text ends whose interpolations hold
-texts.
+The lexer receives the parse table row of the current state and treats a word as a keyword only if
+that state accepts it, so `rate` and `client` remain valid names. It also decides which newlines end
+a statement, which `{` opens a record, and where a string with nested interpolations ends.
 """
 
 from __future__ import annotations
@@ -22,11 +21,11 @@ Row = dict[str, tuple[Any, Any]]
 
 END = "$END"
 UNCLOSED = "_UNCLOSED"
-"""The end of the file, or a new declaration at the left margin, while a brace is open."""
+"""The end of the file, or an unindented declaration, while a bracket is still open."""
 OPEN_TEXT = "_OPEN_TEXT"
-"""A text without its closing quote."""
+"""An unterminated string."""
 BAD = "_BAD"
-"""A sign the language does not have."""
+"""A symbol that is not part of the language."""
 
 _TERMINALS = load_parser().terminals
 _PATTERNS = {each.name: each.pattern.value for each in _TERMINALS if each.pattern.type == "re"}
@@ -34,14 +33,16 @@ LITERALS = {each.pattern.value: each.name for each in _TERMINALS if each.pattern
 """The name of each fixed terminal by its text: "crash" is "CRASH", and "(" is "LPAR"."""
 _KEYWORDS = frozenset(kind for word, kind in LITERALS.items() if word[0].isalpha())
 _NAMES_WHEN_CALLED = frozenset({"PLAY", "CONNECT", "ISOLATION"})
-"""Keywords that came when plans may have had faults and operations of these names."""
+"""Keywords that are names before `(`, so that older plans with such faults or operations parse."""
 _DASHED = re.compile(_PATTERNS["DASHED"])
 _LINE_BREAK = re.compile(r"\s*")
 
 _CONTINUES = frozenset(
     {"COMMA", "SEMICOLON", "LBRACE", "AND", "OR", "PLUS", "MINUS", "STAR", "SLASH", "BAR"}
 )
-"""After these a statement goes on in the next line (a bar that ends a row of a table does not)."""
+"""Tokens after which a statement continues on the next line. A `|` that ends a table row does
+not.
+"""
 
 _NEXT_LINE_CONTINUES = re.compile(r"(?:and|or|else)\b")
 _DECLARATION = re.compile(
@@ -49,9 +50,9 @@ _DECLARATION = re.compile(
     r'[ \t]+["\w]'
 )
 _MAX_DEPTH = 32
-"""Nobody can read more; and what comes after the parser may recurse."""
+"""The bracket nesting limit, which bounds recursion in later passes."""
 _LONG = 150
-"""A statement of fewer characters cannot be nested too deeply for what comes after the parser."""
+"""A statement with fewer characters cannot exceed the tree depth limit."""
 
 _BAD_SIGNS = r"&&|\|\||===|!==|=>|:=|//|/\*|\+\+|--|\*\*"
 _OTHER_SIGNS = r"[^\x00-\x7f“”„«»‘’]\w*|'[^'\n]*'?|`[^`\n]*`?|."
@@ -78,7 +79,7 @@ _MASTER = _master_pattern()
 
 
 class TooDeep(Exception):
-    """More is nested at `position` than anything here is meant for."""
+    """The brackets at `position` exceed the nesting limit."""
 
     def __init__(self, position: int) -> None:
         super().__init__(position)
@@ -86,7 +87,7 @@ class TooDeep(Exception):
 
 
 class MissingOpenBrace(Exception):
-    """A line lacks its `{`, and what follows was read in the wrong block."""
+    """A line lacks its `{`, so the lines after it were parsed in the wrong block."""
 
     def __init__(self, line_end: int, diagnostic: Diagnostic) -> None:
         super().__init__(line_end, diagnostic)
@@ -95,7 +96,7 @@ class MissingOpenBrace(Exception):
 
 
 class Lexer:
-    """Reads `source.text[start:end]`; after `next` the token is `text[self.start:self.end]`."""
+    """Lexer over `source.text[start:end]`. The current token is `text[self.start:self.end]`."""
 
     def __init__(
         self, source: SourceFile, start: int, end: int, *, inside_text: bool = False
@@ -107,25 +108,25 @@ class Lexer:
         self.position = start
         self.start = self.end = start
         self.kind = "LBRACE"
-        """The latest token's; a file begins as if a block had been opened."""
+        """The kind of the current token. A file starts as if a block had just been opened."""
         self.previous_end = start
         self.brackets: list[tuple[str, int]] = []
-        """What is open: the kind of the opening sign and where it stands."""
+        """The kind and offset of each open bracket."""
         self.statement_start = start
         self.long = False
-        """Whether some statement has more than `_LONG` characters."""
+        """True if some statement has more than `_LONG` characters."""
         self.closed: tuple[str, int] | None = None
-        """What the latest token closed."""
+        """The bracket that the current token closed."""
         self.comments: list[Comment] = []
         self.unopened: set[int] = set()
-        """Ends of lines at which a `{` is missing, which is read there all the same."""
+        """The line ends at which the lexer inserts a missing `{`."""
 
     @property
     def value(self) -> str:
         return self.text[self.start : self.end]
 
     def next(self, row: Row) -> str:
-        """Read the next token that the state `row` can use, and return its kind."""
+        """Read the next token in the context of the parser state `row`, and return its kind."""
         self.previous_end = self.end
         self.closed = None
         match = _MASTER.match(self.text, self.position, self.limit)
@@ -144,7 +145,7 @@ class Lexer:
         return self._at_end()
 
     def as_name(self) -> bool:
-        """Take the latest word for a name after all; return whether it had been a keyword."""
+        """Reclassify the current keyword as a name. Return False if the token is not a keyword."""
         keyword = self.kind in _KEYWORDS
         if keyword:
             self.kind = "NAME"
@@ -195,7 +196,7 @@ class Lexer:
         return kind
 
     def undo_bracket(self) -> None:
-        """Forget what the latest token did to `brackets`, because it will be read again."""
+        """Undo the current token's effect on `brackets`, because it will be read again."""
         if self.closed:
             self.brackets.append(self.closed)
             self.closed = None
@@ -211,7 +212,9 @@ class Lexer:
         self.position = end
 
     def _newline(self, match: re.Match[str], row: Row) -> str | None:
-        """Decide whether the newline ends a statement; skip it, and empty lines, if it does not."""
+        """Return the token for a newline, or skip it and any blank lines if the statement
+        continues.
+        """
         start = match.start("NEWLINE")
         text, limit = self.text, self.limit
         following = match.end()

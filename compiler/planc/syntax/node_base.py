@@ -1,8 +1,8 @@
-"""What every node of the tree is: frozen, slotted, equal by content, wherever it stands.
+"""Base class of syntax nodes: immutable, slotted, and compared by content regardless of location.
 
-Written out instead of a hundred `@dataclass(frozen=True, slots=True)`: those compile six functions
-for each class when the module is imported, which took longer than parsing a plan. Here a class
-costs what a class costs; its initialiser is compiled when the first node of its kind is made.
+`@dataclass(frozen=True, slots=True)` compiles six functions per class at import time, which for a
+hundred classes takes longer than parsing a plan. This base class compiles only the initializer, and
+only when the first instance is created.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from planc.source.span import Span
 
 @dataclass_transform(frozen_default=True)
 class NodeType(type):
-    """Makes slots, `__match_args__` and defaults of a class's annotations."""
+    """Metaclass that derives slots, `__match_args__` and defaults from the annotations."""
 
     def __new__(mcs, name: str, bases: tuple[type, ...], namespace: dict[str, Any]) -> NodeType:
         own = tuple(
@@ -32,12 +32,12 @@ class NodeType(type):
 
 
 class Node(metaclass=NodeType):
-    """A node and the stretch of text it came from."""
+    """A syntax node with its source span."""
 
     span: Span
 
     _not_compared: ClassVar[frozenset[str]] = frozenset({"span"})
-    """Fields that do not count when two nodes are compared."""
+    """Fields that equality and hashing ignore."""
 
     if TYPE_CHECKING:
         __match_args__: ClassVar[tuple[str, ...]]
@@ -69,17 +69,17 @@ class Node(metaclass=NodeType):
         return f"{type(self).__name__}({inside})"
 
     def __setattr__(self, name: str, value: Any) -> None:
-        raise AttributeError(f"a node cannot be changed: {name}")
+        raise AttributeError(f"syntax nodes are immutable: {name}")
 
     def __delattr__(self, name: str) -> None:
-        raise AttributeError(f"a node cannot be changed: {name}")
+        raise AttributeError(f"syntax nodes are immutable: {name}")
 
     def __reduce__(self) -> tuple[Any, ...]:
         return type(self), tuple(getattr(self, word) for word in self.__match_args__)
 
 
 def _initializer(kind: type[Node]) -> Callable[..., None]:
-    """Compile `def __init__(self, span, value, unit): ...` for one kind of node."""
+    """Compile `def __init__(self, span, value, unit): ...` for one node class."""
     scope: dict[str, Any] = {}
     parameters = ["self"]
     lines = []

@@ -1,8 +1,7 @@
-"""The syntax tree: what stands in a .plan file, nothing resolved, nothing lost but white space.
+"""Syntax tree node classes, which represent a .plan file before names are resolved.
 
-Every node carries the span it came from. Nodes are plain frozen records (see `Node`): the parser
-makes them, the analysis reads them, nobody changes them. Comments are kept beside the tree
-(`File.comments`), so that only the formatter has to think of them.
+Every node is immutable and carries its source span. Comments are stored separately in
+`File.comments`, so that only the formatter has to handle them.
 """
 
 from __future__ import annotations
@@ -28,14 +27,14 @@ class Quantity(Node):
 
 
 class Text(Node):
-    """A string; `parts` alternate freely between plain text and interpolated expressions."""
+    """A string literal. `parts` is any sequence of literal text and interpolated expressions."""
 
     parts: tuple[str | Expr, ...]
     triple: bool = False
 
 
 class PeersText(Node):
-    """`peers "{name}=http://{ip}:{port.peer}" join ","` inside a text."""
+    """`peers "{name}=http://{ip}:{port.peer}" join ","` inside a string."""
 
     template: Text
     separator: str
@@ -110,7 +109,7 @@ class Conditional(Node):
     otherwise: Expr
 
 
-# Targets: node sets. Names, calls such as leader(store) and lists are targets too.
+# Targets select cluster nodes. Names, lists and calls such as leader(store) are also targets.
 
 
 class AnyOf(Node):
@@ -160,16 +159,16 @@ Expr = (
 
 class ClientCall(Node):
     client: Name
-    """Of a library with an alias: one name with dots, `lib.kv`."""
+    """For a library with an alias, this is one dotted name, such as `lib.kv`."""
     operation: Name
     arguments: tuple[Expr, ...]
     on: Expr | None = None
     origin: Expr | None = None
-    """After `from`: a node, or a text that names a host."""
+    """The argument of `from`: a cluster node, or a string that names a host."""
 
 
 class HttpCall(Node):
-    """Of a step, a probe, a status, a client's operation; `port` only where a node is implied."""
+    """An HTTP request in a step, probe, status or operation. `port` needs an implied node."""
 
     form: ClassVar[str] = "http"
     method: str
@@ -189,7 +188,7 @@ class ExecCall(Node):
 
 
 class PythonCall(Node):
-    """`python "module:name"(arguments)`; `arguments` is None where no parentheses stand."""
+    """`python "module:name"(arguments)`. `arguments` is None if there are no parentheses."""
 
     reference: Text
     arguments: tuple[Expr, ...] | None = None
@@ -204,7 +203,7 @@ class LogCheck(Node):
 
 
 class CallOutcome(Node):
-    """How a call has to end; `form`: ok, has (a condition over the answer), fails, late."""
+    """The expected outcome of a call. `form` is "ok", "has", "fails" or "late" (a timeout)."""
 
     call: ClientCall | HttpCall | ExecCall | PythonCall
     form: str = "ok"
@@ -232,7 +231,7 @@ class Run(Node):
     rate: Expr | None
     body: tuple[Statement, ...]
     until: Expr | CallOutcome | None = None
-    """What ends it; then `duration` is the time in which that must come about."""
+    """The stop condition. If it is set, `duration` is its deadline."""
 
 
 class Over(Node):
@@ -269,11 +268,11 @@ class Pick(Node):
 
 
 class Generated(Node):
-    """`200 values like SCHEMA`: how many, and what they are to the description."""
+    """`200 values like SCHEMA`: the number of generated values and their relation to the schema."""
 
     count: Expr
     form: Literal["like", "unlike", "python"]
-    """`like`, `unlike`, or `python`, whose reference stands in the place of a schema."""
+    """With `python`, a Python reference replaces the schema."""
 
 
 class For(Node):
@@ -281,9 +280,9 @@ class For(Node):
     values: Expr
     body: tuple[Statement, ...]
     largest: bool = False
-    """Whether it looks for the largest value for which the body holds."""
+    """True for `find largest`."""
     generated: Generated | None = None
-    """Whether `values` describes values that are made."""
+    """Set if `values` is a schema for generated values."""
 
 
 class When(Node):
@@ -355,29 +354,23 @@ class Links(Node):
 
 
 class Fault(Node):
-    """A trouble of the list.
-
-    `kind` is the vocabulary's name: crash stop restart pause resume start signal partition
-    partition_one_way bridge isolate slow drop duplicate reorder corrupt limit flap refuse cut
-    skew jump drift
-    fill_disk slow_disk fail_fsync lose_unsynced flip_bits limit_memory throttle_cpu exhaust_files
-    fail_names lie equivocate replay silence corrupt_messages.
-    """
+    """A built-in fault. `kind` is its key in `planc_vocabulary.faults.FAULTS`."""
 
     kind: str
     targets: tuple[Expr, ...] = ()
-    """One for most; the sides of a partition; (to, from) of refuse."""
+    """Usually one target. A partition has one per side, and `refuse` has (to, from)."""
     links: Links | None = None
     amount: Expr | None = None
-    """by/to/percent: duration, spread, percent, bandwidth, size, number of bits, flap's period; the
-    name of a signal as a text."""
+    """The fault's argument: a duration, spread, percentage, bandwidth, size, bit count, flap
+    period, or signal name as a string.
+    """
     pattern: Text | None = None
     duration: Expr | None = None
     every: Expr | None = None
 
 
 class FaultCall(Node):
-    """A declared fault: `rolling_chaos(store)`."""
+    """A call of a declared fault, such as `rolling_chaos(store)`."""
 
     name: Name | Attribute
     arguments: tuple[Expr, ...]
@@ -399,17 +392,20 @@ class ExpectCondition(Node):
 
 class ExpectHistory(Node):
     property: str
-    """A PROPERTY name, or "no-lost-writes"."""
+    """The name of a history property, or "no-lost-writes"."""
     negated: bool = False
     model: str | None = None
     workload: Name | None = None
     python: PythonCall | None = None
-    """The plan's own model, in place of one of ours."""
+    """A user-defined model that replaces a built-in one."""
     window: Window | None = None
 
 
 class ExpectMeasure(Node):
-    """`form`: a comparison operator, "within" (amount = percent, of = value), "baseline"."""
+    """A threshold on a measure. `form` is a comparison operator, "within" or "baseline".
+
+    For `within P% of V`, `amount` is P and `value` is V.
+    """
 
     measure: Measure
     form: str
@@ -428,7 +424,7 @@ class ExpectSchema(Node):
 
 
 class ExpectNoLogLine(Node):
-    """`no log line of T matches S ignoring case`, over a window, except in others."""
+    """`no log line of T matches S ignoring case`, with an optional window and excluded windows."""
 
     pattern: Text
     target: Expr | None = None
@@ -438,7 +434,7 @@ class ExpectNoLogLine(Node):
 
 
 class ExpectReached(Node):
-    """`reached S of T`, over a window."""
+    """`reached S of T`, with an optional window."""
 
     name: Text
     target: Expr | None = None
@@ -466,14 +462,14 @@ class Expect(Node):
 
 
 class Broken(Node):
-    """Where the parser gave up on a statement or declaration; a diagnostic tells why."""
+    """A statement or declaration that could not be parsed. It always has a diagnostic."""
 
 
 # --- declarations -------------------------------------------------------------------------------
 
 
 class Setting(Node):
-    """A line of a declaration that is a word and its arguments; `word` decides what they are.
+    """A keyword and its arguments inside a declaration. `word` determines the argument types.
 
     service: command python cwd setup (Text) · env (Text/Name, Text) · param (Name, Expr) ·
     mortal (nothing) ·
@@ -498,7 +494,7 @@ class Ids(Node):
 
 
 class FileLine(Node):
-    """`file "a.conf" = "TEXT"`, or from a file of the project."""
+    """`file "a.conf" = "TEXT"`, or `file "a.conf" from "PATH"`."""
 
     path: Text
     text: Text | None
@@ -525,7 +521,7 @@ class Source(Node):
 
 class Needs(Node):
     kind: str
-    """binary or module."""
+    """Either "binary" or "module"."""
     name: str
     sources: tuple[Source, ...]
 
@@ -600,14 +596,14 @@ class TcpLine(Node):
 
 
 class SqlQuery(Node):
-    """`query "..."`; several in `[...]` are one transaction."""
+    """`query "..."`. A list of queries forms one transaction."""
 
     form: ClassVar[str] = "query"
     texts: tuple[Expr, ...]
 
 
 class SqlTransaction(Node):
-    """`transaction of read, append`: steps that are these operations."""
+    """`transaction of read, append`: a transaction whose steps are these operations."""
 
     form: ClassVar[str] = "transaction"
     operations: tuple[Name, ...]
@@ -629,7 +625,7 @@ Action = HttpCall | RedisCommand | TcpLine | ExecCall | SqlQuery | SqlTransactio
 
 
 class Named(Node):
-    """An argument with its name: `host node.ip`."""
+    """A named argument, such as `host node.ip`."""
 
     name: Name
     value: Expr
@@ -640,9 +636,9 @@ class Operation(Node):
     parameters: tuple[Name, ...]
     action: Action | None
     roles: tuple[Name | None, ...] = ()
-    """The word before each parameter that says what it means."""
+    """The role keyword before each parameter, if any."""
     verb: Name | None = None
-    """After `as`: what the operation does."""
+    """The kind of operation, declared with `as`."""
     returns: Expr | None = None
     fails_when: Expr | None = None
     unknown_when: Expr | None = None
@@ -670,11 +666,13 @@ class Keys(Node):
     distribution: str
     parameter: Expr | None = None
     name: Name | None = None
-    """Of keys that workloads share."""
+    """The name under which workloads share these keys."""
 
 
 class Values(Node):
-    """`kind`: unique or size; like, unlike or python for those that are `described`."""
+    """The `values` setting. `kind` is unique, size, or (with `described`) like, unlike or
+    python.
+    """
 
     kind: str
     size: Expr | None = None
@@ -744,7 +742,7 @@ class Client(Node):
     name: Name
     protocol: str
     reference: Text | None
-    """Of `over python "module:Class"`."""
+    """The string after the protocol, as in `over python "module:Class"`."""
     port: Name | None
     body: tuple[Operation | Ids | ClientTls | ClientToken | Setting | Broken, ...]
 
@@ -840,6 +838,6 @@ class File(Node):
     declarations: tuple[Declaration, ...]
     comments: tuple[Comment, ...] = ()
     source: SourceFile | None = None
-    """The text, for messages about what was meant."""
+    """The source file, which later passes use to suggest rewrites."""
 
     _not_compared: ClassVar[frozenset[str]] = frozenset({"span", "comments", "source"})

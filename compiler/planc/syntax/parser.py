@@ -1,4 +1,4 @@
-"""From a source file to its tree, with every mistake in it reported."""
+"""Parser entry point: converts a source file to a syntax tree and its diagnostics."""
 
 from __future__ import annotations
 
@@ -17,15 +17,14 @@ if TYPE_CHECKING:
     from planc.syntax.suggestions import Line
 
 MAX_ERRORS = 100
-"""Syntax errors of one file; more would not be read."""
+"""The number of syntax errors after which the parser stops reading a file."""
 
 
 def parse(source: SourceFile, lexer: Lexer | None = None) -> tuple[File, list[Diagnostic]]:
-    """Parse a plan or a library.
+    """Parse a plan or a library. Invalid input never raises.
 
-    The tree is whole wherever the text is: what could not be read is a `Broken` node and has at
-    least one diagnostic. Never raises for anything a file may hold. A `lexer` of one's own, of the
-    whole file, sees all words go by.
+    Each part that cannot be parsed becomes a `Broken` node with at least one diagnostic. Pass a
+    `lexer` over the whole file to observe its tokens.
     """
     found = [
         Diagnostic(
@@ -51,7 +50,7 @@ class _Parse:
         self.recovery: Recovery | None = None
         self.errors = 0
         self.fixed_lines: set[int] = set()
-        """Where lines begin that were read as they were meant; each is mended once."""
+        """Start offsets of the lines that were parsed with a fix. Each line is fixed only once."""
 
     def file(self, lexer: Lexer) -> File:
         items: list[Node] = []
@@ -64,9 +63,9 @@ class _Parse:
             self.builder.report(
                 "PLC0154",
                 self.builder.span(last.position, last.position),
-                f"more than {MAX_ERRORS} syntax errors: the rest of the file is not read",
+                f"more than {MAX_ERRORS} syntax errors: the rest of the file is not parsed",
                 label="stopped here",
-                help="mend the first ones, or name another file",
+                help="fix the first errors, or check that this file is a plan",
             )
         if lexer.long or self.builder.long_texts:
             from planc.syntax.depth_limit import check_depth
@@ -80,7 +79,7 @@ class _Parse:
         )
 
     def items(self, lexer: Lexer) -> tuple[Lexer, list[Node]]:
-        """Read all declarations; begin again where a line turns out to have lacked its `{`."""
+        """Parse all declarations. Restart whenever a line turns out to lack its `{`."""
         before = list(self.found)
         while True:
             try:
@@ -109,7 +108,7 @@ class _Parse:
             )
         if following is not None:
             self.fixed_lines.add(line.start)
-            # Whatever was said of the line before is said by this one message.
+            # This diagnostic replaces all earlier ones on the same line.
             superseded = [each for each in self.found if line.start <= each.span.start < line.end]
             self.found[:] = [each for each in self.found if each not in superseded]
         self.found.append(diagnostic)
@@ -126,14 +125,14 @@ class _Parse:
         self.builder.report(
             "PLC0152",
             self.builder.span(position, position + 1),
-            "blocks or parentheses are nested too deeply; the rest of the file is not read",
+            "blocks or brackets are nested too deeply; the rest of the file is not parsed",
             label="too deep",
-            help="take parts out into a `fault` or a `let`",
+            help="extract a part into a `fault` or a `let`",
         )
 
 
 def _explain(source: SourceFile, parser: LalrParser, kind: str) -> tuple[Diagnostic, Line]:
-    """Say what is wrong; the table of mistakes is read when the first one is made."""
+    """Describe a syntax error. The error tables are loaded only when the first error occurs."""
     from planc.syntax.error_messages import explain
 
     return explain(source, parser, kind)
@@ -146,7 +145,7 @@ class _TooManyErrors(Exception):
 
 
 class TreeBuilder(Declarations):
-    """The builder of the nodes; interpolations are parsed by machines of their own."""
+    """The complete tree builder. It runs a separate parser for each string interpolation."""
 
     def __init__(self, source: SourceFile, found: list[Diagnostic]) -> None:
         super().__init__(source, found)

@@ -1,8 +1,8 @@
-"""Go on after a mistake as if it had been mended.
+"""Error recovery that parses the fixed version of a line.
 
-Where a message says what a line should be, the parser reads that instead: nothing else is then
-reported only because the line is not there. The tree is of no use for anything but finding further
-mistakes, as always when there is one; all that comes of the line stands where the line stands.
+If a diagnostic includes a fix, the parser reads the fixed line, which avoids follow-on errors
+caused by a missing statement. All resulting nodes get the span of the original line. As after any
+syntax error, the tree is used only to find further errors.
 """
 
 from __future__ import annotations
@@ -26,9 +26,9 @@ BuilderOf = Callable[[SourceFile], Builder]
 def parse_fixed_line(
     parser: LalrParser, line: Line, diagnostic: Diagnostic, builder_of: BuilderOf
 ) -> str | None:
-    """Read a line as `told` says it should be; return the kind of the token after it.
+    """Parse a line with the diagnostic's fix applied, and return the kind of the next token.
 
-    None, and nothing has changed, if the diagnostic does not know or the line is not whole.
+    Return None and leave the parser unchanged if there is no fix or the fixed line is incomplete.
     """
     text = _apply_fix(line, diagnostic)
     base = max((i for i, each in enumerate(parser.symbols) if each.end <= line.start), default=-1)
@@ -46,7 +46,7 @@ def parse_fixed_line(
 def _read_sentence(
     parser: LalrParser, base: int, line: Line, sentence: str, builder_of: BuilderOf
 ) -> bool:
-    """Read one sentence above the `base` of the stacks, as if it stood in the line."""
+    """Parse one statement in place of `line`, starting from stack position `base`."""
     whole = line.source.text
     source = SourceFile(line.source.path, whole[: line.start] + sentence + whole[line.end :])
     lexer = Lexer(source, line.start, line.start + len(sentence))
@@ -60,7 +60,7 @@ def _read_sentence(
 
 
 def _apply_fix(line: Line, diagnostic: Diagnostic) -> str | None:
-    """Return the line with the edits of a diagnostic made."""
+    """Return the line with the diagnostic's edits applied."""
     text = line.text
     for edit in sorted(diagnostic.fix, key=lambda edit: edit.span.start, reverse=True):
         start, end = edit.span.start - line.start, edit.span.end - line.start
@@ -71,7 +71,7 @@ def _apply_fix(line: Line, diagnostic: Diagnostic) -> str | None:
 
 
 def _read(reader: LalrParser, base: int) -> bool:
-    """Read all words of a line above `base` symbols, and close what is complete at its end."""
+    """Feed all tokens of a line, then reduce the complete rules above stack position `base`."""
     lexer = reader.lexer
     try:
         while (kind := lexer.next(reader.row)) not in (END, UNCLOSED):
@@ -89,7 +89,7 @@ def _read(reader: LalrParser, base: int) -> bool:
 
 
 def _adopt_stacks(parser: LalrParser, reader: LalrParser, base: int, line: Line) -> None:
-    """Give the parser what the reader made of the line, in the place of what it had."""
+    """Replace the parser's stacks above `base` with those of the reader."""
     span = line.source.span(line.start, line.end)
     parser.states[base + 1 :] = reader.states[base + 1 :]
     parser.symbols[base + 1 :] = [
@@ -106,7 +106,7 @@ def _adopt_stacks(parser: LalrParser, reader: LalrParser, base: int, line: Line)
 
 
 def _leave_unclosed(parser: LalrParser, line: Line) -> None:
-    """Pass over a block by indentation alone: no brace closes it, so none may be missed."""
+    """Skip a block that is marked only by indentation, so that no missing `}` is reported."""
     inside = indented_below(line)
     lexer, text = parser.lexer, line.source.text
     end = text.find("\n", line.end) + len(inside)
@@ -123,7 +123,7 @@ def _leave_unclosed(parser: LalrParser, line: Line) -> None:
 
 
 def _with_span(value: Any, span: Span) -> Any:
-    """Return nodes as they would be if they stood at `span`."""
+    """Return a copy of `value` in which every span is `span`."""
     match value:
         case Span():
             return span

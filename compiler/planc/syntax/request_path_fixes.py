@@ -1,4 +1,4 @@
-"""Paths of requests as they are written in routes, shells and other test tools."""
+"""Fixes for request paths written in the syntax of web frameworks, shells and other test tools."""
 
 from __future__ import annotations
 
@@ -14,22 +14,22 @@ _PLACE = re.compile(
     r"|\$(?P<dollar>[A-Za-z_]\w*)"
     r"|(?<=[/=])%[sd](?P<percent>)"
 )
-"""Where other tools put a value: `:k`, `${k}`, `{{k}}`, `<k>`, `$k`, `%s`."""
+"""Parameter syntax of other tools: `:k`, `${k}`, `{{k}}`, `<k>`, `$k` and `%s`."""
 
 
 def fix_path(path: str, parameters: Sequence[str]) -> tuple[str, str] | None:
-    """Say what is wrong with the path of a request, and how it is written here; None if nothing.
+    """Return an error message and the corrected path, or None if the path is valid.
 
-    `parameters` are those of the operation that asks for it.
+    `parameters` are the parameters of the operation that sends the request.
     """
     if host := _HOST.match(path):
-        message = "a request goes to the node that is asked: only its path stands here"
+        message = "planc selects the node for a request, so write only the path"
         path = path[host.end() :]
         return message, _with_slash(_filled(path, parameters))
     if path and not path.startswith(("/", "{")):
-        return "a path begins with `/`", _with_slash(_filled(path, parameters))
+        return "a path must start with `/`", _with_slash(_filled(path, parameters))
     filled = _filled(path, parameters)
-    return ("a parameter stands in braces in a path", filled) if filled != path else None
+    return ("a path parameter is enclosed in braces", filled) if filled != path else None
 
 
 def _with_slash(path: str) -> str:
@@ -37,7 +37,9 @@ def _with_slash(path: str) -> str:
 
 
 def _filled(path: str, parameters: Sequence[str]) -> str:
-    """Put parameters in braces; one by a name that the operation lacks is its only one."""
+    """Enclose path parameters in braces. An unknown name becomes the operation's first
+    parameter.
+    """
     if not parameters:
         return path
 

@@ -1,4 +1,4 @@
-"""Lines of the reference that are like one that cannot be read."""
+"""Search for examples in the language reference that resemble an invalid line."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _MAX_EXAMPLES = 2
 
 
 def examples(line: str) -> list[str]:
-    """Return examples of what the first word of a line begins, those most like it first."""
+    """Return examples that start with the same keyword as `line`, most similar first."""
     words = _WORD.findall(_TIMELINE_PREFIX.sub("", line))
     known = _by_first_word().get(words[0], ()) if words else ()
 

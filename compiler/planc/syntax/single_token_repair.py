@@ -1,4 +1,4 @@
-"""A line that is right but for one word or sign: find it by trying."""
+"""Single-token repair: a search for one token edit that makes a line valid."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ _REMOVABLE = frozenset(
 
 
 def repair_line(context: ErrorContext) -> str | None:
-    """Return the line with the offending word replaced, left out, or one put before it.
+    """Return the line with the rejected token quoted, replaced, deleted or preceded by another.
 
-    Only what the parser could take there is tried, and only a single way to mend it is offered.
+    Only expected tokens are tried. Return None if there is no repair or it is ambiguous.
     """
     line = context.line
     start, end = context.start - line.start, context.end - line.start
@@ -25,7 +25,7 @@ def repair_line(context: ErrorContext) -> str | None:
     before, word, after = line.text[:start], line.text[start:end], line.text[end:]
     words = [
         each for each in insertable_tokens(context.expected) if each != "-"
-    ]  # Fits nearly everywhere.
+    ]  # A minus is valid almost anywhere.
     is_argument = re.search(rf"\([^()]*\b{re.escape(word)}\b[^()]*\)", before)
     strategies = (
         [f'{before}"{{{word}}}"{after}'] if is_argument and "TEXT" in context.expected else [],

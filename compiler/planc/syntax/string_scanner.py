@@ -1,7 +1,7 @@
-"""Where a text ends and where its interpolations stand.
+"""Scanner for string literals, their interpolations and their escape sequences.
 
-`"..."` ends in its line, `\"\"\"...\"\"\"` anywhere. `{` opens an interpolation, whose own texts
-may hold quotes and braces again; `{{` and `}}` are braces; a backslash escapes.
+A string ends on its line unless it is triple-quoted. `{` opens an interpolation, which can contain
+nested strings. `{{` and `}}` are literal braces, and a backslash starts an escape sequence.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 _SIMPLE = re.compile(r'"(?!"")[^"\\{}\n]*"(?!")|""(?!")')
 _SPECIAL = re.compile(r'\\|\{\{|\}\}|[{}"\n]')
 _DATA = re.compile(r"""\s*(?:\\?["'][^"'\n]*["']\s*:|[\w.-]+\s*:|[^{}"\n]*;)""")
-"""What follows the brace of JSON, YAML or a configuration, and begins no expression."""
+"""Text after a `{` that looks like JSON, YAML or configuration instead of an expression."""
 _INTERPOLATION_SPECIAL = re.compile(r'["{}\n]')
 _BRACE = re.compile(r'[{}]|"""')
 DECLARATION_START = re.compile(
@@ -20,27 +20,27 @@ DECLARATION_START = re.compile(
     r'[ \t]+["\w]',
     re.MULTILINE,
 )
-"""A declaration at the left margin: whatever is open before it was not closed."""
+"""An unindented declaration. Anything still open before it is unclosed."""
 _MAX_DEPTH = 16
-"""Texts in interpolations in texts ..., nobody can read more."""
+"""The nesting limit for strings inside interpolations."""
 
 
 @dataclass(slots=True)
 class StringShape:
-    """The extent of a text and of its interpolations, all as offsets into the file."""
+    """The extent of a string and its interpolations, as offsets into the file."""
 
     start: int
     end: int
     triple: bool = False
     closed: bool = True
     unclosed_interpolation: int | None = None
-    """Where the `{` stands that is not closed."""
+    """The offset of an unclosed `{`."""
     interpolations: list[tuple[int, int]] = field(default_factory=list)
-    """Of each interpolation: from after its `{` to before its `}`."""
+    """The range of each interpolation, excluding its braces."""
     stray: list[int] = field(default_factory=list)
-    """Single `}`."""
+    """The offsets of unmatched `}`."""
     data: int | None = None
-    """Where a `{` stands that belongs to the text and not to an interpolation."""
+    """The offset of the first `{` that looks like data instead of an interpolation."""
 
     @property
     def inner(self) -> tuple[int, int]:
@@ -49,10 +49,10 @@ class StringShape:
 
 
 def scan_string(text: str, start: int, limit: int, depth: int = 0) -> StringShape:
-    """Find the extent of the text whose opening quote stands at `start`.
+    """Scan the string whose opening quote is at `start`.
 
-    A text that is not closed ends with its line; with three quotes, before the next declaration at
-    the left margin, or with the file.
+    An unterminated string ends with its line. If it is triple-quoted, it ends before the next
+    unindented declaration or at the end of the file.
     """
     if match := _SIMPLE.match(text, start, limit):
         return StringShape(start, match.end())
@@ -87,7 +87,7 @@ def scan_string(text: str, start: int, limit: int, depth: int = 0) -> StringShap
 
 
 def _end_of_data(text: str, position: int, limit: int, triple: bool) -> int:
-    """Return the place after the `}` of data, whose quotes are taken for its own."""
+    """Return the offset after the `}` that closes embedded data. Quotes in the data are skipped."""
     line_end = limit if triple else text.find("\n", position, limit)
     limit = limit if line_end < 0 else line_end
     begun, depth = position, 1
@@ -102,7 +102,7 @@ def _end_of_data(text: str, position: int, limit: int, triple: bool) -> int:
 def _interpolation_end(
     text: str, position: int, limit: int, triple: bool, depth: int
 ) -> int | None:
-    """Return where the `}` of an interpolation stands."""
+    """Return the offset of the `}` that closes an interpolation."""
     if depth >= _MAX_DEPTH:
         return None
     open_braces = 0
@@ -127,7 +127,7 @@ def _interpolation_end(
 
 
 def _end_at_next_quote(text: str, shape: StringShape, position: int, limit: int) -> StringShape:
-    """End at the next quote of the same kind: most likely only the `}` is missing."""
+    """End the string at the next matching quote, because probably only the `}` is missing."""
     shape.unclosed_interpolation = position - 1
     quote = '"""' if shape.triple else '"'
     line_end = limit if shape.triple else text.find("\n", position, limit)
@@ -140,7 +140,9 @@ def _end_at_next_quote(text: str, shape: StringShape, position: int, limit: int)
 
 
 def _unclosed(text: str, shape: StringShape, end: int) -> StringShape:
-    """End with the line; with three quotes, before the next declaration at the left margin."""
+    """End an unterminated string at `end`, or before the next declaration if it is
+    triple-quoted.
+    """
     found = DECLARATION_START.search(text, shape.start, end) if shape.triple else None
     shape.end = found.start() - 1 if found else end
     shape.closed = False
@@ -154,7 +156,9 @@ _SIMPLE_ESCAPES = {"n": "\n", "t": "\t", "r": "\r", "\\": "\\", '"': '"', "{": "
 
 
 def unescape(raw: str, bad: list[int]) -> str:
-    """Return what a stretch of plain text means; offsets of unknown escapes are added to `bad`."""
+    """Decode escape sequences and doubled braces. Append the offsets of unknown escapes to
+    `bad`.
+    """
     if "\\" not in raw and "{" not in raw and "}" not in raw:
         return raw
 

@@ -1,8 +1,7 @@
-"""The sentence that was meant by somebody who writes as another language does.
+"""Suggested rewrites for lines that use the syntax of another language.
 
-`planc_grammar.foreign_syntax` lists how things are said elsewhere. They are applied to a line that is
-wrong, and what comes of it is offered only if the grammar takes it where the line stands: a message
-never proposes what would be wrong again.
+The rules in `planc_grammar.foreign_syntax` are applied to an invalid line. The result is offered
+only if the grammar accepts it in the same block, so a suggestion never has a syntax error.
 """
 
 from __future__ import annotations
@@ -24,24 +23,24 @@ _NAMES = {
     "REPLY": re.compile(r"^[ \t]*let[ \t]+(\w+)[ \t]*=[ \t]*http\b", re.MULTILINE),
     "SERVICE": re.compile(r"^[ \t]*(?:service[ \t]+|nodes[ \t].*\bof[ \t]+)(\w+)", re.MULTILINE),
 }
-"""What stands in habits for a name of the file, and where the first such name is found."""
+"""Placeholders in rewrite rules, each with the pattern that finds a matching name in the file."""
 _BODY = re.compile(r"(?:json|body|data):? *'(\{[^'\n]*\})'")
 _OTHER_QUOTES = re.compile(r"'[^'\n]*'|`[^`\n]*`|[“”„«»‘’][^“”„«»‘’\n]*[“”„«»‘’]")
 _OPEN = re.compile(r"[\d:]+|n\d+")
-"""Texts that are better seen: `ports "8000:8000"`, `crash "n1"`."""
+"""Strings that are not masked, because rules match them: `ports "8000:8000"`, `crash "n1"`."""
 _BRACES = re.compile(r'"""(?s:.*?)"""|"(?:[^"\\\n]|\\.)*"|#[^\n]*|[{}]')
 _INDENTED = re.compile(r"\n([ \t]*)([^\n]*)")
 _FIRST = re.compile(r"[A-Za-z]+")
 _Reason = tuple[str, str, str]
-"""A reason, the code of its diagnostic, and the words it is about."""
+"""A message, its diagnostic code and the text that it refers to."""
 _MASK_BASE = 0xF0000
-"""Texts are kept out of the way as characters that nobody types."""
+"""The first of the private-use characters that mask the content of strings."""
 _MAX_LINE_LENGTH = 300
 
 
 @dataclass(frozen=True, slots=True)
 class Line:
-    """A line of a file without its indentation and comment."""
+    """A source line without its indentation and comment."""
 
     source: SourceFile
     start: int
@@ -53,7 +52,7 @@ class Line:
 
 
 def indented_below(line: Line) -> str:
-    """Return the lines below that stand further right, as people write blocks without braces."""
+    """Return the more deeply indented lines that follow, which form a block without braces."""
     text = line.source.text
     left = line.start - text.rfind("\n", 0, line.start) - 1
     start = end = text.find("\n", line.end)
@@ -67,7 +66,7 @@ def indented_below(line: Line) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Rewrite:
-    """What a line means; `start` and `end` are where it first says something otherwise."""
+    """A corrected line. `start` and `end` locate the first change in the original line."""
 
     sentence: str
     message: str
@@ -77,7 +76,7 @@ class Rewrite:
 
 
 def line_at(source: SourceFile, place: int) -> Line:
-    """Return the line in which `place` lies."""
+    """Return the line that contains the offset `place`."""
     start = source.text.rfind("\n", 0, place) + 1
     found = _COMMENT.match(source.text, start)
     text = found[1] if found else ""
@@ -85,7 +84,7 @@ def line_at(source: SourceFile, place: int) -> Line:
 
 
 def block_kind_at(source: SourceFile, place: int) -> str:
-    """Return the word that begins the innermost block at a place; "" at the top of a file."""
+    """Return the keyword of the innermost block at an offset, or "" at the top level."""
     opened: list[int] = []
     for found in _BRACES.finditer(source.text, 0, place):
         if found[0] == "{":
@@ -97,7 +96,7 @@ def block_kind_at(source: SourceFile, place: int) -> str:
 
 
 def suggest_rewrite(line: Line, inside: str) -> Diagnostic | None:
-    """Offer the sentence that a line means in a block of the kind `inside`; None if it is none."""
+    """Return a diagnostic with a rewrite that is valid in a block of kind `inside`, or None."""
     found = find_rewrite(line.text, inside, line.source.text)
     if found is None:
         return None
@@ -118,7 +117,7 @@ def suggest_rewrite(line: Line, inside: str) -> Diagnostic | None:
 
 
 def find_rewrite(line: str, inside: str, file: str) -> Rewrite | None:
-    """Return what a line means, which may name things of its `file`."""
+    """Return a valid rewrite of a line, or None. The rewrite can use names from `file`."""
     if len(line) > _MAX_LINE_LENGTH:
         return None
     current, first = _normalize_quotes(_collapse_spaces(line))
@@ -150,7 +149,7 @@ def find_rewrite(line: str, inside: str, file: str) -> Rewrite | None:
 
 
 def is_valid_in(text: str, inside: str) -> bool:
-    """Say whether these lines could stand in a block of the kind `inside`."""
+    """Return whether the grammar accepts `text` in a block of kind `inside`."""
     text += " }" * (text.count("{") - text.count("}"))
     try:
         return accepts_line(head_of(inside), Lexer(SourceFile("", text), 0, len(text)))
@@ -159,53 +158,55 @@ def is_valid_in(text: str, inside: str) -> bool:
 
 
 def _collapse_spaces(line: str) -> str:
-    """Return a line without the blanks that only put its words under others."""
+    """Collapse alignment whitespace outside strings."""
     hidden = _mask_strings(line)
     return _unmask_strings(re.sub(r"\s+", " ", hidden), _TEXT.findall(line))
 
 
 def _place(matched: str, line: str) -> tuple[int, int]:
-    """Return where in a line some words of it stand, however many blanks are between them."""
+    """Return the range of a phrase in a line, ignoring differences in whitespace."""
     found = re.search(r"\s+".join(map(re.escape, matched.split())), line)
     return found.span() if found else (0, len(line))
 
 
 def _normalize_quotes(line: str) -> tuple[str, _Reason | None]:
-    """Write texts as the language does, so that nothing in them is taken for words of it."""
+    """Convert other quotes to double quotes, so that string content is not mistaken for
+    keywords.
+    """
     if body := _BODY.search(line):
-        reason = ("a body in JSON is a record, without quotes", "PLC0107", body[0])
+        reason = ("a JSON body is a record without quotes", "PLC0107", body[0])
         return _BODY.sub(r"json \1", line), reason
     rest = _TEXT.sub(lambda text: " " * len(text[0]), line)
     found = _OTHER_QUOTES.search(rest)
     if found is None:
         return line, None
-    reason = ("texts stand in double quotes", "PLC0107", line[found.start() : found.end()])
+    reason = ("strings use double quotes", "PLC0107", line[found.start() : found.end()])
     for each in reversed(list(_OTHER_QUOTES.finditer(rest))):
         inner = line[each.start() + 1 : each.end() - 1]
-        if '"' in inner:  # JSON, most likely: its quotes and braces belong to the text.
+        if '"' in inner:  # Probably JSON, whose quotes and braces must be escaped.
             inner = inner.replace('"', '\\"').replace("{", "{{").replace("}", "}}")
         line = f'{line[: each.start()]}"{inner}"{line[each.end() :]}'
     return line, reason
 
 
 def _lowercase_keyword(line: str, inside: str) -> tuple[str, _Reason | None]:
-    """Write the word that begins a line as the language does."""
+    """Convert the first keyword of a line to lowercase."""
     found = _FIRST.match(line)
     word = found[0].lower() if found else ""
     if found is None or word == found[0] or word not in line_keywords(inside):
         return line, None
     if is_valid_in(line.lower(), inside):
         return line.lower(), (
-            "the words of the language are written in small letters",
+            "keywords are lowercase",
             "PLC0146",
             line,
         )
-    message = f"the words of the language are written in small letters: `{word}`"
+    message = f"keywords are lowercase: `{word}`"
     return word + line[len(word) :], (message, "PLC0146", found[0])
 
 
 def _apply_rule(rule: RewriteRule, current: str) -> tuple[str, _Reason | None]:
-    """Apply a habit; tell its reason, code and place if it changes anything."""
+    """Apply a rewrite rule. Return the new line, and the reason if the line changed."""
     reason = None
     for pattern, written in rule.pairs:
         found = pattern.search(current)
@@ -214,15 +215,15 @@ def _apply_rule(rule: RewriteRule, current: str) -> tuple[str, _Reason | None]:
             continue
         if reason is None:
             matched = found[0].strip()
-            message = rule.message.replace("{said}", matched)
-            message = message.replace("{meant}", found.expand(written).strip())
+            message = rule.message.replace("{found}", matched)
+            message = message.replace("{replacement}", found.expand(written).strip())
             reason = (message, rule.code, matched)
         current = changed
     return current, reason
 
 
 def _mask_strings(line: str) -> str:
-    """Put one character that nobody types for each of a text, so that places stay the same."""
+    """Replace the content of strings with private-use characters, preserving offsets."""
     count = iter(range(len(line)))
 
     def kept(text: re.Match[str]) -> str:

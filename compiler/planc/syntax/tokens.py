@@ -1,4 +1,4 @@
-"""The words of a plan as the parser took them: for laying text out, not for its meaning."""
+"""Token recorder for the formatter and the language server."""
 
 from __future__ import annotations
 
@@ -13,14 +13,16 @@ from planc.syntax.parser import TreeBuilder
 
 class Token(NamedTuple):
     kind: str
-    """The terminal: a keyword only where it was one."""
+    """The terminal name. It is a keyword only where the parser treated the word as one."""
     text: str
     start: int
     end: int
 
 
 class RecordingLexer(Lexer):
-    """Keeps the words it hands out; what is read again after a mistake is kept once."""
+    """A lexer that records its tokens. A token that is read again after an error is recorded
+    once.
+    """
 
     def __init__(self, source: SourceFile, start: int, end: int) -> None:
         super().__init__(source, start, end)
@@ -40,7 +42,7 @@ _NOT_RECORDED = frozenset({END, UNCLOSED})
 
 
 def read_tokens(source: SourceFile) -> tuple[list[Token], tuple[Comment, ...]]:
-    """Return the words and the comments of a file that parses without a diagnostic."""
+    """Return the tokens and comments of a file that has no syntax errors."""
     lexer = RecordingLexer(source, 0, len(source.text))
     LalrParser(lexer, TreeBuilder(source, []), "file").run(_no_errors)
     return lexer.tokens, tuple(lexer.comments)

@@ -1,4 +1,4 @@
-"""What holds for the lines at the top of a file as a whole: one header, and in the first place."""
+"""Checks on the top level of a file: exactly one header, in first position, and no calls."""
 
 from __future__ import annotations
 
@@ -10,32 +10,32 @@ from planc.syntax.tree_builder.base import BuilderBase
 
 
 def check_order(items: Sequence[Node], builder: BuilderBase) -> None:
-    """Report a missing, second or late header, and calls where nothing runs yet."""
+    """Report a missing, duplicate or misplaced header, and calls outside a scenario."""
     headers = [item for item in items if isinstance(item, Header)]
     if not headers and not any(isinstance(item, Broken) for item in items):
         builder.report(
             "PLC0138",
             builder.span(0, 0),
             "the file has no header",
-            label="it begins here",
-            help='write `plan "what it shows"`, or `library "name"` in a file for other plans',
+            label="expected a header here",
+            help='write `plan "title"`, or `library "name"` if other plans use this file',
         )
     if headers and items[0] is not headers[0] and not isinstance(items[0], Broken):
         builder.report(
             "PLC0140",
             headers[0].span,
-            f"`{headers[0].kind}` must stand first in the file",
-            label="something stands before it",
+            f"`{headers[0].kind}` must come first in the file",
+            label="another declaration precedes it",
             help="move it to the top",
         )
     for second in headers[1:]:
         builder.report(
             "PLC0139",
             second.span,
-            "a file has one header only",
-            label="the second one",
-            help="make two files of it",
-            related=(Related(headers[0].span, "the first one"),),
+            "a file can have only one header",
+            label="second header",
+            help="split the file in two",
+            related=(Related(headers[0].span, "first header"),),
         )
     for item in items:
         if isinstance(item, Let) and isinstance(
@@ -44,7 +44,7 @@ def check_order(items: Sequence[Node], builder: BuilderBase) -> None:
             builder.report(
                 "PLC0145",
                 item.value.span,
-                "nothing can be called here: no scenario runs",
-                label="a call at the top of a file",
+                "a call is not allowed outside a scenario",
+                label="top-level call",
                 help="move the line into a scenario",
             )

@@ -1,4 +1,4 @@
-"""A line that begins with a word which no line begins with there: misspelt, or misplaced."""
+"""Diagnostics for a line that starts with a misspelt or misplaced keyword."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from planc.syntax.expected_tokens import blocks_allowing, keywords
 
 
 def unknown_word(here: ErrorContext) -> Diagnostic | None:
-    """Explain a line that begins with a word which no line here begins with."""
+    """Explain a line whose first word cannot start a line in its block."""
     if here.kind == "NAME" and _begins_line(here, here.start):
         return _wrong_first_word(here, here.place, here.lexer.value, here.expected)
     before = here.word_before
@@ -31,7 +31,7 @@ def _begins_line(here: ErrorContext, start: int) -> bool:
 
 
 def _is_first(here: ErrorContext, start: int) -> bool:
-    """Say whether the word at `start` begins a statement: in its line, or after `at 5s`."""
+    """Return whether the word at `start` is first in its line or follows a prefix like `at 5s`."""
     text = here.source.text
     line = text[text.rfind("\n", 0, start) + 1 : start].strip()
     return not line or line.endswith("{") or bool(re.match(r"(?:at|weight)\s+\S+$", line))
@@ -42,15 +42,15 @@ def _wrong_first_word(
 ) -> Diagnostic | None:
     known = keywords(kinds)
     inside = situation.facts.inside
-    here = f"in a `{inside}` block" if inside else "at the top of a file"
+    here = f"in a `{inside}` block" if inside else "at the top level of a file"
     if word in known:
         return None
     if word.lower() in known:
         return Diagnostic(
             "PLC0146",
-            f"the words of the language are written in small letters: `{word.lower()}`",
+            f"keywords are lowercase: `{word.lower()}`",
             span,
-            label="not a word of the language",
+            label="not a keyword",
             help=f"write `{word.lower()}`",
             fix=(Edit(span, word.lower()),),
         )
@@ -59,9 +59,9 @@ def _wrong_first_word(
     suggestion = nearest(word, known)
     return Diagnostic(
         "PLC0102",
-        f"no line {here} begins with `{word}`",
+        f"no line {here} can start with `{word}`",
         span,
-        label="unknown word",
+        label="unknown keyword",
         help=did_you_mean(word, known) or _belongs(known),
         fix=(Edit(span, suggestion),) if suggestion else (),
     )
@@ -69,16 +69,16 @@ def _wrong_first_word(
 
 def _belongs(known: list[str]) -> str:
     if "expect" not in known:
-        return f"a line here begins with one of: {', '.join(known)}"
+        return f"a line here starts with one of: {', '.join(known)}"
     return (
-        "a line here is a fault (`crash n1`), a load (`run WORKLOAD for 30s`), `wait`, `expect`; "
-        "a fault of your own is called with parentheses: `name(store)`"
+        "a line here is a fault (`crash n1`), `run WORKLOAD for 30s`, `wait` or `expect`; call a "
+        "declared fault with parentheses: `name(store)`"
     )
 
 
 def _misplaced(span: Span, word: str, places: list[str], here: str) -> Diagnostic:
     if "" in places:
-        code, belongs = "PLC0135", "at the top of a file"
+        code, belongs = "PLC0135", "at the top level of a file"
     elif "fault" in places:
         code, belongs = "PLC0137", "in a scenario"
     else:
@@ -86,8 +86,8 @@ def _misplaced(span: Span, word: str, places: list[str], here: str) -> Diagnosti
         belongs = "in " + " or ".join(f"a `{place}`" for place in places)
     return Diagnostic(
         code,
-        f"`{word}` cannot stand {here}",
+        f"`{word}` is not allowed {here}",
         span,
-        label="not here",
+        label="wrong block",
         help=f"`{word}` belongs {belongs}",
     )

@@ -1,11 +1,11 @@
-// Starts `planc lsp` and lets VS Code talk to it.
+// VS Code extension that starts `planc lsp` and connects the editor to it.
 
 const { commands, window, workspace } = require("vscode");
 const { LanguageClient } = require("vscode-languageclient/node");
 
 let client;
 
-// A folder that is not trusted brings no program of its own.
+// An untrusted workspace must not choose the program that runs.
 function command() {
   if (!workspace.isTrusted) return workspace.getConfiguration("planc").inspect("command").defaultValue;
   const folder = workspace.workspaceFolders?.[0]?.uri.fsPath ?? "";

@@ -1,8 +1,8 @@
-"""What editors know of the language, made from the grammar.
+"""Generators for editor support files.
 
-plan.lark is the one place where a keyword is written. From it come the words by their roles
-(`words.json`, which the Pygments lexer reads), the TextMate grammar and the tree-sitter grammar. A
-test makes all of them anew and compares.
+plan.lark is the only source of keywords. This package derives the keyword roles (`keywords.json`,
+read by the Pygments lexer), the TextMate grammar and the tree-sitter grammar from it. A test
+regenerates them and compares.
 
     python -m planc_grammar.editors
 """

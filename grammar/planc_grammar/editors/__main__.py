@@ -1,4 +1,4 @@
-"""`python -m planc_grammar.editors`: write what is made from the grammar, and say what is left."""
+"""Command that regenerates the editor support files: `python -m planc_grammar.editors`."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from planc_grammar.editors.generated_files import files, make_parser
 def main() -> int:
     parser = argparse.ArgumentParser(
         "python -m planc_grammar.editors",
-        description="Write what editors know of the language, from its grammar.",
+        description="Generate the editor support files from the grammar.",
     )
     parser.parse_args()
     for path, text in files().items():

@@ -1,4 +1,4 @@
-"""The files that are made, and where they belong."""
+"""Paths and contents of the generated editor support files."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ TREE_SITTER = FOLDER.parent / "tree-sitter"
 TEXTMATE = FOLDER.parent / "textmate"
 WORDS = FOLDER / "keywords.json"
 STAMP = TREE_SITTER / "src" / "grammar.sha256"
-"""Says which grammar.js the committed parser was made from."""
+"""The hash of the grammar.js from which the committed parser was generated."""
 INSTALL = "cargo install tree-sitter-cli --version 0.25.10 --no-default-features"
 
 
 def files() -> dict[Path, str]:
-    """Return the text of every file but the parser, which tree-sitter makes of one of them."""
+    """Return the content of each generated file, except the parser that tree-sitter generates."""
     return {
         WORDS: json.dumps(words(), indent=2) + "\n",
         TEXTMATE / "plan.tmLanguage.json": tm_language(),
@@ -32,17 +32,19 @@ def files() -> dict[Path, str]:
 
 
 def digest() -> str:
-    """Return what the stamp must say."""
+    """Return the expected content of the stamp file."""
     return hashlib.sha256(grammar_js().encode()).hexdigest()
 
 
 def make_parser() -> str:
-    """Run tree-sitter if the grammar has changed; return what to do where it is not installed."""
+    """Run tree-sitter if the grammar has changed. Return an error message if it is not
+    installed.
+    """
     if STAMP.exists() and STAMP.read_text("utf-8").strip() == digest():
         return ""
     if shutil.which("tree-sitter") is None:
-        return f"tree-sitter/src/parser.c is of an older grammar; what makes it: {INSTALL}"
-    # Version 14 of the tables is what editors of some years' age read.
+        return f"tree-sitter/src/parser.c is out of date; install its generator: {INSTALL}"
+    # ABI version 14 also works in editors that are several years old.
     subprocess.run(["tree-sitter", "generate", "--abi", "14"], cwd=TREE_SITTER, check=True)
     STAMP.write_text(digest() + "\n", "utf-8")
     return ""

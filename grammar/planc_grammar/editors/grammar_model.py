@@ -1,4 +1,4 @@
-"""plan.lark as it was written, before Lark takes it apart: rules, alternatives, options."""
+"""EBNF model of plan.lark, before Lark expands its options and repetitions."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ class Reference:
 
 @dataclass(frozen=True, slots=True)
 class Items:
-    """`_items{entry}`: entries that newlines part; the only template there is."""
+    """`_items{entry}`, the only template: a list of entries separated by newlines."""
 
     entry: str
 
@@ -54,7 +54,7 @@ class Repeat:
 
 @dataclass(frozen=True, slots=True)
 class Named:
-    """An alternative with a name of its own: `-> crash`."""
+    """An alternative with an alias, such as `-> crash`."""
 
     part: Part
     name: str
@@ -67,13 +67,13 @@ Part = Literal | Terminal | Reference | Items | Sequence | Choice | Repeat | Nam
 class Rule:
     name: str
     transparent: bool
-    """Whether a single child stands for the whole (`?rule`)."""
+    """Whether a single child is inlined (`?rule`)."""
     alternatives: tuple[Part, ...]
 
 
 @cache
 def read_rules() -> dict[str, Rule]:
-    """Return the rules by name, in the order of the grammar; what is broken is left out."""
+    """Return the rules by name in grammar order, without the `BROKEN` alternatives."""
     return {
         name: Rule(name, bool(found.options.expand1), tuple(_alternatives(found.tree)))
         for name, found in _definitions().items()
@@ -83,7 +83,7 @@ def read_rules() -> dict[str, Rule]:
 
 @cache
 def keyword_terminals() -> dict[str, str]:
-    """Return the terminals that have names and are plain words: OR -> or."""
+    """Return the text of each named terminal that is a literal, such as "or" for OR."""
     found = {}
     for name, definition in _definitions().items():
         if definition.is_term and definition.tree is not None:
@@ -107,7 +107,7 @@ def _definitions() -> dict[str, Any]:
     return dict(builder._definitions)
 
 
-# --- from Lark's trees ----------------------------------------------------------------------------
+# --- conversion from Lark's trees ---
 
 
 def _alternatives(tree: Any) -> Iterator[Part]:
@@ -134,7 +134,7 @@ def _part(tree: Any) -> Part:
         return Repeat(_part(children[0]), str(children[1]))
     if kind == "value":
         return _value(children[0])
-    raise ValueError(f"a grammar with {kind}")
+    raise ValueError(f"unsupported grammar construct: {kind}")
 
 
 def _value(child: Any) -> Part:
@@ -147,7 +147,7 @@ def _value(child: Any) -> Part:
     return Reference(str(child.name))
 
 
-# --- what can begin a rule ------------------------------------------------------------------------
+# --- FIRST sets ---
 
 
 def first_words(rule: str) -> frozenset[str]:
@@ -156,7 +156,7 @@ def first_words(rule: str) -> frozenset[str]:
 
 
 def _first(part: Part, seen: frozenset[str]) -> tuple[set[str], bool]:
-    """Return the words that `part` can begin with, and whether it can be empty."""
+    """Return the keywords that can start `part`, and whether it can be empty."""
     match part:
         case Literal(text):
             return ({text} if text.isalpha() else set()), False
@@ -188,7 +188,7 @@ def _first(part: Part, seen: frozenset[str]) -> tuple[set[str], bool]:
 
 
 def literals(part: Part) -> Iterator[str]:
-    """Yield the fixed texts of a part, those of other rules excepted."""
+    """Yield the literals of a part, without following rule references."""
     match part:
         case Literal(text):
             yield text
@@ -205,7 +205,7 @@ def literals(part: Part) -> Iterator[str]:
 
 
 def entries(part: Part) -> Iterator[str]:
-    """Yield the rules whose entries stand in the blocks of a part, a line each."""
+    """Yield the entry rules of the blocks in a part."""
     match part:
         case Items(entry):
             yield entry
@@ -219,6 +219,6 @@ def entries(part: Part) -> Iterator[str]:
 
 
 def parts_of(part: Part) -> tuple[Part, ...]:
-    """Return what a part is a sequence of: itself, where it is none."""
+    """Return the elements of a sequence, or the part itself if it is not a sequence."""
     inner = part.part if isinstance(part, Named) else part
     return inner.parts if isinstance(inner, Sequence) else (inner,)

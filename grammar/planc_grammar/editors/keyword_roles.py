@@ -1,8 +1,8 @@
-"""The words of the language by the role they have for who reads a plan.
+"""Classification of keywords by role, for highlighters that do not parse.
 
-Keywords are contextual: `rate` is a setting of a workload, the rate of a `run`, and a good name. A
-highlighter that does not parse has to guess, and the role says where a guess is safe: what begins a
-line is one, what stands in the middle of one another.
+Keywords are contextual: `rate` is a workload setting and also a valid name. A pattern-based
+highlighter has to guess, and the role tells it whether a keyword starts a line or appears in the
+middle of one.
 """
 
 from __future__ import annotations
@@ -27,10 +27,10 @@ OPERATORS = ("and", "contains", "else", "if", "in", "matches", "not", "or", "the
 
 @cache
 def words() -> dict[str, list[str]]:
-    """Return the keywords of each role, sorted; no word has two roles.
+    """Return the sorted keywords of each role. Each keyword has one role.
 
-    declarations begin a line at the margin, settings one in a block, faults and statements one in a
-    scenario; `within`, `of`, `linearizable` and the like are connectives.
+    Declarations start a top-level line, settings start a line in a block, and faults and statements
+    start a line in a scenario. Words such as `within` and `of` are connectives.
     """
     taken = {*CONSTANTS, *OPERATORS}
     declarations = first_words("item") - taken
@@ -53,7 +53,7 @@ def words() -> dict[str, list[str]]:
 
 
 def _blocks() -> set[str]:
-    """Return the rules of what stands in blocks."""
+    """Return the names of the rules for block entries."""
     return {
         entry
         for rule in read_rules().values()
@@ -76,7 +76,7 @@ def all_words() -> frozenset[str]:
 
 @cache
 def inner_words() -> frozenset[str]:
-    """Return the keywords that can stand in the middle of a line."""
+    """Return the keywords that can appear in the middle of a line."""
     begin = _beginning_lines()
     found: set[str] = set()
     for rule in read_rules().values():
@@ -88,7 +88,7 @@ def inner_words() -> frozenset[str]:
 
 
 def _beginning_lines() -> set[str]:
-    """Return the rules of which each alternative is an entry of a block, or of the file."""
+    """Return the rules whose alternatives are all entries of a block or of the file."""
     found: set[str] = set()
     left = {*_blocks(), "item"}
     while left:
@@ -98,18 +98,18 @@ def _beginning_lines() -> set[str]:
             each.rule for each in read_rules()[name].alternatives if isinstance(each, Reference)
         ]
         left.update(set(direct) - found)
-    # A fault is wrapped once more, for what can follow it.
+    # Faults and calls start a line too, but through a wrapper rule.
     return found | {"fault_words", "call"}
 
 
 @cache
 def last_words() -> frozenset[str]:
-    """Return the keywords with which a statement can end: `is lost`, `200 steps`."""
+    """Return the keywords that can end a statement, as in `is lost` or `200 steps`."""
     found: set[str] = set()
     for rule in read_rules().values():
         for part in rule.alternatives:
             last = parts_of(part)[-1]
-            # `heal ["all" | targets]`: what may stand last, or nothing.
+            # A trailing optional choice, as in `heal ["all" | targets]`.
             optional = isinstance(last, Repeat) and isinstance(last.part, Choice)
             if isinstance(last, Literal) or optional:
                 found.update(literals(last))

@@ -1,7 +1,7 @@
-"""The TextMate grammar: colours for editors (and GitHub) that match patterns and do not parse.
+"""Generator of the TextMate grammar, for editors and GitHub, which highlight by pattern.
 
-A keyword is one where its role makes that likely: at the beginning of a line, or in the middle of
-one where a name would be followed by a sign. What the guess misses is a colour, nothing else.
+It guesses whether a word is a keyword from its role, its position in the line and the punctuation
+that follows it. A wrong guess affects only the colour.
 """
 
 from __future__ import annotations
@@ -13,12 +13,12 @@ from typing import Any
 from planc_grammar.editors.keyword_roles import inner_words, last_words, words
 
 _NAMED = "service cluster client workload fault mock machine schedule"
-"""Declarations that are followed by the name of what they declare."""
+"""Declaration keywords that are followed by the declared name."""
 _IDS = "covers catches tags"
 _NOT_INSIDE = r"(?<![\w.-])"
-"""A keyword is no part of a name, of a path of names, or of an ID."""
+"""A keyword cannot be part of a name, a dotted path or an ID."""
 _NO_NAME = r"(?![\w(-])(?!\s*(?:=(?!=)|[:,).\]}]))"
-"""What does not follow a keyword in the middle of a line: a sign that names have after them."""
+"""Punctuation after a word in the middle of a line indicates a name."""
 
 
 def grammar() -> dict[str, Any]:
@@ -61,7 +61,7 @@ def tm_language() -> str:
     return json.dumps(grammar(), indent=2, ensure_ascii=False) + "\n"
 
 
-# --- what begins a line ---------------------------------------------------------------------------
+# --- start of a line ---
 
 
 def _line() -> Iterable[dict[str, Any]]:
@@ -104,7 +104,7 @@ def _line() -> Iterable[dict[str, Any]]:
         yield _match(first.format("|".join(kinds[role])), scope)
 
 
-# --- what stands anywhere -------------------------------------------------------------------------
+# --- any position ---
 
 
 def _value() -> Iterable[dict[str, Any]]:
@@ -154,9 +154,10 @@ def _anywhere(listed: Iterable[str]) -> str:
 
 
 def _between(listed: Iterable[str], *, compared: bool = False) -> str:
-    """Match keywords in the middle of a line; few can end one, and names often do.
+    """Match keywords in the middle of a line. Few keywords can end a line, but names often do.
 
-    A measure can be compared (`error rate == 0%`); what begins a statement would be a name there.
+    With `compared`, a comparison can follow, as in `error rate == 0%`. Otherwise it indicates a
+    name.
     """
     last = [word for word in listed if word in last_words()]
     others = [word for word in listed if word not in last_words()]

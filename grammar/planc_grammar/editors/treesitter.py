@@ -1,9 +1,9 @@
-"""The tree-sitter grammar, rule by rule that of plan.lark.
+"""Generator of the tree-sitter grammar, which translates plan.lark rule by rule.
 
-Both parsers take a grammar of one word of lookahead, so no rule has to be written twice. What the
-lexer of planc decides by hand (which newline ends a statement, where a number ends and its unit
-begins) is decided in src/scanner.c; texts are taken apart here, because an editor shows what stands
-in their braces.
+Both parsers accept a grammar with one token of lookahead, so no rule is written twice.
+src/scanner.c reimplements the decisions of planc's lexer, such as which newline ends a statement
+and where a unit starts. Strings have their own rules here, because editors highlight their
+interpolations.
 """
 
 from __future__ import annotations
@@ -42,18 +42,18 @@ _TERMINALS = {
     "_RECORD": "'{'",
 }
 _HANDWRITTEN = frozenset({"name", "id", "number", "quantity", "text", "interpolation"})
-"""Rules of one word, which are the words themselves here; and what texts hold."""
+"""Single-token rules and string content, which `_TAIL` defines by hand."""
 
 _HEAD = """\
-// The grammar of .plan files for editors, made from grammar/planc_grammar/plan.lark:
+// The grammar of .plan files for editors, generated from grammar/planc_grammar/plan.lark:
 //   python -m planc_grammar.editors
 
-/** Entries that newlines part; which newlines do is decided in src/scanner.c. */
+/** Entries separated by newlines. src/scanner.c decides which newlines separate. */
 const items = ($, entry) => optional(seq(entry, repeat(seq($._newline, entry))));
 
 const list = (entry) => seq(entry, repeat(seq(',', entry)));
 
-/** What stands between the quotes of a text. */
+/** The content of a string. */
 const inside = ($, content, quote) =>
   seq(repeat(choice(content, $.escape, $.interpolation)), token.immediate(quote));
 
@@ -64,14 +64,14 @@ module.exports = grammar({
 
   extras: $ => [/\\s/, $.comment],
 
-  // '{' is among them only so that the scanner sees where a block can begin.
+  // '{' is listed only so that the scanner knows where a block can start.
   externals: $ => [$._newline, $._row, $.quantity, $.percentile, '{', $._error_sentinel],
 
   rules: {
 """
 
 _TAIL = """
-    // --- words ---
+    // --- tokens ---
 
     _word: $ => /[A-Za-z_][A-Za-z0-9_]*/,
 
@@ -119,16 +119,16 @@ def _tail() -> str:
 
 
 class _Printer:
-    """Prints rules; an alternative with a name becomes a rule of that name.
+    """Prints rules. Each aliased alternative becomes a rule with the name of its alias.
 
-    Where rules of one name differ (`binary` has its precedence from where it stands), each has a
-    hidden name, and is shown under the common one.
+    If alternatives with the same alias differ, as the precedence levels of `binary` do, each gets a
+    hidden rule that is aliased to the common name.
     """
 
     def __init__(self, rules: dict[str, Rule]) -> None:
         self.rules = rules
         self.bodies: dict[str, dict[Part, str]] = {}
-        """By name of an alternative: what it can be, and the first rule that says so."""
+        """For each alias, its distinct bodies and the first rule that contains each."""
         for rule in rules.values():
             for each in rule.alternatives:
                 if isinstance(each, Named):
@@ -148,7 +148,7 @@ class _Printer:
                     yield f"    {name}: $ => {self.text(_plain(each))},\n"
 
     def is_only_named(self, rule: Rule) -> bool:
-        """Whether a rule is nothing but the one alternative that has its name (`fault`)."""
+        """Return whether a rule has one alternative, aliased to its own name (`fault`)."""
         first = rule.alternatives[0]
         return len(rule.alternatives) == 1 and isinstance(first, Named) and first.name == rule.name
 
@@ -161,7 +161,7 @@ class _Printer:
         return f"_{name}" if hidden else name
 
     def name_of(self, named: Named, rule: Rule) -> str:
-        """Return the name of the rule that an alternative with a name becomes."""
+        """Return the name of the rule for an aliased alternative."""
         bodies = self.bodies[named.name]
         if len(bodies) == 1 or named.name in _HANDWRITTEN:
             return named.name
@@ -178,7 +178,7 @@ class _Printer:
 
     @staticmethod
     def present(rule: Rule) -> Iterable[Part]:
-        """Yield the alternatives; a rule that can be empty is optional where it is used."""
+        """Yield the alternatives. A rule that can be empty becomes optional at its uses."""
         for each in rule.alternatives:
             empty = isinstance(each, Repeat) and each.sign == "?" and rule.name != "file"
             yield each.part if empty and isinstance(each, Repeat) else each
@@ -188,7 +188,7 @@ class _Printer:
         return f"$.{name}" if name == named.name else f"alias($.{name}, $.{named.name})"
 
     def resolved(self, part: Part) -> Part:
-        """Return a named alternative of `interpolation` as what it is made of."""
+        """Return the body of an aliased alternative of `interpolation`."""
         return _plain(part)
 
     def text(self, part: Part) -> str:
@@ -238,7 +238,7 @@ def _quoted(text: str) -> str:
     return f"'{text}'"
 
 
-# --- colours --------------------------------------------------------------------------------------
+# --- highlight queries ---
 
 _CAPTURES = {
     "declarations": "keyword",
@@ -269,7 +269,7 @@ _QUERIES = """
 
 
 def highlights_scm() -> str:
-    """Return queries/highlights.scm: what has which colour."""
+    """Return the content of queries/highlights.scm."""
     parts = ["; Made from grammar/planc_grammar/plan.lark: python -m planc_grammar.editors", ""]
     parts.append("(name) @variable")
     nodes = _nodes_of_one_word()
@@ -280,9 +280,9 @@ def highlights_scm() -> str:
 
 
 def _nodes_of_one_word() -> dict[str, str]:
-    """Return the node for each word that stands alone wherever it is used, under one name.
+    """Return the node for each keyword that always forms a whole alternative with one alias.
 
-    tree-sitter knows no other name for such a word.
+    tree-sitter exposes such a keyword only under the name of that node.
     """
     parts = [each for rule in read_rules().values() for each in rule.alternatives]
     used = Counter(text for part in parts for text in literals(part))

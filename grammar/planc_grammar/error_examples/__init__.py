@@ -1,30 +1,30 @@
-"""Mistakes by example: each entry is a malformed plan and the diagnostic it must give.
+"""Error examples: malformed plans, each with the diagnostic that it must produce.
 
-One TOML file per range of codes, as in planc.diagnostics.codes. Every entry is a test:
+There is one TOML file per range of codes, as in planc.diagnostics.codes. Every entry is a test:
 
     [[mistake]]
-    code = "PLC0109"      # the diagnostic that must be reported ...
-    line = 4              # ... in this line
-    column = 12           # ... and column, if that matters
-    contains = "=="       # a part of its message, label or help, if that matters
-    only = true           # no other diagnostic may be reported (default: true)
+    code = "PLC0109"      # the expected diagnostic
+    line = 4              # its line
+    column = 12           # its column (optional)
+    contains = "=="       # a substring of its message, label or help (optional)
+    only = true           # no other diagnostic is allowed (default: true)
     plan = '''...'''      # the malformed file
-    other."lib.plan" = '''...'''     # further files, if it needs any
+    other."lib.plan" = '''...'''     # additional files (optional)
 
-Those of `syntax.toml` are the parser's error table too. An entry with `message` applies when all
-conditions under `when` hold at the place of a syntax error; the first that applies is reported:
+`syntax.toml` is also the parser's error table. An entry with a `message` applies if all its `when`
+conditions hold at a syntax error, and the first such entry is reported:
 
-    when.found    = ["=", ...]   # the offending word is one of these
-    when.kind     = "NAME"       # or of this kind
-    when.like     = "regex"      # or looks like this, as a whole
-    when.expected = "COMPARE"    # this terminal could stand here
-    when.before   = "regex"      # the text before it in its statement ends so
-    when.after    = "regex"      # the text after it begins so
-    when.inside   = ["run", ""]  # the innermost block is of this kind ("" is the file)
-    message, label, help         # texts; {found} {before} {expected} {inside} are filled in
-    at            = "found"      # where the caret goes: found, before (the word before)
-    fix           = "=="         # what to put there, if that mends it
-    vague         = true         # only where no habit of another language (habits.toml) explains it
+    when.found    = ["=", ...]   # the rejected token is one of these
+    when.kind     = "NAME"       # it is of this kind
+    when.like     = "regex"      # it matches this pattern in full
+    when.expected = "COMPARE"    # the parser accepts this terminal here
+    when.before   = "regex"      # the statement before the token ends with a match
+    when.after    = "regex"      # the text after the token starts with a match
+    when.inside   = ["run", ""]  # the innermost block is one of these ("" is the top level)
+    message, label, help         # templates with {found}, {before}, {expected} and {inside}
+    at            = "found"      # the caret position: "found" or "before" (the previous word)
+    fix           = "=="         # the replacement for the marked text (optional)
+    vague         = true         # apply only if nothing in foreign_syntax.toml matches
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ class MatchCondition:
     inside: tuple[str, ...] = ()
 
     def holds(self, facts: ErrorFacts) -> bool:
-        """Say whether every condition that is given is true of a syntax error."""
+        """Return whether a syntax error meets all conditions that are set."""
         return (
             (not self.found or facts.found in self.found)
             and (not self.kind or facts.kind == self.kind)
@@ -62,18 +62,18 @@ class MatchCondition:
 
 @dataclass(frozen=True, slots=True)
 class ErrorFacts:
-    """What is known of a syntax error."""
+    """The properties of a syntax error that the error table can match."""
 
     kind: str
     found: str
     before: str
-    """The text of the statement before the offending word, without blanks at its end."""
+    """The statement text before the rejected token, without trailing whitespace."""
     after: str
-    """The rest of the line after the offending word, without blanks at its start."""
+    """The rest of the line after the rejected token, without leading whitespace."""
     inside: str
-    """The first word of the statement whose block this is; "" at the top of a file."""
+    """The keyword of the enclosing block, or "" at the top level."""
     expected: frozenset[str]
-    """The terminals that could stand here."""
+    """The terminals that the parser accepts here."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,7 +97,7 @@ class ErrorExample:
 
 @cache
 def load_error_examples(range_name: str = "") -> tuple[ErrorExample, ...]:
-    """Return the mistakes of one range, or of all, in the order of the files."""
+    """Return the examples of one range, or of all ranges, in file order."""
     found: list[ErrorExample] = []
     for file in sorted(Path(__file__).parent.glob("*.toml")):
         if range_name in ("", file.stem):

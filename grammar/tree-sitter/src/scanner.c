@@ -1,6 +1,6 @@
-// What the words of a plan alone do not decide: which newline ends a statement, which bar begins a
-// row of a table, where a number has a unit, and when `p99` is a measure. The counterpart of
-// compiler/planc/syntax/lexer.py, kept to it by the tests.
+// External scanner for the context-dependent tokens: a newline that ends a statement, a bar that
+// starts a table row, a number with a unit, and a percentile such as `p99`. It mirrors
+// compiler/planc/syntax/lexer.py, and tests compare the two.
 
 #include "tree_sitter/parser.h"
 
@@ -25,7 +25,7 @@ static void skip(TSLexer *lexer) { lexer->advance(lexer, true); }
 static bool is_blank(int32_t c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; }
 static bool is_digit(int32_t c) { return c >= '0' && c <= '9'; }
 static bool is_lower(int32_t c) { return c >= 'a' && c <= 'z'; }
-// The micro sign and the Greek letter, both in use for microseconds.
+// Both the micro sign and the Greek letter mu denote microseconds.
 static bool is_letter(int32_t c) { return is_lower(c) || (c >= 'A' && c <= 'Z') || c == 0xB5 || c == 0x3BC; }
 static bool is_word(int32_t c) { return is_letter(c) || is_digit(c) || c == '_'; }
 
@@ -34,7 +34,7 @@ static bool take(TSLexer *lexer, enum Token token) {
   return true;
 }
 
-// Reads a word of at most `size - 1` letters; a longer one is none that is looked for.
+// Reads a word of at most `size - 1` letters. No keyword of interest is longer.
 static void read_word(TSLexer *lexer, char *word, unsigned size) {
   unsigned length = 0;
   for (; is_word(lexer->lookahead); advance(lexer)) {
@@ -50,7 +50,7 @@ static bool is_one_of(const char *word, const char *const *words) {
   return false;
 }
 
-// A statement goes on in a line that begins with one of these, with `}`, or with the `{` it waits for.
+// A statement continues on a line that starts with one of these, with `}`, or with an expected `{`.
 static bool goes_on(TSLexer *lexer, const bool *valid) {
   static const char *const words[] = {"and", "or", "else", NULL};
   char word[8];
@@ -85,7 +85,7 @@ static void digits(TSLexer *lexer) {
   while (is_digit(lexer->lookahead) || lexer->lookahead == '_') advance(lexer);
 }
 
-// The units that may follow a number after a stroke without one before it: `100/s`.
+// The units that can follow a slash directly after a number, as in `100/s`.
 static bool is_rate(TSLexer *lexer) {
   static const char *const units[] = {"ns",  "us", "ms",  "s",    "sec", "secs", "second", "seconds", "m", "min", "mins",
                                       "minute", "minutes", "h", "hour", "hours", "d", "day", "days", NULL};
@@ -144,7 +144,7 @@ static bool scan_percentile(TSLexer *lexer) {
 
 bool tree_sitter_plan_external_scanner_scan(void *payload, TSLexer *lexer, const bool *valid) {
   (void)payload;
-  // All tokens are valid only while the parser recovers; the newlines are what it recovers at.
+  // All tokens are valid only during error recovery, which resumes at newlines.
   bool recovering = valid[ERROR_SENTINEL];
   while (is_blank(lexer->lookahead)) {
     if (lexer->lookahead == '\n' && (valid[NEWLINE] || valid[ROW])) return scan_newline(lexer, valid);

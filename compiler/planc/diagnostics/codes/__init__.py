@@ -1,20 +1,20 @@
-"""The table of diagnostic codes: one TOML file per range, in this folder.
+"""Catalogue of diagnostic codes, with one TOML file per range in this directory.
 
-A code is permanent: it is never given to another mistake, and never renumbered. `planc explain` and
-the documentation read the same texts.
+A code is permanent: it is never reused or renumbered. `planc explain` and the manual show the same
+text.
 
-    PLC00xx source     the file itself: encoding, size, hidden characters
-    PLC01xx syntax     the form of a statement
+    PLC00xx source     encoding, size and hidden characters of a file
+    PLC01xx syntax     syntax errors
     PLC02xx names      names and `use`
     PLC03xx types      types and units
     PLC04xx declarations
     PLC05xx scenarios  scenarios, faults, expectations
-    PLC06xx backends   what a backend cannot do
-    PLC07xx compile    the generated modules: writing and comparing them
-    PLC08xx diff       what `planc diff` tells of
+    PLC06xx backends   missing backend capabilities
+    PLC07xx compile    writing and comparing generated modules
+    PLC08xx diff       changes reported by `planc diff`
 
-Each entry is a table named by its code with `name` (a permanent slug that says what is forbidden),
-`title` (one line) and `explain` (Markdown: what it means, an example, the way out).
+Each entry is a table keyed by its code. It has a `name` (a permanent slug), a `title` (one line)
+and `explain` (Markdown with the meaning, an example and the fix).
 """
 
 from __future__ import annotations
@@ -32,13 +32,13 @@ class Code:
     title: str
     explain: str
     range: str
-    """The file it stands in: source, syntax, names, ..."""
+    """The stem of the TOML file that defines the code, such as "syntax"."""
 
 
 @cache
 def all_codes() -> dict[str, Code]:
-    """Return every code by its number, in order."""
-    import tomllib  # A plan without mistakes needs none of this.
+    """Return all codes, keyed and sorted by number."""
+    import tomllib  # Imported late: a plan without errors does not need it.
 
     found: dict[str, Code] = {}
     for file in sorted(Path(__file__).parent.glob("*.toml")):
@@ -52,12 +52,12 @@ _REGISTERED: dict[str, Code] = {}
 
 
 def register_codes(codes: Iterable[Code]) -> None:
-    """Make known to renderings what stands in no table: lint rules, each known by its name."""
+    """Register codes that are not in the catalogue, such as lint rules, for the renderers."""
     _REGISTERED.update((each.code, each) for each in codes)
 
 
 def code_of(code: str) -> Code | None:
-    """Return what is known of a diagnostic's code, whoever brought it."""
+    """Return the catalogue entry or the registered entry for a code."""
     return all_codes().get(code) or _REGISTERED.get(code)
 
 

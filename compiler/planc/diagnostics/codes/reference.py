@@ -1,6 +1,6 @@
-"""docs/reference/diagnostics.md: every diagnostic with its long form, made from the table of codes.
+"""Generator of docs/reference/diagnostics.md from the catalogue of codes.
 
-A code is its own anchor: `diagnostics.md#plc0301` is permanent, as the code is.
+Each code is its own anchor, so a link such as `diagnostics.md#plc0301` is permanent.
 
     python -m planc.diagnostics.codes.reference FOLDER
 """
@@ -18,20 +18,19 @@ _HEAD = """# Diagnostics
 
 <!-- Made from compiler/planc/diagnostics/codes: python -m planc.diagnostics.codes.reference -->
 
-Every mistake that planc finds has a code, which is permanent. `planc explain CODE` prints what
-stands here. What `planc check` shows beside it is the place in the plan, what is wrong there, and
-what to write instead.
+Every diagnostic has a permanent code. `planc explain CODE` prints the entry from this page.
+`planc check` also shows the location in the plan, the specific error and a suggested fix.
 """
 _RANGES = {
-    "source": "The file itself",
-    "syntax": "The form of a statement",
+    "source": "Source files",
+    "syntax": "Syntax",
     "names": "Names",
     "types": "Types and units",
     "declarations": "Declarations",
     "scenarios": "Scenarios, faults, expectations",
-    "backends": "What a backend cannot do",
-    "compile": "Writing the generated modules",
-    "diff": "Comparing plans",
+    "backends": "Backends",
+    "compile": "Generated modules",
+    "diff": "Plan comparison",
 }
 
 
@@ -58,7 +57,7 @@ def main(folder: Path) -> None:
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(
         "python -m planc.diagnostics.codes.reference",
-        description="Write the reference of diagnostics.",
+        description="Generate the diagnostics reference.",
     )
-    parser.add_argument("folder", type=Path, help="where the page goes, such as docs/reference")
+    parser.add_argument("folder", type=Path, help="output directory, such as docs/reference")
     main(parser.parse_args().folder)

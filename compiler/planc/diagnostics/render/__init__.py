@@ -1,4 +1,4 @@
-"""Diagnostics as text: one file per output format, chosen by name and imported when asked for."""
+"""Diagnostic renderers, with one module per output format, imported on demand."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ from planc.diagnostics.diagnostic import Diagnostics
 from planc.source.file import SourceFile
 
 Renderer = Callable[[Diagnostics, Mapping[str, SourceFile], bool], str]
-"""(diagnostics, the sources by the path they are shown with, whether to colour) -> text."""
+"""A function from diagnostics, sources by display path and a colour flag to text."""
 
 FORMATS = ("full", "concise", "json", "github", "gitlab", "sarif")
 DOCUMENTS = ("json", "gitlab", "sarif")
-"""Formats that are a whole document, also where there is nothing to tell."""
+"""Formats that produce a complete document even if there are no diagnostics."""
 
 
 def render(
@@ -25,9 +25,9 @@ def render(
     color: bool = False,
     verb: str = "check",
 ) -> str:
-    """Return the diagnostics in one of `FORMATS`; "" when there are none, but for DOCUMENTS.
+    """Render diagnostics in one of `FORMATS`. Empty input gives "", except in `DOCUMENTS`.
 
-    `verb` is the command that found them: forges keep what several commands found side by side.
+    `verb` is the command that found them. Code hosts use it to separate the results of commands.
     """
     if output_format not in FORMATS:
         raise ValueError(f"unknown output format {output_format!r}")

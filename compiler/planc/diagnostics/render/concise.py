@@ -1,4 +1,4 @@
-"""One line per diagnostic, as compilers have always printed them: editors know the form."""
+"""Renderer for the conventional one-line compiler format, which editors can parse."""
 
 from __future__ import annotations
 

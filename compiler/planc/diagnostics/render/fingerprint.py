@@ -1,7 +1,7 @@
-"""What a finding is known by from one run to the next, while lines above it come and go.
+"""Fingerprints that identify a diagnostic across runs.
 
-Not its place, which moves, but its code, its file, its words and the text of its line; findings
-that share all of that are numbered.
+Line numbers change when the file is edited, so a fingerprint hashes the code, path, message and
+source line instead. Diagnostics that share all four are numbered.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from planc.source.file import SourceFile
 def fingerprints(
     diagnostics: Iterable[Diagnostic], sources: Mapping[str, SourceFile]
 ) -> list[tuple[Diagnostic, str]]:
-    """Return every diagnostic with its fingerprint, unique among them."""
+    """Pair each diagnostic with a unique fingerprint."""
     seen: dict[tuple[str, ...], int] = {}
     found = []
     for item in diagnostics:

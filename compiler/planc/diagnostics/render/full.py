@@ -1,4 +1,4 @@
-"""Diagnostics for people: the line of the plan, a caret under what is meant, and the way out.
+"""Terminal renderer that shows the source line, a caret and the fix.
 
     error[PLC0301]: `50` is a plain number, but latency is a duration
       --> plans/store.plan:14:27
@@ -8,8 +8,7 @@
        |
        = help: durations have a unit: us, ms, s, min, h
 
-Only text that can be seen is printed from the source: whatever could move a terminal's cursor or
-turn its text around is shown as its code point.
+Source characters that could move the cursor or reverse the text are shown as code points.
 """
 
 from __future__ import annotations
@@ -28,7 +27,7 @@ _COLORS = {
 }
 _BOLD, _BLUE, _RESET = "\x1b[1m", "\x1b[1;34m", "\x1b[0m"
 _MAX_WIDTH = 160
-"""A longer line is shown as the stretch around its caret."""
+"""Longer lines are truncated around the caret."""
 
 
 def render(diagnostics: Diagnostics, sources: Mapping[str, SourceFile], color: bool) -> str:
@@ -47,7 +46,7 @@ def _summary(diagnostics: Diagnostics) -> str:
 
 
 class _Block:
-    """One diagnostic being laid out; the gutter is as wide as its largest line number."""
+    """The layout of one diagnostic. The gutter fits its largest line number."""
 
     def __init__(self, item: Diagnostic, sources: Mapping[str, SourceFile], color: bool) -> None:
         self.item = item
@@ -100,7 +99,7 @@ class _Block:
 
 
 def _excerpt(line: str, start: int, end: int) -> tuple[str, int, int]:
-    """Return what to show of a line, and the indent and the width of the caret below it."""
+    """Return the displayed part of a line, and the indent and width of its caret."""
     prefix = ""
     if len(line) > _MAX_WIDTH:
         first = max(0, min(start - _MAX_WIDTH // 3, len(line) - _MAX_WIDTH))

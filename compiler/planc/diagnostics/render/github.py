@@ -1,7 +1,7 @@
-"""GitHub workflow commands: a line that becomes an annotation in the pull request.
+"""Renderer for GitHub workflow commands, which become annotations in a pull request.
 
-The runner decodes %25, %0D, %0A everywhere and in properties also %3A and %2C; everything else is
-taken as it stands. Columns are only valid when the annotation stays in one line.
+The runner decodes %25, %0D and %0A everywhere, and also %3A and %2C in properties. Columns are
+valid only for a single-line annotation. See
 https://docs.github.com/actions/reference/workflow-commands-for-github-actions
 """
 

@@ -1,6 +1,6 @@
-"""Diagnostics as a GitLab code quality report: shown in the merge request beside the lines.
+"""Renderer for GitLab code quality reports, which appear inline in a merge request.
 
-GitLab compares the reports of both branches by fingerprint, and wants a path without `./`.
+GitLab compares the reports of two branches by fingerprint and requires paths without `./`. See
 https://docs.gitlab.com/ci/testing/code_quality/#code-quality-report-format
 """
 

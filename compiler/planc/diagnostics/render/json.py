@@ -1,7 +1,7 @@
-"""Diagnostics as one JSON document, for tools.
+"""JSON renderer for diagnostics.
 
-`{"version": 1, "diagnostics": [...]}`; lines and columns count from 1 and ends are exclusive, in
-characters. Fields are only ever added.
+The document is `{"version": 1, "diagnostics": [...]}`. Lines and columns start at 1, columns count
+characters, and ends are exclusive. Later releases only add fields.
 """
 
 from __future__ import annotations

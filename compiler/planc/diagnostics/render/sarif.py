@@ -1,7 +1,7 @@
-"""Diagnostics as SARIF 2.1.0, which code scanning of every larger forge and many editors read.
+"""SARIF 2.1.0 renderer for code scanning services and editors.
 
-Lines and columns count from 1 and ends are exclusive, as everywhere in planc; columns are code
-points (`columnKind`). Paths are relative to the project's root, `%SRCROOT%`.
+Lines and columns start at 1, ends are exclusive, and columns count code points (`columnKind`).
+Paths are relative to the project root, `%SRCROOT%`. See
 https://docs.oasis-open.org/sarif/sarif/v2.1.0/sarif-v2.1.0.html
 """
 
@@ -33,7 +33,7 @@ def render(diagnostics: Diagnostics, sources: Mapping[str, SourceFile], verb: st
     ]
     run = {
         "tool": {"driver": driver},
-        # GitHub refuses two runs of one category.
+        # GitHub rejects two runs with the same category.
         "automationDetails": {"id": f"planc/{verb}/"},
         "columnKind": "unicodeCodePoints",
         "results": results,
@@ -107,7 +107,7 @@ def _region(span: Span) -> dict[str, Any]:
 
 
 def _fix(item: Diagnostic) -> dict[str, Any]:
-    """Return the edits of a fix, by file."""
+    """Return the edits of a fix, grouped by file."""
     files: dict[str, list[dict[str, Any]]] = {}
     for edit in item.fix:
         replacement = {
@@ -116,4 +116,7 @@ def _fix(item: Diagnostic) -> dict[str, Any]:
         }
         files.setdefault(edit.span.path, []).append(replacement)
     changes = [{"artifactLocation": _file(p), "replacements": rows} for p, rows in files.items()]
-    return {"description": {"text": item.help or "write it like this"}, "artifactChanges": changes}
+    return {
+        "description": {"text": item.help or "apply the suggested fix"},
+        "artifactChanges": changes,
+    }

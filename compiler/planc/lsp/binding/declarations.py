@@ -1,4 +1,4 @@
-"""Walk the declarations of a piece, from the top of the file down."""
+"""Name binding for top-level declarations."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _SERVICE_BUILTINS = ("node", "port", "param", "tls", "token", "status", "json", 
 
 
 def names_of(items: Iterable[n.Node], text: str) -> NameIndex:
-    """Collect the names of a piece, in the order in which they stand."""
+    """Build the name index of a chunk, with occurrences in source order."""
     names = NameIndex()
     binder = DeclarationBinder(names, text)
     for item in items:
@@ -30,10 +30,10 @@ def names_of(items: Iterable[n.Node], text: str) -> NameIndex:
 
 
 class DeclarationBinder(StatementBinder):
-    """Each at the top of the file, with what is known in it alone."""
+    """Visitor that binds each top-level declaration in its own scope."""
 
     def top(self, node: n.Node) -> None:
-        """Visit a declaration at the top of the file."""
+        """Visit a top-level declaration."""
         self.open(node.span.end)
         name = getattr(node, "name", None)
         match node:
@@ -134,7 +134,7 @@ class DeclarationBinder(StatementBinder):
                     self.visit(each)
 
     def of_client(self, body: Iterable[n.Node]) -> None:
-        """Visit the lines of a workload, whose mix is made of its client's operations."""
+        """Visit a workload's settings. The names in `mix` are operations of its client."""
         client: Owner | None = None
         for each in body:
             match each:
@@ -210,7 +210,7 @@ class DeclarationBinder(StatementBinder):
 
 
 def _run_in(body: Any) -> Iterable[Owner]:
-    """Yield the workloads that a scenario runs, anywhere in it."""
+    """Yield the workloads that a scenario runs, at any depth."""
     waiting = [body]
     while waiting:
         current = waiting.pop(0)

@@ -1,4 +1,4 @@
-"""Note the names of a piece, and which of them are known in the blocks around the present node."""
+"""Scope tracking and recording of name occurrences during binding."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ Scope = dict[str, Local]
 
 
 class ScopeRecorder:
-    """One piece; `scopes` are the blocks around the present node, the innermost last."""
+    """Records the names of one chunk. `scopes` lists the enclosing blocks, innermost last."""
 
     def __init__(self, names: NameIndex, text: str) -> None:
         self.names = names
@@ -30,7 +30,7 @@ class ScopeRecorder:
         self.scopes: list[Scope] = []
         self.ends: list[int] = []
         self.service: Owner | None = None
-        """The service whose ports and parameters are meant."""
+        """The service that port and parameter names refer to."""
         self.words: tuple[str, ...] = ()
         self.workloads: tuple[Owner, ...] = ()
 
@@ -41,7 +41,7 @@ class ScopeRecorder:
         self.add(node.span.start, node.span.end, node.id, target, defines)
 
     def local(self, node: n.Name, kind: str, whole: Any, first: int | None = None) -> None:
-        """Define a name that is known until the innermost block ends."""
+        """Define a name that is visible until the end of the innermost block."""
         start = node.span.start
         self.scopes[-1].setdefault(node.id, Local(kind, start))
         if self.scopes[-1][node.id].start == start:
@@ -59,7 +59,7 @@ class ScopeRecorder:
         return next((scope[name] for scope in reversed(self.scopes) if name in scope), None)
 
     def declared(self, node: n.Node) -> Owner | None:
-        """Refer to a declaration, `library.name` included."""
+        """Record a reference to a declaration, which can be qualified as `library.name`."""
         if isinstance(node, n.Attribute) and isinstance(node.value, n.Name):
             self.name(node.value, Alias(node.value.id))
             target = Declared(f"{node.value.id}.{node.name}")
@@ -80,7 +80,7 @@ class ScopeRecorder:
         return Declared(node.id)
 
     def search(self, word: str, pattern: str, start: int, end: int) -> int | None:
-        """Find a word of which the tree keeps no place."""
+        """Find the offset of a word that has no span in the syntax tree."""
         found = re.compile(pattern.format(re.escape(word))).search(self.text, start, end)
         return found.start(1) if found else None
 

@@ -1,4 +1,4 @@
-"""Walk what stands inside a declaration: statements and expressions."""
+"""Name binding for statements and expressions."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _IDS = {"covers": "cover", "catches": "plant", "tags": "tag", "only on": "backen
 
 
 class StatementBinder(ScopeRecorder):
-    """Whatever has no handler of its own is looked through for what stands below it."""
+    """Visitor that descends into the children of any node without a handler."""
 
     def block(self, body: Iterable[n.Node], end: int) -> None:
         self.open(end)
@@ -23,7 +23,7 @@ class StatementBinder(ScopeRecorder):
         self.close()
 
     def every(self, parts: Any) -> None:
-        """Visit nodes, tuples of nodes, and nothing else."""
+        """Visit a node or a sequence of nodes. Other values are ignored."""
         if isinstance(parts, n.Node):
             self.visit(parts)
         elif isinstance(parts, tuple | list):
@@ -36,7 +36,7 @@ class StatementBinder(ScopeRecorder):
                 self.every(getattr(node, word))
 
     def visit(self, node: n.Node) -> None:
-        """Visit anything that stands inside a declaration."""
+        """Visit any node inside a declaration."""
         handler = _HANDLERS.get(type(node))
         if handler is None:
             self.below(node)
@@ -155,7 +155,7 @@ class StatementBinder(ScopeRecorder):
         self.name(node.rule, Undeclared("rule", node.rule.id))
 
     def setting(self, node: n.Setting) -> None:
-        """Visit a setting; a bare word of one that chooses among words is not looked up."""
+        """Visit a setting. A keyword argument, such as a severity, is not resolved as a name."""
         for each in node.arguments:
             if node.word in ("severity", "route") and isinstance(each, n.Name):
                 self.name(each, Undeclared(node.word, each.id))

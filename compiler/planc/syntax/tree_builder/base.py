@@ -1,4 +1,4 @@
-"""What all parts of the tree builder share: spans, diagnostics, options of a statement."""
+"""Base class of the tree builder, with helpers for spans, diagnostics and statement options."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from planc.source.span import Span
 from planc.syntax.nodes import Expr, Name, Node, Text
 
 Children = list[Any]
-"""What the grammar keeps of a rule: nodes, words as `str`, and None for absent optional parts."""
+"""The children of a rule: nodes, tokens as `str`, and None for absent optional parts."""
 
 
 class BuilderBase:
@@ -24,7 +24,7 @@ class BuilderBase:
         self._line_starts = source.line_starts
 
     def method(self, name: str) -> Callable[[Span, Children], Any]:
-        """Return what builds the rule or alias `name` of the grammar."""
+        """Return the builder method for the grammar rule or alias `name`."""
         found: Callable[[Span, Children], Any] = getattr(self, name)
         return found
 
@@ -55,7 +55,7 @@ class BuilderBase:
         related: Iterable[Related] = (),
         replace: str | None = None,
     ) -> None:
-        """Add an error; `replace` is the text that would mend the span."""
+        """Add an error. `replace` is the replacement for the span that fixes it."""
         fix = () if replace is None else (Edit(span, replace),)
         self.found.append(
             Diagnostic(
@@ -70,19 +70,19 @@ class BuilderBase:
         )
 
     def known_word(self, name: Name, words: tuple[str, ...], what: str) -> None:
-        """Report a name that is not one of a closed set of words."""
+        """Report an error if a name is not in a fixed set of choices."""
         if name.id not in words:
             self.report(
                 "PLC0130",
                 name.span,
                 f"`{name.id}` is not a {what}",
-                label=f"no such {what}",
+                label=f"unknown {what}",
                 help=did_you_mean(name.id, words) or "one of: " + ", ".join(words),
                 replace=nearest(name.id, words),
             )
 
     def options(self, options: Iterable[Option]) -> dict[str, Any]:
-        """Return options by name; headers are collected; any other twice is an error."""
+        """Return the options by name. Only headers can repeat; other duplicates are errors."""
         values: dict[str, Any] = {}
         headers = []
         for option in options:
@@ -92,9 +92,9 @@ class BuilderBase:
                 self.report(
                     "PLC0141",
                     option.span,
-                    f"`{option.name}` stands twice in one statement",
-                    label="the second one",
-                    help="keep one of them",
+                    f"`{option.name}` appears twice in one statement",
+                    label="duplicate",
+                    help="remove one of them",
                 )
             else:
                 values[option.name] = option.value
@@ -104,7 +104,7 @@ class BuilderBase:
 
 
 class Option:
-    """A part of a statement that may stand anywhere after its first words: `for 5s`."""
+    """An optional clause of a statement that can appear in any order, such as `for 5s`."""
 
     __slots__ = ("name", "span", "value")
 
@@ -115,7 +115,7 @@ class Option:
 
 
 def plain_text(text: Text) -> str | None:
-    """Return what a text says if nothing is interpolated in it."""
+    """Return the value of a string literal, or None if it has interpolations."""
     if not text.parts:
         return ""
     part = text.parts[0]
@@ -123,7 +123,7 @@ def plain_text(text: Text) -> str | None:
 
 
 def covering_span(nodes: Iterable[Node]) -> Span:
-    """Return the span from the first to the last of some nodes."""
+    """Return the span from the first node to the last."""
     items = list(nodes)
     return items[0].span.to(items[-1].span)
 

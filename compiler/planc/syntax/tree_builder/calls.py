@@ -1,4 +1,4 @@
-"""Calls and requests, from the grammar's rules to nodes."""
+"""Tree builder methods for calls and requests."""
 
 from __future__ import annotations
 
@@ -22,8 +22,8 @@ class Calls(Expressions):
             self.report(
                 "PLC0142",
                 path.span,
-                f"`call {operation}` does not say which client is meant",
-                label="an operation, or a client?",
+                f"`call {operation}` does not name a client",
+                label="the client name is missing",
                 help=f"write `call CLIENT.{operation}(...)`",
             )
         middle = path.span.end - len(operation)
@@ -61,7 +61,7 @@ class Calls(Expressions):
         return self.http_call(span, [*children, None])
 
     def check_path(self, url: n.Text, parameters: tuple[str, ...]) -> None:
-        """Report what is no path for the node that a request goes to."""
+        """Report a request path that includes a host or uses another tool's parameter syntax."""
         written = self.source.text[url.span.start : url.span.end]
         found = fix_path(written.strip('"'), parameters)
         if found is not None:

@@ -1,4 +1,4 @@
-"""Headers, declarations and their settings, from the grammar's rules to nodes."""
+"""Tree builder methods for headers, declarations and their settings."""
 
 from __future__ import annotations
 
@@ -189,9 +189,9 @@ class Declarations(Statements):
     def client_tls(self, span: Span, children: Children) -> n.ClientTls:
         version, name, certificate = children
         if version is not None:
-            self.known_word(n.Name(span, str(version)), VERSIONS, "version of TLS")
+            self.known_word(n.Name(span, str(version)), VERSIONS, "TLS version")
         if certificate is not None:
-            self.known_word(certificate, tuple(CLIENT_CERTIFICATES), "way to show a certificate")
+            self.known_word(certificate, tuple(CLIENT_CERTIFICATES), "client certificate mode")
         return n.ClientTls(span, version and str(version), name, certificate and certificate.id)
 
     def client_token(self, span: Span, children: Children) -> n.ClientToken:
@@ -248,7 +248,7 @@ class Declarations(Statements):
 
     def keys(self, span: Span, children: Children) -> n.Keys:
         count, distribution, parameter, name = children
-        self.known_word(distribution, DISTRIBUTIONS, "distribution of keys")
+        self.known_word(distribution, DISTRIBUTIONS, "key distribution")
         return n.Keys(span, count, distribution.id, parameter, name)
 
     def values_unique(self, span: Span, children: Children) -> n.Values:
@@ -266,7 +266,7 @@ class Declarations(Statements):
     def values_python(self, span: Span, children: Children) -> n.Values:
         return n.Values(span, "python", described=children[0])
 
-    # --- faults, mocks, machines, scenarios ---
+    # --- faults, mocks, state machines, scenarios ---
 
     def fault_declaration(self, span: Span, children: Children) -> n.FaultDeclaration:
         return n.FaultDeclaration(span, children[0], children[1] or (), children[2])
@@ -324,8 +324,8 @@ class Declarations(Statements):
             self.report(
                 "PLC0144",
                 place,
-                f"the row has {len(row)} cells, the table {len(columns)} columns",
-                label=f"{len(columns)} cells are needed",
+                f"the row has {len(row)} cells, but the table has {len(columns)} columns",
+                label=f"expected {len(columns)} cells",
                 help="write one value for each column",
             )
         return n.Cases(span, columns, tuple(kept))

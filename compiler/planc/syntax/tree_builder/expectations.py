@@ -1,4 +1,4 @@
-"""Expectations, from the grammar's rules to nodes."""
+"""Tree builder methods for expectations."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ class Expectations(Faults):
 
     def expect_history(self, span: Span, children: Children) -> n.ExpectHistory:
         workload, negated, name, model, window = children
-        self.known_word(name, tuple(HISTORY_PROPERTIES), "property of a history")
+        self.known_word(name, tuple(HISTORY_PROPERTIES), "history property")
         if isinstance(model, n.PythonCall):
             return n.ExpectHistory(
                 span, name.id, negated is not None, None, workload, model, window

@@ -1,4 +1,4 @@
-"""Expressions, texts and targets, from the grammar's rules to nodes."""
+"""Tree builder methods for expressions, strings and targets."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ from planc_vocabulary.units import UNIT_MISSPELLINGS, UNITS
 
 class Expressions(BuilderBase):
     def parse_interpolation(self, start: int, end: int) -> n.Expr | None:
-        """Parse what stands between the braces of an interpolation; None when it is wrong."""
+        """Parse the expression of an interpolation. Return None if it has a syntax error."""
         raise NotImplementedError
 
-    # --- words and numbers ---
+    # --- names and numbers ---
 
     def name(self, span: Span, children: Children) -> n.Name:
         return n.Name(span, children[0])
@@ -45,7 +45,9 @@ class Expressions(BuilderBase):
     def number(self, span: Span, children: Children) -> n.Number:
         written = children[0].replace("_", "")
         if len(written) > 40:
-            self.report("PLC0132", span, "the number has too many digits", label="a number?")
+            self.report(
+                "PLC0132", span, "the number has too many digits", label="more than 40 digits"
+            )
             written = "0"
         return n.Number(span, float(written) if "." in written else int(written))
 
@@ -71,7 +73,7 @@ class Expressions(BuilderBase):
             "PLC0131",
             self.span(span.start + len(number), span.end),
             f"`{unit}` is not a unit",
-            label="no such unit",
+            label="unknown unit",
             help=help,
             replace=suggestion,
         )
@@ -86,7 +88,7 @@ class Expressions(BuilderBase):
     def none(self, span: Span, children: Children) -> n.NoneLiteral:
         return n.NoneLiteral(span)
 
-    # --- texts ---
+    # --- strings ---
 
     def text(self, span: Span, children: Children) -> n.Text:
         text = self.source.text
@@ -107,9 +109,9 @@ class Expressions(BuilderBase):
             self.report(
                 "PLC0122",
                 self.span(position, position + 1),
-                "a single `}` in a text",
-                label="closes nothing",
-                help="write `}}` for a brace",
+                "unmatched `}` in a string",
+                label="no matching `{`",
+                help="write `}}` for a literal brace",
                 replace="}}",
             )
         return n.Text(span, tuple(self._parts(start, end, shape.interpolations)), shape.triple)
@@ -135,36 +137,36 @@ class Expressions(BuilderBase):
         self.report(
             "PLC0121",
             self.span(start - 1, end + 1),
-            "an empty interpolation",
-            label="nothing between the braces",
-            help="write `{{}}` for a pair of braces",
+            "empty interpolation",
+            label="no expression between the braces",
+            help="write `{{}}` for literal braces",
             replace="{{}}",
         )
         return None
 
     def _data(self, position: int) -> None:
-        """Report a brace of JSON; all such texts of a file are one mistake."""
+        """Report an unescaped JSON brace. All occurrences in a file share one diagnostic."""
         for place, known in enumerate(self.found):
             if known.code == "PLC0155":
-                again = Related(self.span(position, position + 1), "and one here")
+                again = Related(self.span(position, position + 1), "another one is here")
                 self.found[place] = replace(known, related=(*known.related, again))
                 return
         self.report(
             "PLC0155",
             self.span(position, position + 1),
-            "this brace would begin an expression, and what follows is none",
-            label="a brace of the text itself",
-            help="write `{{` and `}}` for the braces of JSON or of a configuration; "
-            "a text between three quotes may hold quotes too",
+            "this brace starts an interpolation, but no expression follows",
+            label="unescaped brace",
+            help="write `{{` and `}}` for the braces of JSON or of a configuration; a "
+            "triple-quoted string can also contain quotes",
         )
 
     def _report_unclosed_interpolation(self, position: int) -> None:
         self.report(
             "PLC0120",
             self.span(position, position + 1),
-            "the interpolation that begins here is not closed",
-            label="no `}` follows in this text",
-            help="write `{{` for a brace",
+            "this interpolation is not closed",
+            label="no `}` follows in this string",
+            help="write `{{` for a literal brace",
         )
 
     def _unescaped(self, start: int, end: int) -> str:
@@ -175,7 +177,7 @@ class Expressions(BuilderBase):
             self.report(
                 "PLC0123",
                 place,
-                f"`{self.source.text[place.start : place.end]}` is not an escape",
+                f"`{self.source.text[place.start : place.end]}` is not an escape sequence",
                 label="unknown escape",
                 help='write `\\\\` for a backslash; escapes are \\n \\t \\r \\" \\\\ \\xNN \\uNNNN',
             )
@@ -187,9 +189,9 @@ class Expressions(BuilderBase):
             self.report(
                 "PLC0124",
                 children[1].span,
-                "what joins the peers must be plain text",
-                label="holds an interpolation",
-                help='write it out: join ","',
+                "the separator after `join` must be a literal string",
+                label="contains an interpolation",
+                help='write a literal: join ","',
             )
         return n.PeersText(span, children[0], separator or "")
 
@@ -219,7 +221,7 @@ class Expressions(BuilderBase):
             "PLC0133",
             value.span,
             "only a name can be called",
-            label="not the name of a function",
+            label="not a function name",
             help="functions: count, sum, leader, followers, ...",
         )
         return n.Name(value.span, "")
@@ -240,9 +242,9 @@ class Expressions(BuilderBase):
                 self.report(
                     "PLC0134",
                     value.span,
-                    f"the field `{key}` stands twice in one record",
+                    f"the field `{key}` appears twice in one record",
                     label="the second value",
-                    help="keep one of them",
+                    help="remove one of them",
                 )
             seen.add(key)
         return n.Record(span, tuple(children))
@@ -256,9 +258,9 @@ class Expressions(BuilderBase):
             self.report(
                 "PLC0125",
                 key.span,
-                "the name of a field must be plain text",
-                label="holds an interpolation",
-                help="write the name out",
+                "a field name must be a literal string",
+                label="contains an interpolation",
+                help="remove the interpolation",
             )
         return plain or "", value
 

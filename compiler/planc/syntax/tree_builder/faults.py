@@ -1,4 +1,4 @@
-"""The faults of the list, from the grammar's rules to nodes."""
+"""Tree builder methods for built-in faults and calls of declared faults."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ class Faults(Calls):
 
 
 _PARTS = {"links": "links", "pattern": "pattern", "nodes": "target"}
-"""What a slot of a fault's sentence is in its node; all others hold the amount."""
+"""The node field for each slot in a fault's syntax. All other slots map to `amount`."""
 
 
 def _fault(kind: str) -> Callable[..., n.Fault]:

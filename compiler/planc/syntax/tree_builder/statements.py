@@ -1,4 +1,4 @@
-"""Statements, from the grammar's rules to nodes."""
+"""Tree builder methods for statements."""
 
 from __future__ import annotations
 
@@ -119,5 +119,5 @@ class Statements(Expectations):
 
 
 def _observed(node: n.Expr | n.CallOutcome | n.PythonCall) -> n.Expr | n.CallOutcome:
-    """Return what is waited for: of a Python function, that it returns something true."""
+    """Return the condition to wait for. A Python call must return a truthy value."""
     return n.CallOutcome(node.span, node) if isinstance(node, n.PythonCall) else node
