@@ -1,4 +1,4 @@
-"""A file is written whole or not at all, through links, and keeps its permissions."""
+"""Atomic file writes, which follow links and preserve permissions."""
 
 import os
 from pathlib import Path
@@ -30,7 +30,7 @@ def test_permissions_and_links_stay(tmp_path: Path) -> None:
     assert target.stat().st_mode & 0o7777 == 0o640
 
 
-def test_what_cannot_be_written_leaves_the_old_content_and_nothing_else(tmp_path: Path) -> None:
+def test_a_failed_write_leaves_only_the_old_content(tmp_path: Path) -> None:
     path = tmp_path / "a.plan"
     path.write_text("old")
     with pytest.raises(UnicodeEncodeError):

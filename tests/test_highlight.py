@@ -1,4 +1,4 @@
-"""Plans in colour: every character stays, every plan is known, and the words have their kinds."""
+"""The Pygments lexer: lossless tokenization and keyword classification."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def tokens(text: str) -> list[tuple[str, str]]:
 
 
 @pytest.mark.parametrize("file", PLANS, ids=lambda file: file.name)
-def test_plans_are_known(file: Path) -> None:
+def test_plans_have_no_error_tokens(file: Path) -> None:
     text = file.read_text("utf-8")
     found = list(PlanLexer(stripnl=False).get_tokens(text))
     assert "".join(value for _, value in found) == text
@@ -41,7 +41,7 @@ def test_plans_are_known(file: Path) -> None:
 
 @settings(max_examples=200, deadline=None)
 @given(st.one_of(st.text(), st.lists(st.sampled_from(PIECES)).map("".join)))
-def test_whatever_comes_in_comes_out(text: str) -> None:
+def test_tokenization_is_lossless(text: str) -> None:
     lexer = PlanLexer(stripnl=False, ensurenl=False)
     wanted = text.removeprefix("\ufeff").replace("\r\n", "\n").replace("\r", "\n")
     assert "".join(value for _, value in lexer.get_tokens(text)) == wanted
@@ -60,15 +60,15 @@ def test_kinds() -> None:
     assert ("Literal.Number", "5") in found
 
 
-def test_plans_are_coloured_as_they_are_read() -> None:
-    """Keywords are contextual, so a pattern guesses; on real plans the guess is right."""
+def test_highlighting_agrees_with_the_parser() -> None:
+    """Patterns can only guess contextual keywords, but the guess must work on real plans."""
     found = [each for file in PLANS for each in _guesses(file.read_text("utf-8"))]
     wrong = [word for word, is_right in found if not is_right]
     assert len(wrong) < 0.01 * len(found), wrong
 
 
 def _guesses(text: str) -> Iterator[tuple[str, bool]]:
-    """Yield the words, and whether the lexer coloured just what the parser took for keywords."""
+    """Yield each word and whether the lexer and the parser agree that it is a keyword."""
     tokens = PlanLexer().get_tokens_unprocessed(text)
     coloured = {at for at, kind, _ in tokens if kind in Token.Keyword or kind is Operator.Word}
     for word in read_tokens(from_text(text))[0]:
@@ -76,7 +76,7 @@ def _guesses(text: str) -> Iterator[tuple[str, bool]]:
             yield word.text, (word.start in coloured) == (word.kind in KEYWORDS)
 
 
-def test_pygments_finds_it() -> None:
+def test_pygments_finds_the_lexer() -> None:
     assert isinstance(get_lexer_by_name("plan"), PlanLexer)
     assert isinstance(get_lexer_for_filename("x.plan"), PlanLexer)
     html = highlight('plan "x"\n', PlanLexer(), HtmlFormatter())

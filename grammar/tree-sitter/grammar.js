@@ -1,12 +1,12 @@
-// The grammar of .plan files for editors, made from grammar/planc_grammar/plan.lark:
+// The grammar of .plan files for editors, generated from grammar/planc_grammar/plan.lark:
 //   python -m planc_grammar.editors
 
-/** Entries that newlines part; which newlines do is decided in src/scanner.c. */
+/** Entries separated by newlines. src/scanner.c decides which newlines separate. */
 const items = ($, entry) => optional(seq(entry, repeat(seq($._newline, entry))));
 
 const list = (entry) => seq(entry, repeat(seq(',', entry)));
 
-/** What stands between the quotes of a text. */
+/** The content of a string. */
 const inside = ($, content, quote) =>
   seq(repeat(choice(content, $.escape, $.interpolation)), token.immediate(quote));
 
@@ -17,7 +17,7 @@ module.exports = grammar({
 
   extras: $ => [/\s/, $.comment],
 
-  // '{' is among them only so that the scanner sees where a block can begin.
+  // '{' is listed only so that the scanner knows where a block can start.
   externals: $ => [$._newline, $._row, $.quantity, $.percentile, '{', $._error_sentinel],
 
   rules: {
@@ -1103,7 +1103,7 @@ module.exports = grammar({
 
     ids: $ => list($.id),
 
-    // --- words ---
+    // --- tokens ---
 
     _word: $ => /[A-Za-z_][A-Za-z0-9_]*/,
 

@@ -1,4 +1,4 @@
-"""planc.yaml: what it may say, and what is said about its mistakes."""
+"""Loading and validation of planc.yaml."""
 
 from __future__ import annotations
 
@@ -21,13 +21,13 @@ def load(tmp_path: Path, text: str) -> Config:
     return load_config(tmp_path)
 
 
-def test_nothing_is_needed(tmp_path: Path) -> None:
+def test_a_missing_file_gives_the_defaults(tmp_path: Path) -> None:
     assert vars(load_config(tmp_path)) == vars(Config())
     assert vars(load(tmp_path, "")) == vars(Config())
     assert vars(load(tmp_path, "# only a comment\n")) == vars(Config())
 
 
-def test_the_other_ending_and_a_mark_of_windows(tmp_path: Path) -> None:
+def test_the_yml_extension_and_a_byte_order_mark_are_accepted(tmp_path: Path) -> None:
     (tmp_path / "planc.yml").write_bytes(b"\xef\xbb\xbfbackend: local\r\nlint:\r\n  ignore: []\r\n")
 
     assert load_config(tmp_path).backend == "local"
@@ -35,16 +35,16 @@ def test_the_other_ending_and_a_mark_of_windows(tmp_path: Path) -> None:
     assert find_root(tmp_path) == str(tmp_path)
 
     (tmp_path / "planc.yaml").write_text("backend: sim\n")
-    with pytest.raises(ConfigError, match="keep one of them"):
+    with pytest.raises(ConfigError, match="keep only one"):
         load_config(tmp_path)
 
 
-def test_what_lint_is_told(tmp_path: Path) -> None:
+def test_lint_settings(tmp_path: Path) -> None:
     lint = load(tmp_path, "lint:\n  ignore: [a, b]\n  plugins: [c]\n").lint
     assert lint == {"select": [], "ignore": ["a", "b"], "plugins": ["c"]}
 
 
-def test_everything_that_can_be_vars(tmp_path: Path) -> None:
+def test_all_plain_settings(tmp_path: Path) -> None:
     text = "plans: ./specs/\ngenerated: out/py\nreports: r\nbackend: local\n"
     config = load(tmp_path, text + "backends:\n  local: {base: 4}\n")
     assert (config.plans, config.generated, config.reports) == ("specs", "out/py", "r")
@@ -54,59 +54,62 @@ def test_everything_that_can_be_vars(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("text", "message"),
     [
-        ("plan: x", "planc.yaml:1: `plan`: is no setting; did you mean `plans`?"),
-        ("\ncolour: x", "planc.yaml:2: `colour`: is no setting; there are profiles"),
-        ("plans: ../x", "must be a folder below the project's root, such as `plans`"),
-        ("plans: /x", "must be a folder below"),
-        ("plans: .", "must be a folder below"),
-        ("plans: 3", '`plans`: must be a folder, and this is 3; write "3" if that is its name'),
-        ("backend: yes", "`backend`: must be a word, and this is true"),
-        ("plans:", "`plans`: has nothing behind it; write a value or take the line out"),
-        ("backends: [a]", "must hold settings of backends, by their names, and this is a list"),
-        ("backends: {sim: 3}", "`backends.sim`: must hold settings of this backend"),
-        ("[1]", "must hold settings such as"),
-        ("plans: [", "planc.yaml:1: is not YAML"),
-        ("a: b\n c: d", "planc.yaml:2: is not YAML: mapping values are not allowed here"),
-        ("1: x", "`1`: is no setting"),
-        ("removed: [a]", "must hold plans that are gone, each with why: `plans/old.plan: its"),
-        ("removed: {/x.plan: y}", "must be a plan that is gone, or a folder of plans, such as"),
+        ("plan: x", "planc.yaml:1: `plan`: is not a setting; did you mean `plans`?"),
+        ("\ncolour: x", "planc.yaml:2: `colour`: is not a setting; the choices are profiles"),
+        ("plans: ../x", "must be a directory under the project root, such as `plans`"),
+        ("plans: /x", "must be a directory under"),
+        ("plans: .", "must be a directory under"),
+        ("plans: 3", '`plans`: must be a directory, but is 3; write "3" if that is its name'),
+        ("backend: yes", "`backend`: must be a string, but is true"),
+        ("plans:", "`plans`: has no value; add one or remove the line"),
+        ("backends: [a]", "must map backend names to their settings, but is a list"),
+        ("backends: {sim: 3}", "`backends.sim`: must contain settings of this backend"),
+        ("[1]", "must contain settings such as"),
+        ("plans: [", "planc.yaml:1: is not valid YAML"),
+        ("a: b\n c: d", "planc.yaml:2: is not valid YAML: mapping values are not allowed here"),
+        ("1: x", "`1`: is not a setting"),
+        ("removed: [a]", "must map deleted plans to reasons, such as `plans/old.plan:"),
+        ("removed: {/x.plan: y}", "must be a deleted plan or plan directory, such as"),
         ("removed: {a.plan: ''}", "`removed.a.plan`: is empty"),
-        ("removed: {a.plan: }", "`removed.a.plan`: has nothing behind it"),
-        ("gates: 95%", "`gates`: must hold gates, such as `success-rate: 98%`"),
+        ("removed: {a.plan: }", "`removed.a.plan`: has no value"),
+        ("gates: 95%", "`gates`: must contain gates, such as `success-rate: 98%`"),
         ("gates: {success-rate: 95}", "`gates.success-rate`: 95 has no unit; write 95%"),
         ("gates: {success-rate: 0.98}", "0.98 has no unit; write 98%"),
-        ("gates: {success-rate: 101%}", "`101%` is more than all; write at most 100%"),
-        ("gates: {success-rate: high}", "`high` is no share; write a percentage such as 98%"),
-        ("gates: {success_rate: 95%}", "is no gate; did you mean `success-rate`?"),
-        ("gates: {weakening: 3}", "`gates.weakening`: must be a word, and this is 3"),
-        ("profiles: [ci]", "must hold profiles by their names, such as `ci: {repeat: 5}`"),
-        ("profiles: {ci: }", "`profiles.ci`: has nothing behind it"),
-        ("profiles:\n  ci:\n    repeats: 5", "planc.yaml:3: `profiles.ci.repeats`: is no setting"),
-        ("profiles: {ci: {repeats: 5}}", "of a profile; did you mean `repeat`?"),
-        ("profiles: {ci: {repeat: 0}}", "must be at least 1, and this is 0"),
-        ("profiles: {ci: {repeat: 1.5}}", "must be a whole number, and this is 1.5"),
-        ("profiles: {ci: {repeat: many}}", "must be a whole number, and this is `many`"),
-        ("profiles: {ci: {coverage: 1}}", "must be true or false, and this is 1"),
-        ("profiles: {ci: {stretch: 0.5}}", "must be at least 1, and this is 0.5"),
-        ("profiles: {ci: {gates: {speed: 1%}}}", "`profiles.ci.gates.speed`: is no gate"),
+        ("gates: {success-rate: 101%}", "`101%` is out of range; write at most 100%"),
+        ("gates: {success-rate: high}", "`high` is not a percentage; write one such as 98%"),
+        ("gates: {success_rate: 95%}", "is not a gate; did you mean `success-rate`?"),
+        ("gates: {weakening: 3}", "`gates.weakening`: must be a string, but is 3"),
+        ("profiles: [ci]", "must map profile names to their settings, such as `ci: {repeat: 5}`"),
+        ("profiles: {ci: }", "`profiles.ci`: has no value"),
+        (
+            "profiles:\n  ci:\n    repeats: 5",
+            "planc.yaml:3: `profiles.ci.repeats`: is not a profile setting",
+        ),
+        ("profiles: {ci: {repeats: 5}}", "is not a profile setting; did you mean `repeat`?"),
+        ("profiles: {ci: {repeat: 0}}", "must be at least 1, but is 0"),
+        ("profiles: {ci: {repeat: 1.5}}", "must be a whole number, but is 1.5"),
+        ("profiles: {ci: {repeat: many}}", "must be a whole number, but is `many`"),
+        ("profiles: {ci: {coverage: 1}}", "must be true or false, but is 1"),
+        ("profiles: {ci: {stretch: 0.5}}", "must be at least 1, but is 0.5"),
+        ("profiles: {ci: {gates: {speed: 1%}}}", "`profiles.ci.gates.speed`: is not a gate"),
         ("gates:\n  success-rate: 95%\n  success-rate: 98%", "planc.yaml:3: `success-rate`: st"),
         (
             "lint: {rules: []}",
-            "`lint.rules`: is no setting of `planc lint`; there are select, ignore",
+            "`lint.rules`: is not a `planc lint` setting; the choices are select, ignore",
         ),
-        ("lint: {ignore: x}", "`lint.ignore`: must be a list such as `[a, b]`, and this is `x`"),
-        ("lint: [x]", "must hold lists of rules, such as `ignore: [RULE]`"),
-        ("x: &x\n  y: *x\n", "planc.yaml:1: `x`: is no setting"),
-        ("[" * 3000, "is not YAML"),
+        ("lint: {ignore: x}", "`lint.ignore`: must be a list such as `[a, b]`, but is `x`"),
+        ("lint: [x]", "must contain lists of rules, such as `ignore: [RULE]`"),
+        ("x: &x\n  y: *x\n", "planc.yaml:1: `x`: is not a setting"),
+        ("[" * 3000, "is not valid YAML"),
     ],
 )
-def test_mistakes(tmp_path: Path, text: str, message: str) -> None:
+def test_error_messages(tmp_path: Path, text: str, message: str) -> None:
     with pytest.raises(ConfigError) as caught:
         load(tmp_path, text)
     assert message in str(caught.value)
 
 
-def test_all_mistakes_are_told_in_the_order_of_the_file(tmp_path: Path) -> None:
+def test_all_errors_are_reported_in_file_order(tmp_path: Path) -> None:
     text = "backend: 3\nprofiles:\n  ci:\n    repeat: no\n    gate: {}\nplan: x\n"
     with pytest.raises(ConfigError) as caught:
         load(tmp_path, text)
@@ -150,7 +153,7 @@ def test_profiles_and_gates(tmp_path: Path) -> None:
         assert (config.backend, config.catalogue) == ("local", "docs/rows.yaml")
 
 
-def test_a_file_that_was_found_good_is_not_validated_again(tmp_path: Path) -> None:
+def test_a_valid_file_is_not_validated_twice(tmp_path: Path) -> None:
     load(tmp_path, PROFILES)
     script = (
         "import sys; from planc.config import load_config; load_config('.');"
@@ -162,13 +165,13 @@ def test_a_file_that_was_found_good_is_not_validated_again(tmp_path: Path) -> No
 
 
 @pytest.mark.parametrize("kept", ["", "[]", "{}", '{"text": "x", "rules": [], "settings": {}}'])
-def test_what_was_kept_in_another_shape_counts_as_absent(tmp_path: Path, kept: str) -> None:
+def test_a_malformed_cache_entry_is_ignored(tmp_path: Path, kept: str) -> None:
     load(tmp_path, PROFILES)
     (tmp_path / ".planc/config.json").write_text(kept)
     assert load(tmp_path, PROFILES).backend == "local"
 
 
-def test_a_file_that_is_no_text(tmp_path: Path) -> None:
+def test_a_binary_file_is_rejected(tmp_path: Path) -> None:
     (tmp_path / "planc.yaml").write_bytes(b"\xff\xfe")
     with pytest.raises(ConfigError, match="cannot be read"):
         load_config(tmp_path)
@@ -184,14 +187,14 @@ LINES = st.lists(
 
 
 @given(LINES)
-def test_the_short_way_reads_what_yaml_reads(lines: list[str]) -> None:
+def test_the_fast_path_agrees_with_yaml(lines: list[str]) -> None:
     text = "\n".join(lines)
     plain = read_plain(text)
     if plain is not None:
         assert plain == (yaml.safe_load(text) or {}) == read(text)
 
 
-def test_the_usual_file_is_read_without_a_library_for_yaml(tmp_path: Path) -> None:
+def test_a_plain_file_is_read_without_importing_yaml(tmp_path: Path) -> None:
     (tmp_path / "planc.yaml").write_text("# folders\nplans: plans\nbackend: sim\n")
     script = "import sys; from planc.config import load_config; load_config('.');"
     done = subprocess.run(
@@ -204,7 +207,7 @@ def test_the_usual_file_is_read_without_a_library_for_yaml(tmp_path: Path) -> No
     assert done.stdout == "False\n"
 
 
-def test_the_root_is_marked_or_where_one_stands(
+def test_the_root_is_a_marked_directory_or_the_current_one(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (tmp_path / "a/b/plans").mkdir(parents=True)

@@ -1,4 +1,4 @@
-"""Diagnostics as data: the set, the codes, the nearest word."""
+"""Diagnostic sets, the catalogue of codes and spelling suggestions."""
 
 from __future__ import annotations
 
@@ -93,5 +93,5 @@ def test_one_swap_is_near(word: str, place: int) -> None:
     ("word", "found"),
     [("per-sender-order", "ordered-per-sender"), ("lost-writes-no", None), ("order", None)],
 )
-def test_words_of_several_parts_are_known_in_another_order(word: str, found: str | None) -> None:
+def test_hyphenated_words_match_in_another_order(word: str, found: str | None) -> None:
     assert nearest(word, ["ordered-per-sender", "read-your-writes", "serializable"]) == found

@@ -1,4 +1,4 @@
-"""Diagnostics for code scanning and code quality, held to the schemas of those who read them."""
+"""SARIF and GitLab reports, validated against their schemas."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def shown(output_format: str, found: Diagnostics = FOUND) -> str:
     return render(found, {SOURCE.path: SOURCE}, output_format)
 
 
-def test_sarif_says_where_and_what_instead() -> None:
+def test_sarif_includes_the_location_and_the_fix() -> None:
     (run,) = require_sarif(shown("sarif"))["runs"]
 
     first, second = run["results"]
@@ -51,7 +51,7 @@ def test_sarif_says_where_and_what_instead() -> None:
     assert run["tool"]["driver"]["rules"][first["ruleIndex"]]["id"] == "PLC0301"
 
 
-def test_gitlab_says_where_and_how_bad() -> None:
+def test_gitlab_includes_the_location_and_the_severity() -> None:
     first, second = require_gitlab(shown("gitlab"))
 
     assert first["location"] == {"path": "ordner/a b.plan", "lines": {"begin": 3, "end": 3}}
@@ -60,7 +60,7 @@ def test_gitlab_says_where_and_how_bad() -> None:
 
 
 @pytest.mark.parametrize("output_format", ["gitlab", "sarif"])
-def test_a_finding_is_known_again_when_lines_above_it_come(output_format: str) -> None:
+def test_a_fingerprint_survives_inserted_lines(output_format: str) -> None:
     moved = from_text("# new\n" + SOURCE.text, SOURCE.path)
     later = Diagnostics(
         Diagnostic(each.code, each.message, moved.span(each.span.start + 6, each.span.end + 6))
@@ -79,15 +79,15 @@ def known(output_format: str, text: str) -> list[str]:
     return [each["partialFingerprints"]["plancFinding/v1"] for each in run["results"]]
 
 
-def test_a_code_that_is_in_no_table_is_still_a_rule() -> None:
+def test_an_uncatalogued_code_is_still_a_rule() -> None:
     odd = Diagnostics([Diagnostic("X1", "odd", Span("a.plan", 0, 0, 1, 1, 1, 1))])
 
     (run,) = require_sarif(shown("sarif", odd))["runs"]
     assert run["tool"]["driver"]["rules"] == [{"id": "X1", "fullDescription": {"text": "X1"}}]
 
 
-def test_what_several_commands_found_is_kept_side_by_side() -> None:
-    """GitHub refuses two runs of one category, and rules without a full description."""
+def test_each_command_has_its_own_category() -> None:
+    """GitHub rejects two runs with the same category, and rules without a full description."""
     documents = [
         require_sarif(render(found, {SOURCE.path: SOURCE}, "sarif", verb=verb))
         for verb in ("check", "lint", "diff", "fmt", "compile")
@@ -103,7 +103,7 @@ def test_what_several_commands_found_is_kept_side_by_side() -> None:
 
 
 @pytest.mark.parametrize("name", ["names", "types", "declarations", "scenarios"])
-def test_every_mistake_there_is_can_be_told(name: str, tmp_path: Path) -> None:
+def test_every_error_example_can_be_rendered(name: str, tmp_path: Path) -> None:
     for number, mistake in enumerate(load_error_examples(name)):
         for path, text in {**mistake.other, f"example{number}.plan": mistake.plan}.items():
             (tmp_path / path).write_text(text)

@@ -35,7 +35,7 @@ def rendered(output_format: str, found: Diagnostics = FOUND, color: bool = False
     return render(found, {"a.plan": SOURCE}, output_format, color=color)
 
 
-def test_full_shows_line_caret_and_way_out() -> None:
+def test_full_shows_line_caret_and_fix() -> None:
     assert rendered("full") == (
         "error[PLC0101]: `50` is, a number: 100%\n"
         " --> a.plan:3:23\n"
@@ -55,7 +55,7 @@ def test_full_shows_line_caret_and_way_out() -> None:
     )
 
 
-def test_caret_stands_under_its_word_after_wide_letters() -> None:
+def test_caret_is_aligned_after_wide_characters() -> None:
     place = SOURCE.text.rindex("50")
     found = Diagnostics([Diagnostic("PLC0101", "m", SOURCE.span(place, place + 2))])
 
@@ -127,7 +127,7 @@ def test_github_escapes_more_in_properties() -> None:
 
 
 @pytest.mark.parametrize("output_format", FORMATS)
-def test_nothing_found_is_nothing_said(output_format: str) -> None:
+def test_no_diagnostics_give_no_output(output_format: str) -> None:
     text = rendered(output_format, Diagnostics())
 
     assert (text == "") == (output_format not in DOCUMENTS)

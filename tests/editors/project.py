@@ -1,4 +1,4 @@
-"""The project that the editors are driven through: one mistake, one library, one value."""
+"""The sample project for the editor tests, with one error, one library and one constant."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ scenario "nothing is lost" {
   run load for 20s
 }
 """
-MENDED = PLAN.replace("kw", "kv").replace("patience", "grace").replace("2s   +", "2s +")
+FIXED = PLAN.replace("kw", "kv").replace("patience", "grace").replace("2s   +", "2s +")
 SETTINGS = Path(__file__).parents[2] / "grammar" / "editors"
 
 
@@ -56,7 +56,7 @@ def make(folder: Path) -> Path:
 
 
 def environment(home: Path) -> Mapping[str, str]:
-    """Return that of a user who has planc on the PATH, and settings of nobody else's."""
+    """Return an environment with planc on the PATH and no user configuration."""
     scripts = str(Path(sys.executable).parent)
     kept = {name: os.environ[name] for name in ("LANG", "TERM") if name in os.environ}
     coverage = {name: value for name, value in os.environ.items() if name.startswith("COVERAGE")}
@@ -65,7 +65,7 @@ def environment(home: Path) -> Mapping[str, str]:
 
 
 def needed(program: str | None, command: str) -> str:
-    """Return a program that must be there where all systems are, and may be missing elsewhere."""
+    """Return a program that is required if all systems are installed, and optional otherwise."""
     if program is None:
         reason = f"needs {command}"
         if os.environ.get("PLANC_REQUIRE_SYSTEMS"):

@@ -1,4 +1,4 @@
-"""Emacs with Eglot, with the very settings that the documentation shows."""
+"""Emacs with Eglot, using the settings from the manual."""
 
 from __future__ import annotations
 
@@ -7,13 +7,13 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from editors.project import MENDED, SETTINGS, environment, make, needed
+from editors.project import FIXED, SETTINGS, environment, make, needed
 
 DRIVER = Path(__file__).with_name("drive.el")
 
 
 def emacs_with_eglot() -> str | None:
-    """Return an Emacs that knows Eglot: its own since 29, or Debian's package."""
+    """Return an Emacs with Eglot, either built in (since version 29) or from Debian's package."""
     emacs = shutil.which("emacs")
     known = emacs is not None and run(emacs, "--eval", "(require 'eglot)").returncode == 0
     return emacs if known else None
@@ -26,7 +26,7 @@ def run(emacs: str, *arguments: str, **more: object) -> subprocess.CompletedProc
     )  # type: ignore[call-overload,no-any-return]
 
 
-def test_a_plan_is_written(tmp_path: Path) -> None:
+def test_editing_a_plan(tmp_path: Path) -> None:
     emacs = needed(emacs_with_eglot(), "Eglot: apt-get install emacs-nox elpa-eglot")
     folder, home = make(tmp_path / "project"), tmp_path / "home"
     home.mkdir()
@@ -44,4 +44,4 @@ def test_a_plan_is_written(tmp_path: Path) -> None:
     assert "= 2.5s (duration)" in found["hover"]
     assert "kw" in found["wrong"]
     assert "client kv" in found["definition"]
-    assert found["text"] == MENDED
+    assert found["text"] == FIXED

@@ -1,4 +1,4 @@
-"""The settings that the documentation shows are the files that editors are driven with."""
+"""Consistency of the editor settings in the manual with the files that the tests load."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def test_the_documentation_shows_the_file(name: str) -> None:
     assert (SETTINGS / name).read_text("utf-8") in BLOCKS
 
 
-def test_helix_can_read_its_settings() -> None:
+def test_the_helix_settings_parse() -> None:
     found = tomllib.loads((SETTINGS / "helix" / "languages.toml").read_text("utf-8"))
     (language,) = found["language"]
     assert set(language["language-servers"]) <= set(found["language-server"])

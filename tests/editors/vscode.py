@@ -1,11 +1,11 @@
-"""The extension in VS Code itself: packaged, installed, and looked at in a browser.
+"""End-to-end check of the VS Code extension, which is packaged, installed and driven in a browser.
 
     npm install --prefix /some/folder code-server@4.100.3
     python tests/editors/vscode.py /some/folder/node_modules/code-server [--picture editor.png]
 
-code-server is VS Code served to a browser; it builds native modules and is too large for every run
-of the tests, so that this is a command of its own. What it does is what a user would: open a plan,
-look at its colours, at what is underlined, at what is offered and told.
+code-server serves VS Code to a browser. It builds native modules and is too large for every test
+run, so this is a separate command. It opens a plan and checks highlighting, diagnostics, hover and
+completion.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ SETTINGS = {
     "telemetry.telemetryLevel": "off",
 }
 PATIENCE = 120_000
-"""Milliseconds that the editor may take for each step, on a busy machine too."""
+"""The timeout of each step in milliseconds, with a margin for a busy host."""
 
 
 def main() -> None:
@@ -118,7 +118,7 @@ def wait_for(address: str) -> None:
 
 
 def look(page: Page, address: str) -> None:
-    """Do what a user does, and see what a user should see."""
+    """Perform a user's actions and check what the editor shows."""
     page.goto(address)
     page.get_by_role("treeitem", name="a.plan").dblclick()
     lines = page.locator(".view-lines")

@@ -1,4 +1,4 @@
-"""The one style: idempotent, and it changes nothing but the space between words."""
+"""The formatter, which must be idempotent and change only whitespace."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def test_formatting_keeps_meaning_and_comments_and_is_idempotent(text: str) -> N
 
 @SLOW
 @given(st.sampled_from(SAMPLES), st.data())
-def test_comments_may_stand_after_any_line(sample: Path, data: st.DataObject) -> None:
+def test_comments_can_follow_any_line(sample: Path, data: st.DataObject) -> None:
     lines = sample.read_text().split("\n")
     inside_text = ("command", "             --initial")
     for number in data.draw(st.lists(st.integers(0, len(lines) - 1), max_size=8)):
@@ -63,7 +63,7 @@ def test_plans_keep_their_meaning(file: Path) -> None:
     check_format(file.read_text("utf-8"))
 
 
-def test_one_style() -> None:
+def test_standard_format() -> None:
     formatted = format_source(
         """# top
 plan "x" { owner "me"
@@ -137,7 +137,7 @@ def test_minus_signs_keep_their_meaning(text: str) -> None:
     check_format(f'plan "x"\nlet a = {text}\n')
 
 
-def test_brace_is_drawn_up_to_its_statement() -> None:
+def test_brace_moves_to_the_line_of_its_statement() -> None:
     assert format_source('plan "x"\n{\n}\ncluster c\n# why\n{\n}\n') == (
         'plan "x" {}\ncluster c\n# why\n{}\n'
     )
@@ -159,7 +159,7 @@ scenario "s" {
 
 
 @pytest.mark.parametrize("first", ["repeat every 2s {\n      heal\n    }", "at 5s  heal", "heal"])
-def test_comment_that_begins_a_block_stands_above_its_first_statement(first: str) -> None:
+def test_leading_comment_of_a_block_stays_above_its_first_statement(first: str) -> None:
     text = f"""plan "x"
 
 scenario "s" {{

@@ -1,4 +1,4 @@
-"""Every malformed example of the grammar gives the diagnostic it promises."""
+"""The syntax error examples, each of which must produce its declared diagnostic."""
 
 from __future__ import annotations
 
@@ -15,21 +15,21 @@ SYNTAX = [mistake for name in ("source", "syntax") for mistake in load_error_exa
 @pytest.mark.parametrize(
     "mistake", SYNTAX, ids=[f"{each.code}-{number}" for number, each in enumerate(SYNTAX)]
 )
-def test_mistake_gives_its_diagnostic(mistake: ErrorExample) -> None:
+def test_example_gives_its_diagnostic(mistake: ErrorExample) -> None:
     _, found = parse(from_text(mistake.plan.lstrip("\n"), "example.plan"))
 
-    told = [(each.code, each.span.line, each.message) for each in found]
-    assert mistake.code in [code for code, _, _ in told], told
+    reported = [(each.code, each.span.line, each.message) for each in found]
+    assert mistake.code in [code for code, _, _ in reported], reported
     each = next(each for each in found if each.code == mistake.code)
-    assert each.span.line == mistake.line, told
+    assert each.span.line == mistake.line, reported
     if mistake.column is not None:
         assert each.span.column == mistake.column
     assert mistake.contains in f"{each.message}\n{each.label}\n{each.help}"
     if mistake.only:
-        assert len(found) == 1, told
+        assert len(found) == 1, reported
 
 
-def test_every_code_has_a_mistake_that_shows_it() -> None:
+def test_every_code_has_an_example() -> None:
     codes = {code.code for code in all_codes().values() if code.range in ("syntax",)}
     shown = {mistake.code for mistake in SYNTAX}
 

@@ -1,4 +1,4 @@
-"""The reference is what the grammar says, and its examples are plans."""
+"""The generated language reference, which must be up to date and have valid examples."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def test_example_parses(entry: Entry) -> None:
     assert found == [], entry.plan
 
 
-def test_pages_are_made_from_the_grammar() -> None:
+def test_pages_are_up_to_date() -> None:
     expected = render_all()
 
     made = [path.name for path in FOLDER.glob("*.md") if MARK in path.read_text("utf-8")]
@@ -34,7 +34,7 @@ def test_pages_are_made_from_the_grammar() -> None:
         assert (FOLDER / name).read_text("utf-8") == text, "python -m planc_grammar.reference"
 
 
-def test_every_keyword_stands_in_an_example() -> None:
+def test_every_keyword_appears_in_an_example() -> None:
     examples = " ".join(entry.plan for entry in ENTRIES)
     words = {word for word in LITERALS if word.isalpha()} - {"library"}
 

@@ -1,4 +1,4 @@
-"""Every sentence of the grammar is a plan to the parser: the lexer's decisions fit the rules."""
+"""Sentences generated from the grammar, which check that the lexer agrees with its rules."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def test_statements_parse_in_a_scenario(text: str) -> None:
         ("_SAMPLES", "A_TERMINAL_OF_OLD"),
     ],
 )
-def test_a_table_that_no_longer_fits_the_grammar_is_told(
+def test_a_table_that_no_longer_fits_the_grammar_is_reported(
     table: str, key: object, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setitem(getattr(plans, table), key, ["x"])

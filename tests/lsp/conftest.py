@@ -1,4 +1,4 @@
-"""A real client, talking over standard input and output to a real server process."""
+"""Fixtures that connect a real LSP client to a server process."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ workload load on store {
   keys    5 uniform
 }
 
-fault trouble(target) {
+fault outages(target) {
   crash any 1 of target for 1s
 }
 
@@ -59,7 +59,7 @@ scenario "nothing is lost" {
   wait 3s
   run load for 20s {
     at 5s       crash leader(store) for 5s
-    at patience trouble(store)
+    at patience outages(store)
   }
   let reply = http GET "{url(n1, "http")}/x"
   expect reply.status == 200
@@ -96,18 +96,20 @@ class File:
         self.client.text_document_did_change(lsp.DidChangeTextDocumentParams(document, [whole]))
 
     def at(self, words: str, skip: int = 0) -> lsp.Position:
-        """Return the place `skip` characters after the beginning of some words."""
+        """Return the position `skip` characters after the start of a phrase."""
         offset = self.text.index(words) + skip
         line = self.text[self.text.rfind("\n", 0, offset) + 1 : offset]
         units = len(line.encode("utf-16-le")) // 2
         return lsp.Position(self.text.count("\n", 0, offset), units)
 
     async def codes(self) -> list[str]:
-        """Wait for what is found wrong with the present text."""
+        """Wait for the diagnostics of the current text."""
         while True:
-            told = await self.client.wait_for_notification(lsp.TEXT_DOCUMENT_PUBLISH_DIAGNOSTICS)
-            if told.uri == self.uri and told.version == self.version:
-                return [str(each.code) for each in told.diagnostics]
+            reported = await self.client.wait_for_notification(
+                lsp.TEXT_DOCUMENT_PUBLISH_DIAGNOSTICS
+            )
+            if reported.uri == self.uri and reported.version == self.version:
+                return [str(each.code) for each in reported.diagnostics]
 
     async def labels(self, words: str, skip: int = 0) -> list[str]:
         parameters = lsp.CompletionParams(self.id, self.at(words, skip))

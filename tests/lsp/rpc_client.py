@@ -1,4 +1,4 @@
-"""A client that speaks the protocol byte by byte: for what well-behaved clients never do."""
+"""Low-level LSP client, for messages that a well-behaved client would never send."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from typing import Any
 
 COMMAND = (str(Path(sys.executable).with_name("planc")), "lsp")
 PATIENCE = 300.0
-"""Seconds after which a server that does not answer is ended, so that its test fails."""
+"""Seconds after which an unresponsive server is killed, so that its test fails."""
 
 
 class Gone(Exception):
@@ -22,7 +22,7 @@ class Gone(Exception):
 
 
 class Wire:
-    """One server and its pipes; `told` holds notifications that nobody has waited for yet."""
+    """A server process and its pipes. `notifications` holds the unconsumed notifications."""
 
     def __init__(self, folder: Path) -> None:
         pipe = subprocess.PIPE
@@ -32,7 +32,7 @@ class Wire:
         self.alarm = threading.Timer(PATIENCE, self.process.kill)
         self.alarm.start()
         self.number = 0
-        self.told: list[dict[str, Any]] = []
+        self.notifications: list[dict[str, Any]] = []
         self.answers: dict[int, dict[str, Any]] = {}
 
     def __enter__(self) -> Wire:
@@ -58,7 +58,7 @@ class Wire:
         self.process.stdin.flush()
 
     def read(self) -> dict[str, Any]:
-        """Return the next message, whatever it is."""
+        """Return the next message of any kind."""
         assert self.process.stdout is not None
         length = 0
         while (line := self.process.stdout.readline()) != b"\r\n":
@@ -73,7 +73,7 @@ class Wire:
         self.send(method=method, params=parameters)
 
     def ask(self, method: str, **parameters: Any) -> int:
-        """Send a request and return its number; `answer` has what came of it."""
+        """Send a request and return its ID, for use with `answer`."""
         self.number += 1
         self.send(id=self.number, method=method, params=parameters or None)
         return self.number
@@ -95,9 +95,9 @@ class Wire:
         elif "id" in message:
             self.send(id=message["id"], result=None)
         else:
-            self.told.append(message)
+            self.notifications.append(message)
 
-    # --- what an editor does ---
+    # --- editor actions ---
 
     def begin(self, *folders: Path, **capabilities: Any) -> dict[str, Any]:
         listed = [{"uri": each.as_uri(), "name": each.name} for each in folders]
@@ -124,8 +124,8 @@ class Wire:
     def found(self, uri: str, version: int | None = None) -> list[str]:
         """Wait for the next diagnostics of a file, of one version of it, and return their codes."""
         while True:
-            while self.told:
-                said = self.told.pop(0)
+            while self.notifications:
+                said = self.notifications.pop(0)
                 here = said["params"]
                 if (
                     said["method"] == "textDocument/publishDiagnostics"
@@ -136,12 +136,12 @@ class Wire:
             self._keep(self.read())
 
     def until(self, uri: str, code: str, *, there: bool = True) -> None:
-        """Wait until a code is found in a file, or is no more."""
+        """Wait until a diagnostic code appears in a file or disappears from it."""
         while (code in self.found(uri)) is not there:
             pass
 
     def end(self) -> int:
-        """End the session as the protocol wants it, and return the server's status."""
+        """Shut the session down as LSP specifies, and return the server's exit status."""
         self.call("shutdown")
         self.notify("exit")
         return self.process.wait()
@@ -155,7 +155,7 @@ def session(*folders: Path, **capabilities: Any) -> Iterator[Wire]:
 
 
 def place(text: str, words: str, skip: int = 0) -> dict[str, int]:
-    """Return where some words stand, in units of UTF-16."""
+    """Return the position of a phrase in UTF-16 code units."""
     before = text[: text.index(words) + skip]
     line = before[before.rfind("\n") + 1 :]
     return {"line": before.count("\n"), "character": len(line.encode("utf-16-le")) // 2}

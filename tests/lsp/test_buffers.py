@@ -1,4 +1,4 @@
-"""A buffer is what the editor has, whatever line ends and signs there are in it."""
+"""Text buffers and positions, with all line endings and Unicode characters."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ SIZES = {"utf-8": ("utf-8", 1), "utf-16": ("utf-16-le", 2), "utf-32": ("utf-32-l
 
 
 def position(text: str, offset: int, encoding: str) -> lsp.Position:
-    """Return a place as the protocol counts it, from its definition."""
+    """Compute a position directly from the LSP specification."""
     lines = re.split(r"\r\n|\n|\r", text[:offset])
     codec, size = SIZES[encoding]
     return lsp.Position(len(lines) - 1, len(lines[-1].encode(codec)) // size)
@@ -35,7 +35,7 @@ def positions(text: str) -> list[int]:
 
 
 @given(TEXTS, st.sampled_from(sorted(SIZES)), st.data())
-def test_changes_of_ranges(text: str, encoding: str, data: st.DataObject) -> None:
+def test_range_edits(text: str, encoding: str, data: st.DataObject) -> None:
     project = Project("/nowhere")
     buffer = Buffer(project, "a.plan", text, 1, Encoding(encoding))
     for _ in range(data.draw(st.integers(1, 5))):
@@ -48,15 +48,15 @@ def test_changes_of_ranges(text: str, encoding: str, data: st.DataObject) -> Non
 
 
 @given(TEXTS, st.sampled_from(sorted(SIZES)))
-def test_places_there_and_back(text: str, encoding: str) -> None:
+def test_positions_round_trip(text: str, encoding: str) -> None:
     source = from_text("plan " + text)
-    told = PositionMap(source, Encoding(encoding))
+    reported = PositionMap(source, Encoding(encoding))
     for offset in range(len(source.text) + 1):
-        assert told.position(offset) == position(source.text, offset, encoding)
-        assert told.offset(told.position(offset)) == offset
+        assert reported.position(offset) == position(source.text, offset, encoding)
+        assert reported.offset(reported.position(offset)) == offset
 
 
-def test_a_place_within_a_sign_is_after_it() -> None:
+def test_a_position_inside_a_character_maps_to_its_end() -> None:
     buffer = Buffer(Project("/nowhere"), "a.plan", "a🦊b", 1, Encoding("utf-16"))
     inside = lsp.Position(0, 2)
     buffer.change(lsp.TextDocumentContentChangePartial(lsp.Range(inside, inside), "x"))

@@ -1,4 +1,4 @@
-"""Formatting in an editor gives what `planc fmt` gives, in as few changes as it takes."""
+"""Formatting in an editor, which must match `planc fmt` with minimal edits."""
 
 from __future__ import annotations
 
@@ -48,19 +48,19 @@ def messed(text: str, data: st.DataObject) -> str:
 
 @settings(max_examples=80, deadline=None, suppress_health_check=list(HealthCheck))
 @given(plan_texts(), st.data())
-def test_pieces_together_are_the_whole(text: str, data: st.DataObject) -> None:
+def test_chunked_formatting_equals_whole_file_formatting(text: str, data: st.DataObject) -> None:
     text = messed(text, data)
     assert formatted(text) == wanted(text)
 
 
 @settings(max_examples=60, deadline=None, suppress_health_check=list(HealthCheck))
 @given(st.sampled_from(PLANS), st.data())
-def test_plans_piece_by_piece(path: Path, data: st.DataObject) -> None:
+def test_plans_formatted_by_chunk(path: Path, data: st.DataObject) -> None:
     text = messed(path.read_text("utf-8"), data)
     assert formatted(text) == wanted(text)
 
 
-def test_only_what_differs_is_changed() -> None:
+def test_only_changed_lines_are_edited() -> None:
     text = 'plan "x"\n\nlet a=1\n\ncluster c {\n  nodes 3 of raft\n}\n\nlet b = 2\nlet c  = 3\n'
     project = Project("/nowhere")
     project.open("a.plan", text)
@@ -74,5 +74,5 @@ def test_only_what_differs_is_changed() -> None:
 
 
 @pytest.mark.parametrize("text", ["", "let a = = 1", 'plan "x"\nplan "y"\nlet a=1', "let a=1\n"])
-def test_what_cannot_be_read_is_left_alone(text: str) -> None:
+def test_a_file_with_syntax_errors_is_not_formatted(text: str) -> None:
     assert formatted(text) == text

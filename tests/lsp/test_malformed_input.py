@@ -1,4 +1,4 @@
-"""A folder of somebody else's is opened: nothing in it runs, nothing makes the editor wait."""
+"""An untrusted workspace, which must neither run code nor block the server."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ CONFIGS = (
 
 
 def hostile(folder: Path, config: str) -> tuple[Path, Path]:
-    """Return a plan of a project full of traps, and the file that appears if one goes off."""
+    """Return a plan in a project with executable traps, and the file that a trap would create."""
     ran = folder / "it-ran"
     root = folder / "project"
     (root / "plans" / "systems").mkdir(parents=True)
@@ -39,7 +39,7 @@ def hostile(folder: Path, config: str) -> tuple[Path, Path]:
 
 
 def look(wire: Wire, uri: str, text: str) -> None:
-    """Ask everything that looks into other files."""
+    """Send every request that reads other files."""
     here = place(text, "kv\n", 1)
     for method in ("hover", "definition", "completion"):
         wire.about(method, uri, position=here)

@@ -1,4 +1,4 @@
-"""What is told of a measure at the cursor, by the words around it."""
+"""Hover text for measures."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ scenario "a" {
 
 
 @pytest.mark.parametrize(
-    ("words", "told"),
+    ("words", "reported"),
     [
         ("availability >=", "the share of operations served"),
         ("availability over", "the share of time that is not downtime"),
@@ -34,12 +34,12 @@ scenario "a" {
         ("max latency", "**measures**"),
         ("latency <", "from an operation's scheduled start"),
         ("files growth", "growth of a node's open files"),
-        ("line matches", "What must hold"),
+        ("line matches", "`expect` checks"),
     ],
 )
-def test_hover_tells_what_is_measured(words: str, told: str, tmp_path: Path) -> None:
+def test_hover_describes_the_measure(words: str, reported: str, tmp_path: Path) -> None:
     project = Project(str(tmp_path))
     project.open("plans/x.plan", PLAN)
     found = hover(project, "plans/x.plan", PLAN.index(words) + 1)
     assert found is not None
-    assert told in found[0]
+    assert reported in found[0]

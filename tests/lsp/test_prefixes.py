@@ -1,4 +1,4 @@
-"""Whatever of a plan has been written so far, every question has an answer."""
+"""Robustness of all requests on every prefix of a plan."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ TRIED = [
 
 
 @pytest.mark.parametrize("path", TRIED)
-def test_no_prefix_is_without_an_answer(path: Path) -> None:
+def test_every_prefix_gets_a_response(path: Path) -> None:
     name = path.relative_to(ROOT).as_posix()
     text = path.read_text("utf-8")
     chance = random.Random(name)

@@ -1,4 +1,4 @@
-"""A half-written line anywhere leaves what is known of the other blocks standing."""
+"""Error isolation: an incomplete line must not affect other blocks."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ WRONG = '\nscenario "the last one has a mistake" {\n  wait 3MB\n}\n'
 
 
 def half_written(text: str, chance: random.Random) -> tuple[str, int]:
-    """Cut a line off at a character in its middle; return the text and the place."""
+    """Truncate a line in the middle. Return the text and the offset."""
     while True:
         place = chance.randrange(len(text))
         end = text.find("\n", place)
@@ -35,7 +35,7 @@ def half_written(text: str, chance: random.Random) -> tuple[str, int]:
 
 
 def outline(document: Document) -> dict[int, list[str]]:
-    """Return what the outline shows, by piece."""
+    """Return the outline of each chunk."""
     found: dict[int, list[str]] = {each.index: [] for each in document.positioned}
     for each in Outline(document, PositionMap(document.source, Encoding())).symbols():
         offset = document.source.line_starts[each.range.start.line]
@@ -45,7 +45,7 @@ def outline(document: Document) -> dict[int, list[str]]:
 
 
 @pytest.mark.parametrize("path", PLANS, ids=lambda path: path.stem)
-def test_the_other_blocks_stand(path: Path) -> None:
+def test_other_blocks_are_unaffected(path: Path) -> None:
     name = path.relative_to(ROOT).as_posix()
     whole = from_text(path.read_text("utf-8")).text
     chance = random.Random(name)
@@ -62,18 +62,18 @@ def test_the_other_blocks_stand(path: Path) -> None:
             assert index == hurt or set(names) <= set(shown), place
         for symbol, found in before.symbols.items():
             if found.positioned.index != hurt:
-                assert told(broken, name, symbol) == told(project, name, symbol), place
+                assert reported(broken, name, symbol) == reported(project, name, symbol), place
 
 
-def told(project: Project, path: str, symbol: str) -> str:
-    """Return the first line of what is told where a name is declared."""
+def reported(project: Project, path: str, symbol: str) -> str:
+    """Return the first line of the hover text at a declaration."""
     found = hover(project, path, project.document(path).symbols[symbol].start)
     assert found is not None
     return found[0].partition("\n")[0]
 
 
 @pytest.mark.parametrize("path", MAIN[::2], ids=lambda path: path.stem)
-def test_mistakes_in_other_blocks_are_still_told(path: Path) -> None:
+def test_errors_in_other_blocks_are_still_reported(path: Path) -> None:
     name = path.relative_to(ROOT).as_posix()
     whole = from_text(path.read_text("utf-8")).text
     text, place = half_written(whole, random.Random(name))

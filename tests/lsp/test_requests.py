@@ -1,4 +1,4 @@
-"""Questions whose answers are about a part of a file, as an editor asks them while it scrolls."""
+"""LSP requests about a range or position of a file."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def absolute(tokens: lsp.SemanticTokens | None) -> list[tuple[int, int, int, str
     return found
 
 
-async def test_highlights_are_those_of_the_name(editor: Editor) -> None:
+async def test_highlights_cover_the_occurrences_of_a_name(editor: Editor) -> None:
     file = editor.open(PLAN)
     found = await file.client.text_document_document_highlight_async(
         lsp.DocumentHighlightParams(file.id, file.at("on store", 4))
@@ -39,14 +39,14 @@ async def test_highlights_are_those_of_the_name(editor: Editor) -> None:
     assert [each.range.start for each in writes] == [file.at("cluster store", 8)]
 
 
-async def test_semantic_tokens_of_a_window(editor: Editor) -> None:
+async def test_semantic_tokens_of_a_range(editor: Editor) -> None:
     file = editor.open(PLAN)
     everything = absolute(
         await file.client.text_document_semantic_tokens_full_async(
             lsp.SemanticTokensParams(file.id)
         )
     )
-    window = lsp.Range(file.at("workload load"), file.at("fault trouble"))
+    window = lsp.Range(file.at("workload load"), file.at("fault outages"))
     part = absolute(
         await file.client.text_document_semantic_tokens_range_async(
             lsp.SemanticTokensRangeParams(file.id, window)
@@ -69,10 +69,10 @@ async def signature(file: File, words: str, skip: int) -> tuple[str, int | None]
     return found.signatures[0].label, found.active_parameter
 
 
-async def test_signatures_of_what_is_called(editor: Editor) -> None:
+async def test_signature_help(editor: Editor) -> None:
     text = PLAN.replace("  expect reply", "  let a = call kv.put_it(1, 2) on n1\n  expect reply")
     file = editor.open(text)
-    assert await signature(file, "trouble(store)", 8) == ("trouble(target)", 0)
+    assert await signature(file, "outages(store)", 8) == ("outages(target)", 0)
     assert await signature(file, "put_it(1, 2)", 7) == ("put_it(k, v)", 0)
     assert await signature(file, "put_it(1, 2)", 10) == ("put_it(k, v)", 1)
     assert (await signature(file, "url(n1", 4))[0].startswith("url(")
@@ -83,7 +83,7 @@ async def test_signatures_of_what_is_called(editor: Editor) -> None:
 
 
 def applied(text: str, edits: Any) -> str:
-    """Do the edits of an answer, last one first; places are in units of UTF-16."""
+    """Apply the edits of a response in reverse order. Positions are in UTF-16 code units."""
     lines = text.split("\n")
 
     def offset(place: lsp.Position) -> int:
@@ -97,7 +97,7 @@ def applied(text: str, edits: Any) -> str:
     return text
 
 
-async def test_formatting_of_all_and_of_a_few_lines(editor: Editor) -> None:
+async def test_document_and_range_formatting(editor: Editor) -> None:
     tidy = format_source(PLAN)
     mess = tidy.replace("nodes 3 of", "nodes   3 of").replace("wait 3s", "wait    3s")
     file = editor.open(mess)
@@ -117,7 +117,7 @@ async def test_formatting_of_all_and_of_a_few_lines(editor: Editor) -> None:
     assert applied(mess, few) == tidy.replace("nodes 3 of", "nodes   3 of")
 
 
-async def test_changes_after_a_sign_of_two_units(editor: Editor) -> None:
+async def test_edits_after_a_surrogate_pair(editor: Editor) -> None:
     text = PLAN.replace("\n", "\r\n")
     file = editor.open(text)
     await file.codes()

@@ -1,4 +1,4 @@
-"""Every question an editor asks, answered by the server itself."""
+"""The main LSP features, tested against a real server."""
 
 from __future__ import annotations
 
@@ -11,21 +11,21 @@ from lsp.conftest import LIBRARY, PLAN, Editor
 pytestmark = pytest.mark.asyncio
 
 
-async def test_diagnostics_follow_what_is_typed(editor: Editor) -> None:
+async def test_diagnostics_follow_edits(editor: Editor) -> None:
     file = editor.open(PLAN.replace("client  kv", "client  kw"))
     assert any(code.startswith("PLC02") for code in await file.codes())
     file.change(PLAN)
     assert not any(code.startswith("PLC") for code in await file.codes())
 
 
-async def test_a_half_written_line_does_not_silence_the_rest(editor: Editor) -> None:
+async def test_an_incomplete_line_does_not_hide_other_diagnostics(editor: Editor) -> None:
     file = editor.open(PLAN.replace("wait 3s", "wait").replace("keys    5", "keys    5s"))
     codes = await file.codes()
     assert any(code.startswith("PLC01") for code in codes)
     assert any(code.startswith("PLC03") for code in codes)
 
 
-async def test_hover_tells_values_and_documentation(editor: Editor) -> None:
+async def test_hover_shows_values_and_documentation(editor: Editor) -> None:
     file = editor.open(PLAN)
 
     async def hover(words: str, skip: int = 1) -> str:
@@ -77,13 +77,13 @@ async def test_completion_by_what_the_parser_accepts(editor: Editor) -> None:
     assert not await file.labels("counts as two")
 
 
-async def test_the_unsaved_library_counts(editor: Editor) -> None:
+async def test_unsaved_changes_to_a_library_are_used(editor: Editor) -> None:
     editor.open(LIBRARY.replace("client kv", "client kx"), "plans/systems/kv.plan")
     file = editor.open(PLAN)
     assert await file.labels("kv\n", 0) == ["kx"]
 
 
-async def test_hints_say_when(editor: Editor) -> None:
+async def test_inlay_hints_show_times(editor: Editor) -> None:
     file = editor.open(PLAN)
     whole = lsp.Range(lsp.Position(0, 0), lsp.Position(99, 0))
     found = await file.client.text_document_inlay_hint_async(lsp.InlayHintParams(file.id, whole))
@@ -97,7 +97,7 @@ async def test_reading_aids(editor: Editor) -> None:
     client = file.client
     symbols = await client.text_document_document_symbol_async(lsp.DocumentSymbolParams(file.id))
     assert [each.name for each in symbols or () if each.detail not in ("plan", None)] == [
-        "patience", "store", "load", "trouble", "nothing is lost"]  # fmt: skip
+        "patience", "store", "load", "outages", "nothing is lost"]  # fmt: skip
     folds = await client.text_document_folding_range_async(lsp.FoldingRangeParams(file.id))
     assert file.at("cluster store").line in {each.start_line for each in folds or ()}
     tokens = await client.text_document_semantic_tokens_full_async(

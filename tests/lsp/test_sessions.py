@@ -1,4 +1,4 @@
-"""What happens around the questions: files that come and go, folders, ends of sessions."""
+"""Session lifecycle: file changes, multiple projects, shutdown and worker failures."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def errors(codes: list[str]) -> list[str]:
 
 
 def checker_of(wire: Wire) -> int:
-    """Return the process that checks; it is there once something was found."""
+    """Return the diagnostics worker, which exists once diagnostics have been published."""
     listed = Path(f"/proc/{wire.process.pid}/task").glob("*/children")
     (found,) = (int(each) for path in listed for each in path.read_text().split())
     return found
@@ -126,7 +126,7 @@ def test_two_editors_in_one_folder(tmp_path: Path) -> None:
         assert other.end() == 0
 
 
-def test_each_request_has_one_answer_cancelled_or_not(tmp_path: Path) -> None:
+def test_each_request_gets_one_response_even_if_cancelled(tmp_path: Path) -> None:
     plan = project(tmp_path)
     with session(tmp_path) as wire:
         uri = wire.open(plan)
@@ -142,10 +142,10 @@ def test_each_request_has_one_answer_cancelled_or_not(tmp_path: Path) -> None:
         assert wire.answers == {}
 
 
-# --- ends ---------------------------------------------------------------------------------------
+# --- shutdown ---
 
 
-def test_the_statuses_that_the_protocol_asks_for(tmp_path: Path) -> None:
+def test_exit_statuses_follow_the_protocol(tmp_path: Path) -> None:
     with session(tmp_path) as wire:
         assert wire.end() == 0
     with session(tmp_path) as wire:
@@ -183,7 +183,7 @@ def test_a_server_that_is_killed_leaves_nothing_behind(tmp_path: Path) -> None:
 
 
 def wait_for_end(process: int) -> None:
-    """Return when a process has ended that is no child of this one."""
+    """Wait for the exit of a process that is not a child of this one."""
     try:
         descriptor = os.pidfd_open(process)
     except ProcessLookupError:
@@ -195,14 +195,14 @@ def wait_for_end(process: int) -> None:
 
 
 @pytest.mark.skipif(not CHILDREN, reason="finds processes in /proc")
-def test_a_checker_that_dies_is_replaced(tmp_path: Path) -> None:
+def test_a_worker_that_dies_is_replaced(tmp_path: Path) -> None:
     plan = project(tmp_path)
     with session(tmp_path) as wire:
         uri = wire.open(plan)
         wire.found(uri)
         os.kill(checker_of(wire), signal.SIGKILL)
         wire.change(uri, 2, {"text": PLAN.replace("client  kv", "client  kw")})
-        # The first request after it may be the one that finds out.
+        # The first check after the worker dies may be the one that detects it.
         wire.notify("textDocument/didSave", textDocument={"uri": uri})
         wire.change(uri, 3, {"text": PLAN.replace("client  kv", "client  kw")})
         assert errors(wire.found(uri, 3)) != []
@@ -221,7 +221,7 @@ checking.serve()
 """
 
 
-def test_a_checker_that_is_stuck_ends_with_its_server() -> None:
+def test_a_stuck_worker_exits_with_its_server() -> None:
     checker = subprocess.Popen(
         [sys.executable, "-c", STUCK], stdin=subprocess.PIPE, stderr=subprocess.PIPE
     )

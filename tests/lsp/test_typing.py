@@ -1,4 +1,4 @@
-"""What an editor asks at every keystroke: colours that have changed, lines that are done."""
+"""Per-keystroke requests: semantic token deltas and on-type formatting."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def edited(data: list[int], delta: lsp.SemanticTokensDelta) -> list[int]:
     return result
 
 
-async def test_what_has_changed_leads_to_the_same_colours(editor: Editor) -> None:
+async def test_applying_a_delta_gives_the_full_tokens(editor: Editor) -> None:
     file = editor.open(PLAN)
     last = await everything(file)
     for old, new in (
@@ -53,14 +53,14 @@ async def test_what_has_changed_leads_to_the_same_colours(editor: Editor) -> Non
         assert edited(list(last.data), delta) == list(now.data)
         assert sum(len(each.data or ()) for each in delta.edits) < len(now.data)
         last = now
-    # Of anything but what was told last there are no changes to be told.
+    # A delta is available only relative to the last result.
     found = await since(file, f"{last.result_id}0")
     assert isinstance(found, lsp.SemanticTokens)
     assert found.data == last.data
 
 
 async def typed(file: File, at: lsp.Position, sign: str) -> str:
-    """Return the text as it is after a sign was typed before `at`."""
+    """Return the text after a character was typed before `at`."""
     found = await file.client.text_document_on_type_formatting_async(
         lsp.DocumentOnTypeFormattingParams(
             file.id, at, sign, lsp.FormattingOptions(tab_size=2, insert_spaces=True)
@@ -89,12 +89,12 @@ async def test_the_line_above_a_new_one_is_formatted(editor: Editor) -> None:
 async def test_a_block_is_formatted_when_it_is_closed(editor: Editor) -> None:
     file = editor.open(TIDY.replace("    at 5s        crash", "  at 5s crash"))
     assert file.text != TIDY
-    words = "trouble(store)\n  }"
+    words = "outages(store)\n  }"
 
     assert await typed(file, file.at(words, len(words)), "}") == TIDY
 
 
-async def test_what_cannot_be_read_is_left_alone(editor: Editor) -> None:
+async def test_a_file_with_syntax_errors_is_not_formatted(editor: Editor) -> None:
     odd = TIDY.replace("expect reply.status == 200", "expect  reply.status==\n  ")
     file = editor.open(odd)
     line = file.at("expect  reply").line

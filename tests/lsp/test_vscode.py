@@ -1,4 +1,4 @@
-"""The extension for VS Code can be packaged."""
+"""Packaging of the VS Code extension."""
 
 from __future__ import annotations
 

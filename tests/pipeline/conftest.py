@@ -49,7 +49,7 @@ scenario "a crash is survived" {
 
 
 class Files:
-    """A project's folder, written and read in short words."""
+    """A project directory with helpers for reading and writing files."""
 
     def __init__(self, root: Path) -> None:
         self.root = root

@@ -1,4 +1,4 @@
-"""What a backend cannot do is known before anything runs."""
+"""Capability checks of `planc check --on BACKEND`."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ SLOW = PLAN.replace("crash leader(store) for 2s", "slow links of leader(store) b
 
 @pytest.fixture(autouse=True)
 def bare_local(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Have a backend that can do little, whatever those of this release have learnt."""
+    """Install a backend with few capabilities, independent of the built-in ones."""
     rung = Mode("local", "little", "nothing", {"crash": exact("SIGKILL")})
     monkeypatch.setitem(BACKENDS, "local", Backend("local", "little", (rung,)))
 
@@ -24,24 +24,24 @@ def codes(project: Files, *on: str) -> list[tuple[str, int]]:
     return [(each.code, each.span.line) for each in check(root=project.root, on=on).diagnostics]
 
 
-def test_a_backend_that_can_is_content(project: Files) -> None:
+def test_a_capable_backend_gives_no_diagnostic(project: Files) -> None:
     assert codes(project, "sim", "local") == []
 
 
-def test_a_missing_ability_is_named(project: Files) -> None:
+def test_a_missing_capability_is_named(project: Files) -> None:
     project.write("plans/store/first.plan", SLOW)
 
     assert codes(project) == []
     assert codes(project, "sim") == []
     assert codes(project, "local") == [("PLC0601", 18)]
     first = next(iter(check(root=project.root, on=["local"]).diagnostics))
-    assert "lacks the ability `slow`" in first.message
+    assert "lacks the capability `slow`" in first.message
     assert "sim" in first.help
 
 
-def test_an_ability_is_missed_through_a_declared_fault(project: Files) -> None:
-    fault = "fault trouble(t) {\n  slow links of t by 50ms for 2s\n}\n"
-    plan = PLAN.replace("crash leader(store) for 2s", "trouble(store)")
+def test_a_declared_fault_requires_its_capabilities(project: Files) -> None:
+    fault = "fault outages(t) {\n  slow links of t by 50ms for 2s\n}\n"
+    plan = PLAN.replace("crash leader(store) for 2s", "outages(store)")
     project.write("plans/store/first.plan", plan + fault)
 
     assert codes(project, "local") == [("PLC0601", 23)]
@@ -56,7 +56,7 @@ def test_a_scenario_that_skips_the_backend_needs_nothing_of_it(project: Files) -
     assert codes(project, "local") == []
 
 
-def test_the_normal_state_of_links_needs_abilities_as_well(project: Files) -> None:
+def test_baseline_link_settings_require_capabilities(project: Files) -> None:
     plan = PLAN.replace("cluster store {", "cluster store {\n  links 5ms loss 1%\n  retransmit 1s")
     assert plan != PLAN
     project.write("plans/store/first.plan", plan)
@@ -76,7 +76,7 @@ def test_the_normal_state_of_links_needs_abilities_as_well(project: Files) -> No
         ("first.plan", "expect history", "expect store.n1.ip6 contains text(1)\n  expect history"),
     ],
 )
-def test_whoever_speaks_of_ipv6_addresses_needs_them(
+def test_ipv6_addresses_require_a_capability(
     project: Files, place: str, old: str, new: str
 ) -> None:
     path = f"plans/store/{place}"
@@ -86,7 +86,7 @@ def test_whoever_speaks_of_ipv6_addresses_needs_them(
     assert codes(project) == []
     (found,) = check(root=project.root, on=["sim"]).diagnostics
     assert found.code == "PLC0601"
-    assert "cannot `{node.ip6}`: it lacks the ability `ipv6`" in found.message
+    assert "cannot `{node.ip6}`: it lacks the capability `ipv6`" in found.message
     assert found.span.path == path
 
 

@@ -1,4 +1,4 @@
-"""What is kept is used while nothing has changed, and never after."""
+"""The compilation cache, which must be used exactly while its inputs are unchanged."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from planc.pipeline import build, check, compile
 
 
 class Counting:
-    """Counts how many plans are really built."""
+    """Counts the plans that are actually built."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         self.built: list[str] = []
@@ -60,7 +60,7 @@ def test_a_changed_library_changes_its_plans(project: Files, counting: Counting)
     assert len(counting.taken()) == 2
 
 
-def test_a_change_of_the_same_length_and_time_counts(project: Files) -> None:
+def test_a_change_with_the_same_size_and_time_invalidates(project: Files) -> None:
     path = project.root / "plans/store/first.plan"
     compile(root=project.root)
     before = path.stat()
@@ -71,8 +71,8 @@ def test_a_change_of_the_same_length_and_time_counts(project: Files) -> None:
     assert "20.0" in (compile(root=project.root).plans[0].text or "")
 
 
-def test_a_file_that_would_be_used_instead_counts(project: Files) -> None:
-    """`use` looks beside the plan first: a file that appears there takes precedence."""
+def test_a_new_shadowing_library_invalidates(project: Files) -> None:
+    """`use` searches the plan's directory first, so a new file there takes precedence."""
     project.write("shared.plan", 'library "far"\nlet size = 3\n')
     project.write("plans/a/x.plan", 'plan "x"\nuse "shared.plan"\nscenario "s" {\n  wait 1s\n}\n')
     assert not check(root=project.root).has_errors
@@ -82,7 +82,7 @@ def test_a_file_that_would_be_used_instead_counts(project: Files) -> None:
     assert "PLC0236" in [each.code for each in check(root=project.root).diagnostics]
 
 
-def test_a_link_that_leads_elsewhere_counts(project: Files) -> None:
+def test_a_retargeted_link_invalidates(project: Files) -> None:
     project.write("one.plan", 'library "l"\nlet size = 3\n')
     project.write("two.plan", 'library "l"\nlet size = 4\n')
     link = project.root / "link.plan"
@@ -97,7 +97,7 @@ def test_a_link_that_leads_elsewhere_counts(project: Files) -> None:
     assert compile([path], root=project.root).plans[0].text != before
 
 
-def test_errors_are_not_kept(project: Files, counting: Counting) -> None:
+def test_errors_are_not_cached(project: Files, counting: Counting) -> None:
     project.write("plans/store/first.plan", PLAN.replace("raft_kv", "raft_kw"))
     check(root=project.root)
     counting.taken()
@@ -108,7 +108,7 @@ def test_errors_are_not_kept(project: Files, counting: Counting) -> None:
     assert again.has_errors
 
 
-def test_warnings_are_kept(project: Files, counting: Counting) -> None:
+def test_warnings_are_cached(project: Files, counting: Counting) -> None:
     project.write("plans/empty.plan", 'plan "nothing yet"\n')
     first = check(root=project.root).diagnostics
     counting.taken()
@@ -118,7 +118,7 @@ def test_warnings_are_kept(project: Files, counting: Counting) -> None:
     assert [each.code for each in first] == ["PLC0238"]
 
 
-def test_another_compiler_starts_anew(
+def test_a_changed_compiler_invalidates(
     project: Files, counting: Counting, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     compile(root=project.root)
@@ -131,7 +131,7 @@ def test_another_compiler_starts_anew(
 
 
 @pytest.mark.parametrize("damage", [b"", b"\xff\xfe", b"planc-cache-1", b"{}" * 1000])
-def test_a_damaged_entry_is_no_entry(project: Files, damage: bytes) -> None:
+def test_a_corrupt_entry_is_ignored(project: Files, damage: bytes) -> None:
     expected = compile(root=project.root).plans[0].text
     for entry in (project.root / cache.FOLDER).iterdir():
         entry.write_bytes(entry.read_bytes()[:100] + damage if damage else b"")
@@ -145,7 +145,7 @@ def test_check_then_compile_gives_modules(project: Files) -> None:
     assert compile(root=project.root).plans[0].text is not None
 
 
-def test_many_at_once_agree(project: Files) -> None:
+def test_concurrent_compilations_agree(project: Files) -> None:
     alone = compile(root=project.root, cache=False).plans[0].text
 
     with ThreadPoolExecutor(4) as pool:
@@ -156,7 +156,7 @@ def test_many_at_once_agree(project: Files) -> None:
     assert not [each for each in (project.root / cache.FOLDER).iterdir() if "." in each.name]
 
 
-def test_a_cache_that_cannot_be_written_is_done_without(project: Files) -> None:
+def test_an_unwritable_cache_is_ignored(project: Files) -> None:
     project.write(".planc", "a file where a folder should be")
 
     assert not compile(root=project.root).has_errors

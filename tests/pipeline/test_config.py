@@ -1,4 +1,4 @@
-"""planc.yaml is optional; what it says is checked."""
+"""Effects of planc.yaml on the pipeline."""
 
 from __future__ import annotations
 
@@ -34,11 +34,11 @@ def test_folders_can_be_moved(project: Files) -> None:
         ("generated: ../x", "below the project"),
         ("bakend: sim", "bakend"),
         ("backend: 3", "backend"),
-        ("- a", "must hold settings"),
+        ("- a", "must contain settings"),
         ("a: [", "not YAML"),
     ],
 )
-def test_a_wrong_file_is_explained(tmp_path: Path, text: str, message: str) -> None:
+def test_an_invalid_file_is_explained(tmp_path: Path, text: str, message: str) -> None:
     (tmp_path / "planc.yaml").write_text(text)
 
     with pytest.raises(ConfigError, match=message):

@@ -1,4 +1,4 @@
-"""Modules on disk: all of them or none, and only those that planc made."""
+"""Drift detection and transactional writing of generated modules."""
 
 from __future__ import annotations
 
@@ -48,14 +48,14 @@ def test_an_edited_module_is_stale_and_the_diff_says_how(project: Files) -> None
     assert "\n+    async with s.run(load, seconds=5.0) as run:" in diff(found)
 
 
-def test_what_python_compiled_of_a_module_goes_with_it(project: Files) -> None:
+def test_stale_bytecode_is_removed(project: Files) -> None:
     write(compile(root=project.root))
     module, other = (
         project.root / MODULE,
         project.write("generated/store/test_firsts.py", "x = 1\n"),
     )
     kept = [Path(py_compile.compile(str(path)) or "") for path in (module, other)]
-    # The same size, in the same second: all that Python looks at.
+    # Python compares only the size and the modification time in whole seconds.
     project.write(MODULE, project.read(MODULE).replace("5.0", "6.0"))
 
     write(compile(root=project.root))
@@ -85,7 +85,7 @@ def test_a_renamed_plan_keeps_a_module_of_the_same_name(project: Files) -> None:
     assert "from plans/store/one_more.plan" in project.read("generated/store/test_one_more.py")
 
 
-def test_a_plan_that_is_not_asked_for_is_no_orphan(project: Files) -> None:
+def test_the_module_of_an_unselected_plan_is_not_an_orphan(project: Files) -> None:
     odd = project.write('plans/store/odd "name".plan', PLAN)
     write(compile(root=project.root))
 
@@ -104,14 +104,14 @@ def test_a_plan_that_became_a_library_leaves_an_orphan(project: Files) -> None:
     assert kinds(project) == [("orphaned", "generated/store/first.py"), ("missing", MODULE)]
 
 
-def test_one_plan_brings_the_libraries_that_it_uses(project: Files) -> None:
+def test_compiling_one_plan_includes_its_libraries(project: Files) -> None:
     write(compile([project.root / "plans/store/first.plan"], root=project.root))
 
     assert project.exists(LIBRARY)
     assert kinds(project) == []
 
 
-def test_a_file_of_somebody_else_is_not_overwritten(project: Files) -> None:
+def test_a_handwritten_file_is_not_overwritten(project: Files) -> None:
     project.write(MODULE, "precious = True\n")
 
     with pytest.raises(OutputError) as caught:
@@ -122,7 +122,7 @@ def test_a_file_of_somebody_else_is_not_overwritten(project: Files) -> None:
 
 
 def test_a_folder_that_cannot_be_made_leaves_nothing_behind(project: Files) -> None:
-    """Two modules; the place of the second is taken by a file, so that neither is written."""
+    """A file blocks the directory of the second module, so neither module is written."""
     project.write("plans/zebra/last.plan", PLAN.replace("systems/", "plans/store/systems/"))
     project.write("generated/zebra", "a file where a folder should be")
 
@@ -133,9 +133,7 @@ def test_a_folder_that_cannot_be_made_leaves_nothing_behind(project: Files) -> N
     assert sorted(path.name for path in (project.root / "generated").rglob("*")) == ["zebra"]
 
 
-def test_a_failure_half_way_restores_what_was_there(
-    project: Files, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_partial_failure_is_rolled_back(project: Files, monkeypatch: pytest.MonkeyPatch) -> None:
     project.write("plans/store/second.plan", PLAN.replace("survives", "survives twice"))
     write(compile(root=project.root))
     before = {path: path.read_text() for path in (project.root / "generated").rglob("*.py")}

@@ -1,4 +1,4 @@
-"""The language's properties of histories are those that the runtime has checkers for."""
+"""Consistency of the language's history properties with the runtime's checkers."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from planc_runtime.checkers.linearizable import MODELS as KNOWN_MODELS
 LOST = "no-acknowledged-write-lost"
 
 
-def test_every_property_has_a_checker_and_every_checker_a_word() -> None:
+def test_properties_and_checkers_match() -> None:
     assert {*HISTORY_PROPERTIES} == {*HISTORY_CHECKS} - {LOST}
     assert {*MODELS} == {*KNOWN_MODELS}
 

@@ -1,4 +1,4 @@
-"""The index tells what tests there are without running or importing anything."""
+"""The scenario index, which lists tests without running or importing anything."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def test_the_index_describes_plan_and_scenarios(project: Files) -> None:
     ]
 
 
-def test_a_library_and_a_wrong_plan_have_none(project: Files) -> None:
+def test_libraries_and_invalid_plans_have_no_index(project: Files) -> None:
     project.write("plans/store/first.plan", PLAN.replace("raft_kv", "raft_kw"))
 
     first, library = compile(root=project.root).plans

@@ -1,4 +1,4 @@
-"""Loading a file: what is accepted, what is refused before a word of it is read."""
+"""Loading and validation of source files."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def test_missing_file_and_folder_are_reported(tmp_path: Path) -> None:
     assert only_code(load(tmp_path, tmp_path)) == "PLC0001"
 
 
-def test_what_is_no_regular_file_is_not_read(tmp_path: Path) -> None:
+def test_a_special_file_is_not_read(tmp_path: Path) -> None:
     os.mkfifo(tmp_path / "pipe.plan")
 
     assert only_code(load(tmp_path / "pipe.plan", tmp_path)) == "PLC0001"
@@ -96,7 +96,7 @@ def test_the_largest_plan_is_accepted() -> None:
     ("character", "code"),
     [("\u202e", "PLC0006"), ("\u2066", "PLC0006"), ("\u200b", "PLC0007"), ("\x1b", "PLC0007")],
 )
-def test_hidden_characters_are_reported_where_they_stand(character: str, code: str) -> None:
+def test_hidden_characters_are_reported_with_their_position(character: str, code: str) -> None:
     _, found = parse(from_text(f'plan "x"\n# a{character}b\n'))
 
     assert [(each.code, each.span.line, each.span.column) for each in found] == [(code, 2, 4)]
@@ -112,7 +112,7 @@ def test_hidden_characters_are_reported_where_they_stand(character: str, code: s
     ],
     ids=["emoji", "emoji-with-colour", "persian", "hindi"],
 )
-def test_joiners_that_spell_a_word_are_no_hidden_characters(title: str) -> None:
+def test_joiners_that_spell_a_word_are_accepted(title: str) -> None:
     assert parse(from_text(f'plan "{title}"\n'))[1] == []
 
 

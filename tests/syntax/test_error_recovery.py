@@ -1,4 +1,4 @@
-"""Whatever a file holds: the parser ends, never raises, and says all that is wrong."""
+"""Error recovery: on any input, the parser terminates, never raises and reports all errors."""
 
 from __future__ import annotations
 
@@ -145,7 +145,7 @@ def test_no_damage_makes_the_parser_fail(data: st.DataObject) -> None:
 
 @settings(max_examples=200, deadline=None)
 @given(st.lists(st.sampled_from([*WORDS, " ", "plan", "run", "crash n1", "-", "{{", "}}"])))
-def test_no_soup_of_words_makes_the_parser_fail(words: list[str]) -> None:
+def test_random_tokens_never_make_the_parser_raise(words: list[str]) -> None:
     tree, found = parsed(" ".join(words))
 
     assert found or tree.header is not None

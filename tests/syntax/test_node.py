@@ -1,4 +1,4 @@
-"""Nodes are frozen records that are equal by content."""
+"""Immutability and structural equality of syntax nodes."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ HERE = Span("a.plan", 0, 1, 1, 1, 1, 2)
 THERE = Span("b.plan", 5, 6, 2, 1, 2, 2)
 
 
-def test_equal_by_content_wherever_they_stand() -> None:
+def test_equality_ignores_spans() -> None:
     assert n.Number(HERE, 1) == n.Number(THERE, 1)
     assert hash(n.Number(HERE, 1)) == hash(n.Number(THERE, 1))
     assert n.Number(HERE, 1) != n.Number(HERE, 2)

@@ -1,4 +1,4 @@
-"""From text to tree: what the forms of the language mean, and where their nodes stand."""
+"""Syntax trees and spans of each language construct."""
 
 from __future__ import annotations
 
@@ -104,7 +104,7 @@ def test_ranges_and_spreads() -> None:
     assert expression("3s +/- 6s") == n.Spread(ANY, low, high)
 
 
-def test_texts_hold_expressions_and_escapes() -> None:
+def test_strings_contain_interpolations_and_escapes() -> None:
     assert expression(r'"a{b.c}{{}}\n\"\\\u00e9{f("x")}"') == n.Text(
         ANY,
         (
@@ -116,11 +116,11 @@ def test_texts_hold_expressions_and_escapes() -> None:
     )
 
 
-def test_triple_quoted_text_keeps_quotes_and_lines() -> None:
+def test_triple_quoted_string_keeps_quotes_and_lines() -> None:
     assert expression('"""a "b"\n  c"""') == n.Text(ANY, ('a "b"\n  c',), triple=True)
 
 
-def test_peers_in_a_text() -> None:
+def test_peers_in_a_string() -> None:
     text = expression('"{peers "{name}=http://{ip}:{port.peer}" join ","}"')
 
     (peers,) = text.parts
@@ -129,7 +129,7 @@ def test_peers_in_a_text() -> None:
     assert peers.template.parts[0] == name("name")
 
 
-def test_spans_are_exact_even_inside_texts() -> None:
+def test_spans_are_exact_even_inside_strings() -> None:
     text = 'plan "x"\nlet a = "ab{c.d}"\n'
     (let,) = parsed(text).declarations
     assert isinstance(let, n.Let)
@@ -185,21 +185,21 @@ def test_measure_words_are_names_elsewhere() -> None:
 @pytest.mark.parametrize(
     "word", ["find", "play", "query", "reached", "showing", "transaction", "steps", "send"]
 )
-def test_words_that_came_later_are_still_names_of_faults(word: str) -> None:
+def test_newer_keywords_remain_valid_fault_names(word: str) -> None:
     for before in ("at 5s", "at x", "at x + 1s"):
         [at] = statement(f"run load for 9s {{\n  {before} {word}(n1)\n}}").body
         assert at.body == (n.FaultCall(ANY, name(word), (name("n1"),), None),)
 
 
 @pytest.mark.parametrize("word", ["connect", "isolation", "play", "query"])
-def test_words_that_came_later_are_still_names_of_operations(word: str) -> None:
+def test_newer_keywords_remain_valid_operation_names(word: str) -> None:
     text = f'library "x"\nclient c over exec {{\n  {word}(k) run "echo {{k}}"\n}}\n'
     [client] = parsed(text).declarations
     [operation] = client.body
     assert operation.name.id == word
 
 
-def test_a_fault_of_the_plans_own_may_be_called_as_a_signal_is_sent() -> None:
+def test_a_declared_fault_can_be_named_send() -> None:
     assert statement("send HUP to n1").kind == "signal"
     assert statement("send(n1)") == n.FaultCall(ANY, name("send"), (name("n1"),), None)
     assert isinstance(statement("send.all(n1)"), n.FaultCall)
@@ -214,11 +214,11 @@ def test_newlines_do_not_count_where_a_statement_cannot_end() -> None:
     assert statement("run a,\n b for 5s").workloads == (name("a"), name("b"))
 
 
-def test_block_may_stand_in_one_line() -> None:
+def test_block_on_one_line() -> None:
     assert statement("over 5s { crash n1 }") == statement("over 5s {\n\n crash n1\n\n}")
 
 
-def test_brace_of_a_block_may_stand_in_the_next_line() -> None:
+def test_opening_brace_on_the_next_line() -> None:
     assert statement("over 5s\n{ crash n1 }") == statement("over 5s { crash n1 }")
 
 
@@ -239,7 +239,7 @@ def test_targets() -> None:
     assert statement("heal all").target is None
 
 
-def test_rolling_fault_takes_its_tail_in_any_order() -> None:
+def test_rolling_fault_options_in_any_order() -> None:
     assert statement("restart each of store every 2s for 9s") == statement(
         "restart each of store for 9s every 2s"
     )
@@ -253,7 +253,7 @@ def test_call_of_an_imported_client_keeps_its_path() -> None:
     assert call.on == name("n1")
 
 
-def test_window_may_stand_in_the_midst_of_a_measure() -> None:
+def test_window_before_the_comparison_of_a_measure() -> None:
     expected = statement('expect p99.9 latency of write between "a" and "b" < 1s').expectation
 
     assert expected.measure == n.Measure(ANY, "latency", "p99.9", "write")
@@ -261,7 +261,7 @@ def test_window_may_stand_in_the_midst_of_a_measure() -> None:
     assert expected.form == "<"
 
 
-def test_comments_are_kept_beside_the_tree() -> None:
+def test_comments_are_stored_outside_the_tree() -> None:
     tree = parsed('# one\nplan "x" # two\n\n  # three\nlet a = [ # four\n 1] # "five\n# six')
 
     assert [(each.text, each.own_line) for each in tree.comments] == [

@@ -110,7 +110,7 @@ def _words(error: Any, path: Path, data: Any) -> str:
     if kind in limit:
         words, key = limit[kind]
         return f"must be {words} {error['ctx'][key]:g}, but is {given}"
-    return f"{error['msg']}, and this is {_shown(given)}"
+    return f"{error['msg']}, but is {_shown(given)}"
 
 
 def _unknown(path: Path) -> str:
@@ -144,7 +144,7 @@ def _wants_settings(path: Path, given: Any) -> str:
     if wanted is None and path[-1] == "gates":
         wanted = "must contain gates, such as `success-rate: 98%`"
     wanted = wanted or "must contain settings, such as `backend: sim`"
-    return f"{wanted}, and this is {_shown(given)}"
+    return f"{wanted}, but is {_shown(given)}"
 
 
 def _shown(value: Any) -> str:

@@ -235,9 +235,10 @@ def _values(context: CompletionContext) -> Iterator[Candidate]:
         world = "" if context.cursor.is_expression else "nodes"
         if not world or function.returns == "nodes":
             pattern = f"{name}({{}})"
-            yield Candidate(name, Kind.Function, patterns.render_snippet(pattern, snippets=context.snippets),
-                        function.returns, partial(about_function, name), 4, context.snippets,
-                        filter=name)  # fmt: skip
+            text = patterns.render_snippet(pattern, snippets=context.snippets)
+            yield Candidate(name, Kind.Function, text, function.returns,
+                            partial(about_function, name), 4, context.snippets,
+                            filter=name)  # fmt: skip
     if context.cursor.kinds == "EXPECT":
         for name, measure in MEASURES.items():
             word = _MEASURES.get(name, name)

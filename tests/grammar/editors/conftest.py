@@ -1,4 +1,4 @@
-"""The tree-sitter parser, compiled from what is committed."""
+"""Fixtures that compile the committed tree-sitter parser."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ Parse = Callable[[str], Any]
 
 @pytest.fixture(scope="session")
 def language(tmp_path_factory: pytest.TempPathFactory) -> Any:
-    """The language as tree-sitter's own library loads it."""
+    """The language, loaded by the tree-sitter library."""
     compiler = shutil.which("cc")
     try:
         import tree_sitter
@@ -37,7 +37,7 @@ def language(tmp_path_factory: pytest.TempPathFactory) -> Any:
 
 
 def _capsule(function: Any) -> Any:
-    """Wrap the pointer to the tables the way in which packages of grammars hand it over."""
+    """Wrap the pointer to the language in a capsule, as grammar packages do."""
     function.restype = ctypes.c_void_p
     make = ctypes.pythonapi.PyCapsule_New
     make.restype = ctypes.py_object
@@ -54,7 +54,7 @@ def parse(language: Any) -> Parse:
 
 
 def wrong(node: Any) -> Iterator[str]:
-    """Yield the places where a tree is not what the grammar knows."""
+    """Yield the error and missing nodes of a tree."""
     if node.is_error or node.is_missing:
         yield f"{node.start_point.row + 1}: {node.type} {node.text[:60]!r}"
     elif node.has_error:

@@ -1,4 +1,4 @@
-"""One list of keywords: whoever shows plans knows those of the grammar, and no other."""
+"""Consistency of all syntax highlighters with the keywords of the grammar."""
 
 from __future__ import annotations
 
@@ -16,29 +16,29 @@ from planc_grammar.editors.generated_files import STAMP, TEXTMATE, TREE_SITTER, 
 from planc_grammar.editors.keyword_roles import all_words, words
 from planc_grammar.keywords import load_keywords
 
-MADE_ANEW = "run `python -m planc_grammar.editors` and commit what it writes"
+REGENERATE = "run `python -m planc_grammar.editors` and commit what it writes"
 KEYWORDS = {word for word in LITERALS if word.isalpha()}
-"""Those of the parser's own tables, which are made from the Lark grammar."""
+"""The keywords of the compiler's parser."""
 
 
 @pytest.mark.parametrize("path", files(), ids=lambda path: path.name)
-def test_what_is_made_from_the_grammar_is_up_to_date(path: Path) -> None:
-    assert path.read_text("utf-8") == files()[path], MADE_ANEW
+def test_generated_files_are_up_to_date(path: Path) -> None:
+    assert path.read_text("utf-8") == files()[path], REGENERATE
 
 
-def test_the_parser_is_of_this_grammar() -> None:
-    assert STAMP.read_text("utf-8").strip() == digest(), MADE_ANEW
+def test_the_stamp_matches_the_grammar() -> None:
+    assert STAMP.read_text("utf-8").strip() == digest(), REGENERATE
 
 
-def test_tree_sitter_makes_the_parser_that_is_committed(tmp_path: Path) -> None:
+def test_tree_sitter_generates_the_committed_parser(tmp_path: Path) -> None:
     if shutil.which("tree-sitter") is None:
-        assert STAMP.exists()  # the stamp stands for it
+        assert STAMP.exists()  # the stamp is checked instead
         return
     shutil.copytree(TREE_SITTER, tmp_path / "plan")
     made = tmp_path / "plan/src/parser.c"
     made.unlink()
     subprocess.run(["tree-sitter", "generate", "--abi", "14"], cwd=tmp_path / "plan", check=True)
-    assert made.read_text() == (TREE_SITTER / "src/parser.c").read_text(), MADE_ANEW
+    assert made.read_text() == (TREE_SITTER / "src/parser.c").read_text(), REGENERATE
 
 
 def test_every_keyword_has_one_role() -> None:
@@ -67,7 +67,7 @@ def test_textmate_knows_the_keywords() -> None:
 
 
 def _collect(part: object, found: set[str]) -> None:
-    """Gather the plain words that patterns list: `(?:a|b)`, `(a|b)`."""
+    """Collect the plain words in alternations such as `(?:a|b)` and `(a|b)`."""
     if isinstance(part, dict):
         for key in ("match", "begin"):
             for listed in re.findall(r"\((?:\?:)?([a-z|]+)\)", part.get(key, "")):
@@ -81,7 +81,7 @@ def _collect(part: object, found: set[str]) -> None:
 
 @pytest.mark.parametrize("word", sorted(KEYWORDS))
 def test_pygments_colours_every_keyword_somewhere(word: str) -> None:
-    """At the beginning of a line, or between two other words."""
+    """A keyword can be highlighted at the start of a line or between two words."""
     kinds = {
         str(kind)
         for text in (f"  {word} x\n", f"expect a {word} b\n")

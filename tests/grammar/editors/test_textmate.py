@@ -1,4 +1,4 @@
-"""The TextMate grammar in the tokenizer of VS Code, on real plans."""
+"""The TextMate grammar, run by VS Code's tokenizer on real plans."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ Line = list[tuple[str, list[str]]]
 
 
 def tokenize(*texts: str) -> list[list[Line]]:
-    """Return for each text its lines as words with their scopes."""
+    """Return the lines of each text as tokens with their scopes."""
     if not (FOLDER / "node_modules/vscode-textmate").is_dir() or shutil.which("node") is None:
         if os.environ.get("PLANC_REQUIRE_SYSTEMS"):
             pytest.fail(f"vscode-textmate is missing: {INSTALL}")
@@ -101,8 +101,8 @@ def scopes(line: Line, word: str) -> str:
     raise AssertionError(f"no {word!r} in {[text for text, _ in line]}")
 
 
-def test_plans_are_coloured_as_they_are_read() -> None:
-    """Keywords are contextual, so a pattern guesses; on real plans the guess is right."""
+def test_highlighting_agrees_with_the_parser() -> None:
+    """Patterns can only guess contextual keywords, but the guess must work on real plans."""
     texts = [path.read_text("utf-8") for path in PLANS]
     wrong: list[str] = []
     words = 0
@@ -116,7 +116,7 @@ def test_plans_are_coloured_as_they_are_read() -> None:
 
 
 def _words(text: str) -> Iterator[tuple[tuple[int, str], bool]]:
-    """Yield the words of a plan, and whether the parser took each for a keyword."""
+    """Yield the words of a plan and whether the parser treated each as a keyword."""
     for word in read_tokens(from_text(text))[0]:
         if word.text.isidentifier() and word.kind not in SOFT_NAMES:
             yield (word.start, word.text), word.kind in KEYWORDS

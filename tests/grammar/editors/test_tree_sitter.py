@@ -1,4 +1,4 @@
-"""The tree-sitter grammar accepts what the compiler accepts, and makes the trees of its corpus."""
+"""The tree-sitter grammar, which must accept every valid plan and match its corpus."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ SAMPLES = sorted((ROOT / "tests/syntax").glob("everything*.plan.txt"))
 PLANS = sorted((ROOT / "plans").rglob("*.plan"))
 EXAMPLES = [entry for page in read_pages() for entry in page.entries]
 NOT_SYNTAX = {"PLC0002", "PLC0131", "PLC0138"}
-"""An empty file, an unknown unit, a file without header: trees all the same."""
+"""An empty file, an unknown unit and a missing header still produce a tree."""
 
 
 class Case(NamedTuple):
@@ -72,11 +72,11 @@ def test_examples_of_the_reference(entry: Any, parse: Parse) -> None:
 
 @settings(max_examples=60, deadline=None, suppress_health_check=list(HealthCheck))
 @given(text=plan_texts())
-def test_any_plan(text: str, parse: Parse) -> None:
+def test_generated_plans(text: str, parse: Parse) -> None:
     assert list(wrong(parse(text))) == [], text
 
 
-def test_a_broken_line_leaves_the_rest(parse: Parse) -> None:
+def test_a_syntax_error_does_not_affect_other_lines(parse: Parse) -> None:
     text = 'plan "x"\nscenario "s" {\n  wait 1s\n  crash n1 for )\n  heal\n  mark "later"\n}\n'
     text += 'scenario "t" {\n  wait 2s\n}\n'
     tree = parse(text)
