@@ -1,4 +1,4 @@
-"""What a user is told when a command can't run at all: a sentence and a way out."""
+"""Usage errors, which stop a command before it runs and show a message and a fix."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ if TYPE_CHECKING:
 
 
 class UsageError(Exception):
-    """The command could not run; shown as `error:` and `help:`, never as a traceback."""
+    """The command cannot run. It is shown as `error:` and `help:` lines, without a traceback."""
 
     def __init__(self, message: str, help: str = "") -> None:
         super().__init__(message)
@@ -17,7 +17,7 @@ class UsageError(Exception):
 
 
 def suggestion(word: str, known: Iterable[str], otherwise: str = "") -> str:
-    """Return "did you mean `x`?", or another help where nothing known is near."""
+    """Return "did you mean `x`?", or `otherwise` if no known word is close."""
     from planc.diagnostics.spelling import did_you_mean
 
     return did_you_mean(word, known) or otherwise

@@ -109,7 +109,7 @@ def test_a_stale_module_is_not_committed(hooked: Path) -> None:
     plan.write_text(plan.read_text().replace("10ms", "20ms"))
     status, results, said = try_commit(hooked)
     assert (status, results["planc compile --check"]) == (1, "Failed")
-    assert "`planc compile plans/small.plan` writes it anew" in said
+    assert "`planc compile plans/small.plan` regenerates it" in said
 
 
 @pytest.mark.nightly

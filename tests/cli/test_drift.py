@@ -66,7 +66,7 @@ def test_a_module_whose_plan_is_gone(project: Path, planc: Planc) -> None:
         ("orphaned-module", str(MODULE)),
         ("missing-module", "plans/tiny.plan"),
     ]
-    assert "`plans/small.plan` is gone" in planc("compile", "--check").out
+    assert "`plans/small.plan` no longer exists" in planc("compile", "--check").out
     mend(planc)
     assert told(planc) == []
     assert not MODULE.exists()
@@ -77,7 +77,7 @@ def test_a_module_whose_plan_has_become_a_library(project: Path, planc: Planc) -
     (project / "plans/small.plan").write_text('library "small"\n\nlet a = 1\n')
     library = ("missing-module", "plans/small.plan")
     assert sorted(told(planc)) == [library, ("orphaned-module", str(MODULE))]
-    assert "is not compiled to it any more" in planc("compile", "--check").out
+    assert "no longer compiles to it" in planc("compile", "--check").out
     mend(planc)
     assert told(planc) == []
 
@@ -86,7 +86,7 @@ def test_a_file_of_somebody_else(project: Path, planc: Planc) -> None:
     MODULE.parent.mkdir()
     MODULE.write_text("mine\n")
     assert told(planc) == [("module-not-generated", str(MODULE))]
-    assert "move it away" in planc("compile", "--check").out
+    assert "move or delete it" in planc("compile", "--check").out
 
 
 def test_a_library_that_changes_makes_its_module_stale_and_who_took_a_value(

@@ -130,7 +130,7 @@ def test_mistakes_in_planc_yaml_are_told_with_their_lines(project: Path, planc: 
     for verb in ("check", "run", "mutate"):
         done = planc(verb)
         assert done.status == 2
-        assert "planc.yaml:3: `gates.sucess-rate`: is no gate; did you mean `success" in done.err
+        assert "planc.yaml:3: `gates.sucess-rate`: is not a gate; did you mean `success" in done.err
         assert "planc.yaml:4: `gates.code-coverage`: 80 has no unit; write 80%" in done.err
 
 

@@ -49,7 +49,7 @@ def test_what_a_rung_lacks_is_named_with_what_would_lift_it(
     assert done.status == 1
     assert "PLC0605" in done.out
     assert "connections are led as streams" in done.out
-    assert "stands on the rung `redirect` here" in done.out
+    assert "uses the network mode `redirect` here" in done.out
     assert "leave PLANC_LOCAL_RUNG unset" in done.out
 
 
@@ -224,8 +224,8 @@ def test_a_machine_without_an_engine_is_told_what_brings_one(
     done = planc("check", "--on", "docker")
 
     assert done.status == 1
-    assert "on this machine: no engine of containers answers" in done.out
-    assert "what would lift it:" in done.out
+    assert "on this host: no engine of containers answers" in done.out
+    assert "fix:" in done.out
 
 
 @pytest.mark.parametrize(

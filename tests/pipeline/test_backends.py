@@ -16,8 +16,8 @@ SLOW = PLAN.replace("crash leader(store) for 2s", "slow links of leader(store) b
 @pytest.fixture(autouse=True)
 def bare_local(monkeypatch: pytest.MonkeyPatch) -> None:
     """Install a backend with few capabilities, independent of the built-in ones."""
-    rung = Mode("local", "little", "nothing", {"crash": exact("SIGKILL")})
-    monkeypatch.setitem(BACKENDS, "local", Backend("local", "little", (rung,)))
+    mode = Mode("local", "little", "nothing", {"crash": exact("SIGKILL")})
+    monkeypatch.setitem(BACKENDS, "local", Backend("local", "little", (mode,)))
 
 
 def codes(project: Files, *on: str) -> list[tuple[str, int]]:
