@@ -38,7 +38,7 @@ def test_a_constant_rate_is_evenly_spaced() -> None:
 
 
 def test_a_rate_that_falls_to_zero_raises() -> None:
-    with pytest.raises(ValueError, match="nothing"):
+    with pytest.raises(ValueError, match="zero"):
         Ramp(10, 0, over=2).when(11)
 
 

@@ -54,7 +54,7 @@ def test_dataclass_methods_are_compiled_once(monkeypatch) -> None:
 
     with dataclasses_compiled_once():
         first = incarnation()
-        monkeypatch.setattr(codes, "_tell", lambda key, data: never())
+        monkeypatch.setattr(codes, "_append", lambda key, data: never())
         second = incarnation()
     assert first is not second
     assert first(1) != second(1)

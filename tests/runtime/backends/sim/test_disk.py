@@ -379,7 +379,7 @@ def test_durable_content_is_that_of_the_last_sync(
     disk.mount(root)
     Path(path).write_bytes(b"")
     disk.node_starts()
-    process: Any = Mock(dead=False, machine=Mock(disk=disk))
+    process: Any = Mock(dead=False, host=Mock(disk=disk))
     now = durable = b""
     for step, *details in steps:
         with NodeFile(process, path, "r+", True, None) as file:

@@ -172,7 +172,7 @@ def test_a_deadlock_names_the_tasks_that_wait_and_where(stage: Any) -> None:
     message = caught.value.message
     assert "n1: " in message
     assert "program_n1.py:5" in message
-    assert "test_loop.py" in message
+    assert "test_event_loop.py" in message
     assert "await asyncio.Event().wait()" in message
 
 
