@@ -160,13 +160,13 @@ class UserCode:
         worker = partial(self._worker, host, part)
         if spec.over != "sql":
             return replace(
-                spec, wire=lambda of: RemoteTransport(of, reference, _texts(folders), worker)
+                spec, transport=lambda of: RemoteTransport(of, reference, _texts(folders), worker)
             )
         worker = partial(self._worker_with, reference, folders, host, part)
         return replace(
             spec,
             driver=reference.partition(":")[0],
-            wire=lambda of: SqlTransport(
+            transport=lambda of: SqlTransport(
                 of, RemoteTransport(driver_of(of), DRIVER, _texts(folders), worker)
             ),
         )
