@@ -108,7 +108,7 @@ def test_a_mistake_in_the_command_line_has_a_way_out(started: Path, planc: Planc
 
     done = planc("hunt", "--save", "/elsewhere", "--runs", "1")
     assert done.status == 2
-    assert "is outside the project" in done.err
+    assert "lies outside the project" in done.err
 
 
 def test_plans_without_a_load_are_no_start(project: Path, planc: Planc) -> None:
