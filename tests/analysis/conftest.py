@@ -1,4 +1,4 @@
-"""Check a text as `planc check` would."""
+"""Fixtures that check plan text as `planc check` does."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`use` never leads out of the project."""
+"""Tests that `use` paths resolve correctly and never leave the project."""
 
 from __future__ import annotations
 
@@ -52,14 +52,14 @@ def test_paths_inside(root: Path, text: str, path: str) -> None:
         ("x" * 5000, "missing-library"),
     ],
 )
-def test_paths_that_are_refused(root: Path, text: str, problem: str) -> None:
+def test_paths_that_are_rejected(root: Path, text: str, problem: str) -> None:
     found = resolve(root, "plans/first.plan", text)
 
     assert isinstance(found, PathError)
     assert found.problem == problem
 
 
-def test_a_link_out_of_the_project_is_refused(root: Path) -> None:
+def test_a_link_out_of_the_project_is_rejected(root: Path) -> None:
     (root / "plans" / "link.plan").symlink_to(root.parent / "outside.plan")
     (root / "plans" / "folder").symlink_to(root.parent)
 
@@ -69,7 +69,7 @@ def test_a_link_out_of_the_project_is_refused(root: Path) -> None:
         assert found.problem == "link-outside-project"
 
 
-def test_a_link_inside_the_project_is_the_file_it_leads_to(root: Path) -> None:
+def test_a_link_inside_the_project_resolves_to_its_target(root: Path) -> None:
     (root / "plans" / "link.plan").symlink_to(root / "shared.plan")
 
     found = resolve(root, "plans/first.plan", "link.plan")
@@ -78,7 +78,7 @@ def test_a_link_inside_the_project_is_the_file_it_leads_to(root: Path) -> None:
     assert found.path == "shared.plan"
 
 
-def test_a_misspelt_path_is_guessed(root: Path) -> None:
+def test_a_misspelt_path_gets_a_suggestion(root: Path) -> None:
     found = resolve(root, "plans/first.plan", "systems/rafft.plan")
 
     assert isinstance(found, PathError)

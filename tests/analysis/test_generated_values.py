@@ -1,4 +1,4 @@
-"""Schemas from files, and workloads that write generated values."""
+"""Tests for schema files and for workloads that write generated values."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ scenario "a" {{
 """
 
 
-def test_a_schema_is_read_with_what_it_refers_to_and_nothing_else(
+def test_a_schema_includes_only_the_definitions_that_it_refers_to(
     plan: Callable[[str], m.Plan], tmp_path: Path
 ) -> None:
     (tmp_path / "api.yaml").write_text(API, encoding="utf-8-sig", newline="\r\n")
@@ -72,7 +72,7 @@ def test_a_schema_is_read_with_what_it_refers_to_and_nothing_else(
     ],
     ids=range(9),
 )
-def test_mistakes(
+def test_invalid_schemas_are_reported(
     found: Callable[[str], list[Diagnostic]], tmp_path: Path, text: str, said: str
 ) -> None:
     (tmp_path / "api.yaml").write_text(API)
@@ -80,7 +80,9 @@ def test_mistakes(
     assert said in f"{mistake.message} {mistake.help}"
 
 
-def test_a_strategy_is_code_of_its_plan(plan: Callable[[str], m.Plan], tmp_path: Path) -> None:
+def test_a_strategy_counts_as_user_code_of_its_plan(
+    plan: Callable[[str], m.Plan], tmp_path: Path
+) -> None:
     (tmp_path / "inputs.py").write_text("def people(): ...\n")
     named = code_references(plan(load('from python "inputs:people"')))
     assert "inputs" in [place.name for place, _ in named]

@@ -1,4 +1,4 @@
-"""Every malformed example of the analysis gives the diagnostic it promises, and no other."""
+"""Tests that each invalid example plan produces exactly its expected diagnostic."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ SHOWN_ELSEWHERE = {
 @pytest.mark.parametrize(
     "mistake", MISTAKES, ids=[f"{each.code}-{i}" for i, each in enumerate(MISTAKES)]
 )
-def test_mistake_gives_its_diagnostic(mistake: ErrorExample, tmp_path: Path) -> None:
+def test_an_invalid_plan_gives_its_diagnostic(mistake: ErrorExample, tmp_path: Path) -> None:
     files = {"store.plan": STORE, **mistake.other, "example.plan": mistake.plan}
     for name, text in files.items():
         (tmp_path / name).write_text(text)
@@ -39,18 +39,18 @@ def test_mistake_gives_its_diagnostic(mistake: ErrorExample, tmp_path: Path) -> 
         if each.span.path == "example.plan"
     ]
 
-    told = [(each.code, each.span.line, each.message, each.help) for each in found]
+    reported = [(each.code, each.span.line, each.message, each.help) for each in found]
     matching = [each for each in found if each.code == mistake.code]
-    assert matching, told
+    assert matching, reported
     first = matching[0]
-    assert first.span.line == mistake.line, told
-    assert mistake.contains in f"{first.message}\n{first.label}\n{first.help}", told
+    assert first.span.line == mistake.line, reported
+    assert mistake.contains in f"{first.message}\n{first.label}\n{first.help}", reported
     if mistake.only:
-        assert len(found) == 1, told
+        assert len(found) == 1, reported
 
 
 @pytest.mark.parametrize("number", range(len(load_error_examples("syntax"))))
-def test_what_parses_badly_is_analysed_all_the_same(number: int, tmp_path: Path) -> None:
+def test_a_plan_with_syntax_errors_is_still_analysed(number: int, tmp_path: Path) -> None:
     mistake = load_error_examples("syntax")[number]
     (tmp_path / "store.plan").write_text(STORE)
     (tmp_path / "example.plan").write_text(mistake.plan)
@@ -60,7 +60,7 @@ def test_what_parses_badly_is_analysed_all_the_same(number: int, tmp_path: Path)
     assert (mistake.code, mistake.line) in [(each.code, each.span.line) for each in found]
 
 
-def test_what_a_client_over_an_unknown_protocol_does_is_not_judged(tmp_path: Path) -> None:
+def test_operations_over_an_unknown_protocol_are_not_checked(tmp_path: Path) -> None:
     lines = (
         'library "x"',
         "client a over http2 on port client {",
@@ -76,7 +76,7 @@ def test_what_a_client_over_an_unknown_protocol_does_is_not_judged(tmp_path: Pat
     assert [(each.code, each.span.line) for each in found] == [("PLC0130", 2), ("PLC0130", 5)]
 
 
-def test_every_code_has_a_mistake_that_shows_it() -> None:
+def test_every_code_has_an_example() -> None:
     codes = {code.code for code in all_codes().values() if code.range in RANGES}
     shown = {mistake.code for mistake in MISTAKES}
 

@@ -1,4 +1,4 @@
-"""Every amount has a limit, however the plan arrives at the value."""
+"""Tests that every amount has a limit, however the plan computes the value."""
 
 from __future__ import annotations
 
@@ -98,7 +98,7 @@ HEAD = 'plan "x"\nuse "store.plan"\n'
 
 
 @pytest.mark.parametrize(("limit", "text"), TOO_LARGE, ids=lambda each: getattr(each, "what", ""))
-def test_a_larger_amount_is_refused(limit: Limit, text: str, found: Found) -> None:
+def test_a_larger_amount_is_rejected(limit: Limit, text: str, found: Found) -> None:
     first, *_ = found(f"{HEAD}{text}\n")
 
     assert (first.code, first.help) == ("PLC0360", limit.fix), first.message
@@ -123,7 +123,7 @@ def test_large_but_real_use_is_accepted(text: str, found: Found) -> None:
 
 
 @pytest.mark.parametrize(("limit", "words"), OPTIONS, ids=lambda each: getattr(each, "what", ""))
-def test_a_larger_option_is_refused(
+def test_a_larger_option_is_rejected(
     limit: Limit, words: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert main(words.split()) == 2
@@ -140,7 +140,7 @@ def test_the_manual_shows_the_table() -> None:
 
 
 def test_a_list_is_parsed_without_copying_it_for_each_item(found: Found) -> None:
-    """Counts the items that `list.extend` leaves behind: copying them took quadratic time."""
+    """Count the items that `list.extend` copies, because copying them all takes quadratic time."""
     items = 2000
     copied = 0
 

@@ -1,4 +1,4 @@
-"""What the operations of people's clients are taken for, under whatever names."""
+"""Tests for the inference of operation semantics from names and requests."""
 
 from __future__ import annotations
 
@@ -129,7 +129,7 @@ CLIENTS = {
 
 
 @pytest.mark.parametrize("name", CLIENTS)
-def test_what_operations_mean(name: str, plan: Callable[[str], m.Plan]) -> None:
+def test_inferred_semantics(name: str, plan: Callable[[str], m.Plan]) -> None:
     client, meant = CLIENTS[name]
     made = plan(
         f"""plan "x"

@@ -1,4 +1,4 @@
-"""`fail on` and `unknown on` name errors that the client's protocol can report."""
+"""Tests for the warnings about `fail on` and `unknown on` codes that can never match."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a name means, where."""
+"""Tests for scoping and name resolution."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def body(*lines: str) -> str:
         ["let kv = 3", "expect kv == 3"],
     ],
 )
-def test_what_resolves(codes: Codes, lines: list[str]) -> None:
+def test_names_that_resolve(codes: Codes, lines: list[str]) -> None:
     assert codes(scenario(*lines)) == []
 
 
@@ -45,7 +45,7 @@ def test_what_resolves(codes: Codes, lines: list[str]) -> None:
         (["crash n4"], 4),
     ],
 )
-def test_what_does_not(codes: Codes, lines: list[str], line: int) -> None:
+def test_names_that_do_not_resolve(codes: Codes, lines: list[str], line: int) -> None:
     assert codes(scenario(*lines)) == [("PLC0201", line)]
 
 
@@ -56,8 +56,8 @@ def test_an_alias_keeps_names_apart(codes: Codes) -> None:
     assert codes(text + "run lib.laod for 5s\n}\n") == [("PLC0205", 5)]
 
 
-def test_a_scenarios_cluster_takes_the_place_of_the_files(codes: Codes, plan: Model) -> None:
-    """A load on `store` runs on the scenario's, which is the only one that is started."""
+def test_a_scenario_cluster_replaces_the_file_level_cluster(codes: Codes, plan: Model) -> None:
+    """A workload on `store` runs on the scenario's cluster, which is the only one that starts."""
     lines = ("cluster store {", "nodes 7 of raft_kv", "}", "run load for 5s", "crash n6 for 1s")
     assert codes(scenario(*lines)) == []
     [made] = plan(scenario(*lines)).scenarios
@@ -65,7 +65,7 @@ def test_a_scenarios_cluster_takes_the_place_of_the_files(codes: Codes, plan: Mo
     assert [each.name for each in made.own_clusters] == ["store"]
 
 
-def test_parameters_of_a_fault_are_known_in_it_alone(codes: Codes) -> None:
+def test_fault_parameters_are_local_to_the_fault(codes: Codes) -> None:
     text = HEAD + "fault chaos(who) {\ncrash any 1 of who for 1s\n}\n"
     assert codes(text + 'scenario "a" {\nchaos(store)\n}\n') == []
     assert codes(text + 'scenario "a" {\ncrash who\n}\n') == [("PLC0201", 7)]
@@ -75,16 +75,16 @@ def test_parameters_of_a_fault_are_known_in_it_alone(codes: Codes) -> None:
     "broken",
     ["let = 3", "cluster {", "let 4 z", "workload on store {"],
 )
-def test_what_cannot_be_read_causes_no_second_report(codes: Codes, broken: str) -> None:
-    """A name may have stood in the line that nobody could read."""
+def test_a_syntax_error_causes_no_second_report(codes: Codes, broken: str) -> None:
+    """The line with the syntax error may have declared the name."""
     text = HEAD + broken + '\nscenario "a" {\nexpect y == z\nrun w for 5s\ncrash c.n1\n}\n'
 
     assert {code for code, _ in codes(text) if not code.startswith("PLC01")} == set()
 
 
 @pytest.mark.parametrize("broken", ["let y = = 3", "let y 3"])
-def test_a_line_that_is_wrong_behind_its_name_declares_it(codes: Codes, broken: str) -> None:
-    """No other name can have stood there, so that `z` is a mistake of its own."""
+def test_a_line_with_an_error_after_its_name_still_declares_it(codes: Codes, broken: str) -> None:
+    """The line cannot have declared another name, so `z` is a separate error."""
     text = HEAD + broken + '\nscenario "a" {\nexpect y == z\n}\n'
 
     assert [code for code, _ in codes(text)] == ["PLC0101", "PLC0201"]
@@ -159,14 +159,14 @@ def test_a_chain_of_declarations_has_a_limit(codes: Codes) -> None:
     assert {code for code, _ in found} == {"PLC0152"}
 
 
-def test_a_thousand_mistakes_are_enough(codes: Codes) -> None:
+def test_diagnostics_are_capped_at_a_thousand(codes: Codes) -> None:
     found = codes('library "x"\n' + "let a = 1\n" * 3000)
 
     assert len(found) == 1001
     assert found[-1][0] in ("PLC0154", "PLC0225")
 
 
-def test_how_a_call_ended_can_be_asked_also_where_it_returns_nothing(codes: Codes) -> None:
+def test_a_call_without_a_return_value_has_outcome_fields(codes: Codes) -> None:
     assert (
         codes(scenario("let done = call kv.write(1, 2) on n1", 'expect done.outcome == "ok"')) == []
     )

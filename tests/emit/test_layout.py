@@ -1,4 +1,4 @@
-"""Whatever is laid out, the formatter leaves it alone, at its default width and at a wider one."""
+"""Tests that `ruff format` leaves the layout unchanged, at its default width and a wider one."""
 
 from __future__ import annotations
 
@@ -103,7 +103,7 @@ def test_a_call_that_fits_with_its_comment_stays_on_its_line() -> None:
     assert long == ["await s.do(planc.crash(  # a_longer.plan:1", '    "' + "x" * 49 + '",', "))"]
 
 
-def test_what_no_bracket_can_hold_is_left_to_itself() -> None:
+def test_a_line_that_cannot_be_split_is_marked_fmt_skip() -> None:
     name = Variable("n" * 60)
     lines = lay_out(Statement(planc("do", Operation("==", name, name)), "", "", "a.plan:1"))
 
@@ -133,5 +133,5 @@ def test_wide_characters_count_twice() -> None:
         (Tuple(positional(Constant(1))), "(1,)"),
     ],
 )  # fmt: skip
-def test_parentheses_stand_where_python_needs_them(code: Code, printed: str) -> None:
+def test_parentheses_follow_python_precedence(code: Code, printed: str) -> None:
     assert code.flat == printed

@@ -1,4 +1,4 @@
-"""Literals mean what they were made of, and look as the formatter wants."""
+"""Tests that printed literals evaluate to their values and match the formatter's style."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from planc.emit import literals
 
 
 @given(st.text())
-def test_a_string_means_itself(text: str) -> None:
+def test_a_string_round_trips(text: str) -> None:
     printed = literals.string(text)
 
     assert ast.literal_eval(printed) == text
@@ -20,12 +20,12 @@ def test_a_string_means_itself(text: str) -> None:
 
 
 @given(st.one_of(st.integers(), st.floats(allow_nan=False, allow_infinity=False)))
-def test_a_number_means_itself(value: float) -> None:
+def test_a_number_round_trips(value: float) -> None:
     assert ast.literal_eval(literals.number(value)) == value
 
 
 @pytest.mark.parametrize("value", [float("inf"), float("-inf"), float("nan")])
-def test_a_number_without_a_literal_is_refused(value: float) -> None:
+def test_a_number_without_a_literal_is_rejected(value: float) -> None:
     with pytest.raises(ValueError, match="no literal"):
         literals.number(value)
 
@@ -41,7 +41,7 @@ def test_a_docstring_is_one_line_and_nothing_else(text: str) -> None:
 
 
 @given(st.text())
-def test_a_comment_is_one_line_that_names_no_encoding(text: str) -> None:
+def test_a_comment_is_one_line_that_declares_no_encoding(text: str) -> None:
     printed = literals.comment(text)
 
     assert printed == "" or printed.isprintable()
@@ -62,5 +62,5 @@ def test_a_comment_is_one_line_that_names_no_encoding(text: str) -> None:
         ("é漢", '"é漢"'),
     ],
 )
-def test_strings_look_as_the_formatter_wants(text: str, printed: str) -> None:
+def test_strings_match_the_formatter(text: str, printed: str) -> None:
     assert literals.string(text) == printed

@@ -1,4 +1,4 @@
-"""Names of plans become names of Python, and no two the same."""
+"""Tests that the names in a plan become valid, distinct Python names."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def test_identifiers(name: str, made: str) -> None:
 
 
 @given(st.text())
-def test_an_identifier_is_one(name: str) -> None:
+def test_an_identifier_is_valid(name: str) -> None:
     made = identifier(name)
 
     assert made.isascii()
@@ -64,7 +64,7 @@ def test_names_of_tests(title: str, made: str) -> None:
     assert name_of_test(title) == made
 
 
-def test_a_name_is_given_once() -> None:
+def test_a_name_is_allocated_once() -> None:
     names = Names()
 
     assert names.allocate("a#kv", "kv") == "kv"
@@ -72,7 +72,7 @@ def test_a_name_is_given_once() -> None:
     assert names.allocate("a#kv", "kv") == "kv"
 
 
-def test_a_function_may_hide_only_what_it_does_not_need() -> None:
+def test_a_function_shadows_only_names_that_it_does_not_use() -> None:
     module = Names()
     module.allocate("a#store", "store")
     module.allocate("a#size", "size")

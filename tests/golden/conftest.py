@@ -1,3 +1,3 @@
-"""The cases are projects of their own: their plans and modules are read, not collected."""
+"""Collection settings. The cases are separate projects, so pytest must not collect them."""
 
 collect_ignore = ["cases"]

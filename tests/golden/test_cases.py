@@ -1,7 +1,7 @@
-"""Each folder below cases/ is a project that somebody could have written.
+"""Golden tests of the compiler. Each directory in cases/ is a project.
 
-What it compiles to stands beside its plans: modules under generated/, diagnostics in stderr.
-PLANC_UPDATE_GOLDEN=1 writes them anew; read the difference before committing it.
+Its expected modules are in generated/, and its expected diagnostics are in stderr.
+PLANC_UPDATE_GOLDEN=1 rewrites them; review the difference before you commit it.
 """
 
 from __future__ import annotations
@@ -74,7 +74,7 @@ def test_the_formatter_would_change_nothing(width: int) -> None:
 
 
 def test_the_modules_are_typed(tmp_path: Path) -> None:
-    """One call of mypy for all of them; each gets a name of its own."""
+    """Check all modules in one run of mypy, each under a unique name."""
     for number, module in enumerate(modules()):
         shutil.copy(module, tmp_path / f"module_{number}.py")
     command = [sys.executable, "-m", "mypy", "--strict", "--cache-dir", str(tmp_path / "cache")]

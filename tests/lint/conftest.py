@@ -1,4 +1,4 @@
-"""Texts of plans, linted as a project of their own."""
+"""Fixtures that lint plan text as a separate project."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from planc.lint.examples import CATALOGUE, FILES
 from planc.pipeline.lint_driver import LintResult, lint_files
 
 collect_ignore = ["cases"]
-"""The cases are plans, which pytest would collect."""
+"""The cases are plans, which pytest would otherwise collect."""
 
 Lint = Callable[..., LintResult]
 
@@ -26,7 +26,7 @@ PYTHON = {
 
 @pytest.fixture
 def lint(tmp_path: Path) -> Lint:
-    """Lint a text beside the files that the examples stand on."""
+    """Lint a plan in a project that also contains the examples' library."""
 
     def call(text: str, *rules: str, files: Iterable[tuple[str, str]] = ()) -> LintResult:
         for name, content in (*FILES.items(), *PYTHON.items(), *files):

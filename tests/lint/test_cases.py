@@ -1,7 +1,7 @@
-"""Each folder below cases/ is what a rule finds, and what comes close to it and is left alone.
+"""Golden tests of the lint rules. Each directory in cases/ has findings and near misses.
 
-PLANC_UPDATE_GOLDEN=1 writes `expected` anew, and `fixed.plan` where the rule has a fix; read the
-difference before committing it.
+PLANC_UPDATE_GOLDEN=1 rewrites `expected`, and `fixed.plan` if the rule has a fix. Review the
+difference before you commit it.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ WITH = {
     "unused-allow": ("unused-allow", "fixed-seed", "covers-nothing"),
     "allow-without-reason": ("allow-without-reason", "fixed-seed"),
 }
-"""Rules that a case needs beside its own."""
+"""The rules that a case needs in addition to its own."""
 
 
 def select(name: str) -> Selection:
@@ -67,7 +67,7 @@ def test_good(name: str) -> None:
 @pytest.mark.parametrize("name", [name for name in NAMES if all_rules()[name].fixable])
 def test_fixed(name: str) -> None:
     path = f"{name}/bad.plan"
-    mended = apply_fixes(str(CASES), [path], select(name))
+    fixed_result = apply_fixes(str(CASES), [path], select(name))
 
-    assert mended.fixed
-    expect(CASES / name / "fixed.plan", mended.texts[path])
+    assert fixed_result.fixed
+    expect(CASES / name / "fixed.plan", fixed_result.texts[path])

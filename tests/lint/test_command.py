@@ -1,4 +1,4 @@
-"""`planc lint` as it is called."""
+"""Tests for the `planc lint` command."""
 
 from __future__ import annotations
 
@@ -82,7 +82,7 @@ def test_settings_of_the_project(project: Path, call: Call) -> None:
 
 
 @pytest.mark.parametrize("way", ["--select", "--ignore"])
-def test_a_mistyped_rule_gets_the_nearest(project: Path, call: Call, way: str) -> None:
+def test_a_mistyped_rule_gets_a_suggestion(project: Path, call: Call, way: str) -> None:
     status, _, err = call(way, "fixd-seed")
 
     assert status == 2
@@ -114,7 +114,9 @@ def test_code_scanning_gets_the_documentation(project: Path, call: Call) -> None
     )
 
 
-def test_a_plan_with_errors_is_said_and_the_rest_linted(project: Path, call: Call) -> None:
+def test_a_plan_with_errors_is_reported_and_the_others_are_linted(
+    project: Path, call: Call
+) -> None:
     (project / "plans/b.plan").write_text('plan "b"\n\nscenario "x" {\n  wait 5\n}\n')
     status, out, _ = call("--output-format", "json")
 
@@ -140,7 +142,7 @@ def test_fixing(project: Path, call: Call) -> None:
     assert not list(path.parent.glob(".a*"))
 
 
-def test_what_is_allowed_is_not_mended(project: Path, call: Call) -> None:
+def test_a_suppressed_finding_is_not_fixed(project: Path, call: Call) -> None:
     path = project / "plans/a.plan"
     text = plan_of('let patience = 5s\n\nallow unused-declaration "for others"\n\n'
                    'scenario "x" {\n  covers con-x\n  wait 1s\n}')  # fmt: skip
@@ -203,7 +205,7 @@ def test_rows_of_the_catalogue(project: Path, call: Call) -> None:
     assert call()[0] == 2
 
 
-# --- rules of others ----------------------------------------------------------------------------
+# --- plug-in rules ------------------------------------------------------------------------------
 
 MODULE = """
 from planc.lint import Finding, rule
@@ -224,7 +226,7 @@ nothing = 3
 
 @pytest.fixture
 def package(project: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """An installed package, as far as anybody can tell."""
+    """A directory that looks like an installed package."""
     (project / "our_rules_of_a_test.py").write_text(MODULE)
     monkeypatch.syspath_prepend(str(project))
     points = [
@@ -256,7 +258,7 @@ def test_a_rule_of_a_package_is_opt_in(project: Path, package: None, call: Call)
         ("gone", "cannot be loaded: ModuleNotFoundError"),
     ],
 )
-def test_a_package_that_brings_none(
+def test_a_package_that_provides_no_rule(
     project: Path, package: None, call: Call, name: str, words: str
 ) -> None:
     (project / "planc.yaml").write_text(f"lint:\n  plugins: [{name}]\n")
@@ -276,8 +278,8 @@ def test_a_rule_of_a_package_that_fails_is_named(project: Path, package: None, c
     assert call("--ignore", "wrong-itself")[0] == 1
 
 
-def test_nothing_is_said_of_what_a_project_does_not_have(project: Path, call: Call) -> None:
-    """Without a catalogue and without planted bugs there is nothing that a scenario could name."""
+def test_no_finding_without_a_catalogue_or_planted_bugs(project: Path, call: Call) -> None:
+    """Without a catalogue or planted bugs, a scenario has nothing that it could name."""
     (project / "plans/a.plan").write_text(
         plan_of(
             'scenario "it holds" {\n  run registers for 10s\n  expect history is linearizable\n}'

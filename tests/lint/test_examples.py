@@ -1,4 +1,4 @@
-"""The documentation of every rule: its examples are plans, and say what they are said to."""
+"""Tests that the documented examples of every rule are valid plans with the stated result."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ OF_ALLOWS = {"unused-allow": ["fixed-seed"], "unknown-rule": [], "allow-without-
 
 
 @pytest.mark.parametrize("name", RULES)
-def test_the_bad_example_is_found(lint: Lint, name: str) -> None:
+def test_the_bad_example_is_reported(lint: Lint, name: str) -> None:
     linted = lint(plan_of(all_rules()[name].bad), name, *OF_ALLOWS.get(name, []))
 
     assert not linted.errors, [each.message for each in linted.errors]
@@ -24,7 +24,7 @@ def test_the_bad_example_is_found(lint: Lint, name: str) -> None:
 
 
 @pytest.mark.parametrize("name", RULES)
-def test_the_good_example_is_not(lint: Lint, name: str) -> None:
+def test_the_good_example_is_not_reported(lint: Lint, name: str) -> None:
     linted = lint(plan_of(all_rules()[name].good), name, *OF_ALLOWS.get(name, []))
 
     assert not linted.errors, [each.message for each in linted.errors]
@@ -33,14 +33,14 @@ def test_the_good_example_is_not(lint: Lint, name: str) -> None:
 
 @pytest.mark.parametrize("name", RULES)
 @pytest.mark.parametrize("which", ["bad", "good"])
-def test_examples_are_in_the_one_style(name: str, which: str) -> None:
+def test_examples_are_formatted(name: str, which: str) -> None:
     text = plan_of(getattr(all_rules()[name], which))
 
     assert format_source(text) == text
 
 
 @pytest.mark.parametrize("name", RULES)
-def test_every_rule_says_what_it_is_for(name: str) -> None:
+def test_every_rule_has_a_rationale(name: str) -> None:
     rule = all_rules()[name]
 
     assert re.fullmatch(r"[a-z]+(-[a-z]+)+", rule.name)

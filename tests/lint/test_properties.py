@@ -1,4 +1,4 @@
-"""What must hold of lint on any plan: it never fails, never runs anything, and mends safely."""
+"""Property tests of the linter: it never crashes, never runs user code, and fixes safely."""
 
 from __future__ import annotations
 
@@ -32,15 +32,15 @@ def test_any_plan_is_linted(text: str) -> None:
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, "a.plan").write_text(text, "utf-8")
         linted = lint_files(folder, ["a.plan"])
-        mended = apply_fixes(folder, ["a.plan"])
+        fixed_result = apply_fixes(folder, ["a.plan"])
 
     assert not {each.code for each in linted.found} - set(all_rules())
-    assert len(mended.errors) <= len(linted.errors)
+    assert len(fixed_result.errors) <= len(linted.errors)
 
 
 @cache
 def scenarios() -> list[str]:
-    """Return what scenarios are made of, out of all cases: declarations one by one."""
+    """Return the individual declarations of all cases, as building blocks for plans."""
     found = set()
     for name in NAMES:
         for which in ("bad", "good"):
@@ -50,15 +50,15 @@ def scenarios() -> list[str]:
 
 
 def _declarations(text: str) -> Iterator[str]:
-    """Yield what stands behind the head that all cases share."""
+    """Yield the declarations after the header that all cases share."""
     _, _, rest = text.partition("keys    20 uniform\n}\n")
     yield from (part.strip() for part in rest.split("\n\n") if part.startswith("scenario"))
 
 
 @QUICK
 @given(st.lists(st.integers(0, 10_000), min_size=1, max_size=6, unique=True))
-def test_scenarios_of_all_cases_beside_each_other(picked: list[int]) -> None:
-    """Rules meet what other rules are about; what is mended means the same and is clean."""
+def test_scenarios_of_different_cases_combined(picked: list[int]) -> None:
+    """Each rule sees the cases of other rules. A fixed plan keeps its meaning and is clean."""
     head = (CASES / "any-is-all" / "bad.plan").read_text("utf-8").partition("\nscenario")[0]
     chosen = [scenarios()[number % len(scenarios())] for number in picked]
     text = head + "\n" + "\n\n".join(dict.fromkeys(chosen)) + "\n"
@@ -67,8 +67,8 @@ def test_scenarios_of_all_cases_beside_each_other(picked: list[int]) -> None:
         (root / "kv.plan").write_text(LIBRARY, "utf-8")
         (root / "a.plan").write_text(text, "utf-8")
         before = snapshot(folder, ["a.plan"])
-        mended = apply_fixes(folder, ["a.plan"])
-        (root / "a.plan").write_text(mended.texts.get("a.plan", text), "utf-8")
+        fixed_result = apply_fixes(folder, ["a.plan"])
+        (root / "a.plan").write_text(fixed_result.texts.get("a.plan", text), "utf-8")
         again = apply_fixes(folder, ["a.plan"])
         after = snapshot(folder, ["a.plan"])
 
@@ -79,7 +79,7 @@ def test_scenarios_of_all_cases_beside_each_other(picked: list[int]) -> None:
 
 
 @pytest.mark.parametrize("name", FIXABLE)
-def test_a_fix_changes_no_meaning_and_is_made_once(name: str, tmp_path: Path) -> None:
+def test_a_fix_preserves_meaning_and_is_idempotent(name: str, tmp_path: Path) -> None:
     (tmp_path / "kv.plan").write_text(LIBRARY, "utf-8")
     (tmp_path / "a.plan").write_text((CASES / name / "bad.plan").read_text("utf-8"), "utf-8")
     root = str(tmp_path)
@@ -94,7 +94,7 @@ def test_a_fix_changes_no_meaning_and_is_made_once(name: str, tmp_path: Path) ->
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_cases_are_in_the_one_style(name: str) -> None:
+def test_cases_are_formatted(name: str) -> None:
     text = (CASES / name / "bad.plan").read_text("utf-8")
     assert format_source(text) == text
 

@@ -1,4 +1,4 @@
-"""The page of rules is made of the rules, and what else it shows is true."""
+"""Tests that the lint reference page is current and that its examples work."""
 
 from __future__ import annotations
 
@@ -26,8 +26,8 @@ def test_the_page_is_current() -> None:
     assert current == page(), "python -m planc.lint.reference docs/reference"
 
 
-def test_no_rule_is_called_like_a_diagnostic() -> None:
-    """`planc explain NAME` means one thing."""
+def test_no_rule_has_the_name_of_a_diagnostic() -> None:
+    """`planc explain NAME` must be unambiguous."""
     assert not {code.name for code in all_codes().values()} & set(all_rules())
 
 
@@ -44,7 +44,7 @@ def test_the_settings_can_be_read() -> None:
     assert set(found["ignore"]) <= set(all_rules())
 
 
-def test_the_rule_of_your_own_works(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_custom_rule_example_works(monkeypatch: pytest.MonkeyPatch) -> None:
     module = ModuleType("our_rules")
     monkeypatch.setitem(sys.modules, "our_rules", module)
     exec(compile(block("python"), NAME, "exec"), module.__dict__)
@@ -54,7 +54,7 @@ def test_the_rule_of_your_own_works(monkeypatch: pytest.MonkeyPatch) -> None:
     assert (rule.name, rule.origin) == ("unowned-plan", "our_rules")
 
 
-def test_the_allowed_scenario_is_a_plan(lint: Lint) -> None:
+def test_the_allow_example_is_a_valid_plan(lint: Lint) -> None:
     found = re.search(r"\n(    scenario .*?\n    }\n)", page(), re.DOTALL)
     assert found
     body = dedent(found.group(1)).replace("}", "  over 1s {\n    crash n1\n  }\n"

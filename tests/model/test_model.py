@@ -1,4 +1,4 @@
-"""The model is JSON and back, and everything in it knows where it stands."""
+"""Tests that the model round-trips through JSON and keeps source locations."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def test_a_plan_survives_json(plan: m.Plan) -> None:
     assert m.Plan.from_json(plan.to_json()) == plan
 
 
-def test_every_part_stands_in_a_file_of_the_plan(plan: m.Plan) -> None:
+def test_every_node_is_located_in_a_file_of_the_plan(plan: m.Plan) -> None:
     files = {plan.path, *plan.uses}
     items = [item for item in m.walk(plan) if isinstance(item, m.Item)]
 
@@ -56,7 +56,7 @@ def test_units_are_si(plan: m.Plan) -> None:
     assert (limit.value.type, limit.value.value) == ("size", 64 * 1024 + 1024**2 - 200)
 
 
-def test_a_library_is_written_out_as_far_as_it_is_used(plan: m.Plan) -> None:
+def test_only_used_library_declarations_are_included(plan: m.Plan) -> None:
     keys = [declaration.key for declaration in plan.declarations]
 
     assert "plans/systems/everything.plan#etcd" in keys
@@ -88,7 +88,7 @@ def test_a_model_cannot_be_changed(plan: m.Plan) -> None:
         ('"tags":["consensus"', '"tags":[["consensus"]'),
     ],
 )
-def test_what_is_read_is_validated(plan: m.Plan, old: str, new: str) -> None:
+def test_json_input_is_validated(plan: m.Plan, old: str, new: str) -> None:
     text = plan.to_json()
     assert old in text
 
@@ -96,7 +96,7 @@ def test_what_is_read_is_validated(plan: m.Plan, old: str, new: str) -> None:
         m.Plan.from_json(text.replace(old, new))
 
 
-def test_a_part_has_the_fields_it_has(plan: m.Plan) -> None:
+def test_missing_and_unknown_fields_are_rejected(plan: m.Plan) -> None:
     with pytest.raises(TypeError, match="needs `line`"):
         m.Plan(path="x", declarations=(), scenarios=())  # type: ignore[call-arg]
     with pytest.raises(TypeError, match="has no colour"):

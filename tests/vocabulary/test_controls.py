@@ -1,4 +1,4 @@
-"""Every property and measure declares its controls, and every control is implemented."""
+"""Tests that every property and measure declares its controls, and that each is implemented."""
 
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""What an operation means, as it is written, read and put into the order of the judges."""
+"""Tests for the notation of operation semantics and for the checkers' argument order."""
 
 from __future__ import annotations
 
@@ -8,13 +8,13 @@ from planc_vocabulary import ROLES, VERBS, Meaning, canonical_verb, infer_from_n
 
 
 @pytest.mark.parametrize("verb", VERBS.values(), ids=str)
-def test_every_verb_is_read_as_it_is_written(verb: object) -> None:
+def test_every_verb_round_trips(verb: object) -> None:
     meaning = Meaning(verb.name, verb.roles)
     assert parse_meaning(str(meaning)) == meaning
     assert meaning.in_order
 
 
-def test_what_a_word_of_the_clients_own_takes_has_to_be_told() -> None:
+def test_a_custom_verb_is_never_in_the_checkers_order() -> None:
     assert not Meaning("book", ("key", "value")).in_order
 
 
@@ -37,17 +37,17 @@ def test_no_name_belongs_to_two_verbs_or_two_roles() -> None:
         ("read()", ()),
     ],
 )
-def test_judges_get_the_key_first(text: str, order: tuple[int, ...]) -> None:
+def test_checkers_get_the_key_first(text: str, order: tuple[int, ...]) -> None:
     assert parse_meaning(text).order == order
 
 
 @pytest.mark.parametrize("text", ["", "write", "write(seat)", "write(key", "write(key,,value)"])
-def test_what_is_no_meaning_is_refused(text: str) -> None:
+def test_invalid_notation_is_rejected(text: str) -> None:
     with pytest.raises(ValueError, match="not an operation signature"):
         parse_meaning(text)
 
 
-def test_names_speak_where_nothing_else_does() -> None:
+def test_semantics_default_to_what_the_names_imply() -> None:
     assert str(infer_from_names("put", ("id", "text"))) == "write(key, value)"
     assert str(infer_from_names("book", ("seat",))) == "book(value)"
     assert canonical_verb("final_read") == "final_read"

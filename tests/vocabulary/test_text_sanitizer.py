@@ -1,4 +1,4 @@
-"""What a node writes must not give orders to a terminal or to a build server."""
+"""Tests that a node's output cannot send commands to a terminal or a CI server."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def test_text_stays_text(written: str, shown: str) -> None:
 
 
 @given(st.text(st.sampled_from("\x1b\x9b\x9d[]:#0;m\x07\\ \n\ra")))
-def test_nothing_is_left_that_is_obeyed(text: str) -> None:
+def test_no_command_survives_sanitizing(text: str) -> None:
     shown = sanitize(text)
     assert not re.search(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]", shown)
     assert not re.search(r"^\s*::", shown, re.MULTILINE)

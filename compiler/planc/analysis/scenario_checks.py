@@ -71,7 +71,7 @@ class _Checks:
         own = {each.name for each in self.scenario.own_clusters}
         mocks = [each.key for each in self.all_dependencies(clusters) if isinstance(each, m.Mock)]
         injections = [each for each in self.items if isinstance(each, m.FaultInjection)]
-        self.check_abilities(injections)
+        self.check_capabilities(injections)
         return self.scenario.changed(
             clusters=tuple(each.key for each in clusters if each.name not in own),
             mocks=tuple(mocks),
@@ -113,7 +113,7 @@ class _Checks:
         """Return the calls that need a target node."""
         return [each for each in self.items if isinstance(each, m.ClientCall)]
 
-    def check_abilities(self, injections: list[m.FaultInjection]) -> None:
+    def check_capabilities(self, injections: list[m.FaultInjection]) -> None:
         """Report the first fault after which none of the allowed backends can run the scenario.
 
         `check --on` reports what an individual backend lacks.

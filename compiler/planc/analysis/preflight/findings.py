@@ -16,7 +16,7 @@ class Reach(IntEnum):
     """The certainty that a run reaches the statement that is being checked."""
 
     ALWAYS = 0
-    BY_CHANCE = 1
+    RANDOMLY = 1
     UNKNOWN = 2
     """The statement is guarded by a condition that may exist to prevent this error."""
 

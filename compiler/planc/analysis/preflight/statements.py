@@ -165,7 +165,7 @@ class StatementChecker:
                 if period := check_amount(evaluator, limits.INTERVAL, block.every, names):
                     rounds = max(1, (self._length or 0) / max(period, _SHORTEST_ROUND))
             case m.Pick():
-                with self.findings.reached(Reach.BY_CHANCE):
+                with self.findings.reached(Reach.RANDOMLY):
                     return 1 + max((self._block(c.body, names) for c in block.choices), default=0)
             case m.When():
                 test = evaluator.value(block.condition, names)
@@ -193,7 +193,7 @@ class StatementChecker:
                 items, reach = [low, (low + high) // 2], Reach.UNKNOWN
         elif isinstance(values, Nodes):
             items = [one(node) for node in values.members]
-            rounds, reach = len(items), Reach.ALWAYS if values.exact else Reach.BY_CHANCE
+            rounds, reach = len(items), Reach.ALWAYS if values.exact else Reach.RANDOMLY
         elif type(values) is tuple:
             items, rounds = values, 1 if loop.largest else len(values)
         tried = sample(items)
