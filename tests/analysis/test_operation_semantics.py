@@ -46,7 +46,7 @@ CLIENTS = {
         }""",
         ["read(key)", "write(key, value)", "delete(key)"],
     ),
-    "what stands in several paths is the key of operations with names of their own": (
+    "a parameter in several paths is the key of custom operations": (
         """over http on port http {
           look(seat)         GET "/seats/{seat}" returns json.guest
           book(guest, seat)  POST "/seats/{seat}/book" json { guest: guest }

@@ -101,3 +101,11 @@ def test_missing_and_unknown_fields_are_rejected(plan: m.Plan) -> None:
         m.Plan(path="x", declarations=(), scenarios=())  # type: ignore[call-arg]
     with pytest.raises(TypeError, match="has no colour"):
         plan.changed(colour="red")
+
+
+def test_renamed_fields_keep_their_json_keys(plan: m.Plan) -> None:
+    text = plan.to_json()
+
+    assert '"ability":' in text
+    assert '"abilities":' in text
+    assert '"capabilit' not in text

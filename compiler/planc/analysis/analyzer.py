@@ -275,9 +275,7 @@ class Analyzer:
     def used_declarations(
         self, symbols: FileSymbols, scenarios: tuple[m.Scenario, ...]
     ) -> tuple[m.AnyDeclaration, ...]:
-        """Return the plan's declarations and the library declarations it uses, in dependency
-        order.
-        """
+        """Return the declarations that the plan owns or uses, in dependency order."""
         keys = [symbol.key for symbol in symbols.symbols.values()]
         for each in scenarios:
             keys += [*m.references(each), *each.clusters, *each.mocks]

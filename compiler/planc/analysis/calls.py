@@ -146,9 +146,7 @@ class CallResolver:
     # --- requests -------------------------------------------------------------------------------
 
     def http(self, node: n.HttpCall, scope: Scope, ports: tuple[str, ...] = ()) -> m.HttpCall:
-        """Resolve an HTTP request. `ports` are the ports of the implied service, if there is
-        one.
-        """
+        """Resolve an HTTP request. `ports` are those of the implied service, if any."""
         resolver = self.resolver
         if node.port is not None:
             self.check_port(node.port, ports)

@@ -18,9 +18,7 @@ from planc_vocabulary.limits import NODES
 def cluster(
     resolver: ExpressionResolver, node: n.Cluster, key: str, scope: Scope, *, own: bool
 ) -> m.Cluster:
-    """Resolve a cluster. A scenario's `own` cluster may have a node count known only at run
-    time.
-    """
+    """Resolve a cluster. A scenario's `own` cluster need not have a constant node count."""
     return _Cluster(resolver, node, key, scope, own).model()
 
 
@@ -149,9 +147,7 @@ class _Cluster:
     # --- settings -------------------------------------------------------------------------------
 
     def settings(self, members: tuple[m.Nodes, ...]) -> tuple[tuple[str, m.Expression], ...]:
-        """Resolve `set PARAM = VALUE`. One of the services must have that parameter, with that
-        type.
-        """
+        """Resolve `set PARAM = VALUE`, which must match a parameter of one of the services."""
         services = [self.resolver.names.model(member.service.key) for member in members]
         known = dict(p for s in services if isinstance(s, m.Service) for p in s.params)
         lines = self.body.settings("set")

@@ -27,9 +27,7 @@ def comparable(
     right: m.Expression,
     scope: Scope,
 ) -> bool:
-    """Return whether two values are comparable. Report them if they can never be equal or have no
-    value.
-    """
+    """Return whether two values are comparable, and report them if they are not."""
     sides = ((node.left, left), (node.right, right))
     if any(isinstance(written, n.NoneLiteral) for written, _ in sides):
         return True

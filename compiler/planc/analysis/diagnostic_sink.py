@@ -69,9 +69,7 @@ class DiagnosticSink:
         )
 
     def _report_foreign_syntax(self, name: str, span: Span) -> bool:
-        """Report the whole line if it is written in another language's syntax, and return whether
-        it is.
-        """
+        """Report a line in another language's syntax as a whole, and return whether it was."""
         if (
             not (name.startswith("unknown-") or name in _CAUSED_BY_FOREIGN_SYNTAX)
             or self.total > _MAX_WITH_SUGGESTIONS
@@ -100,9 +98,7 @@ class DiagnosticSink:
         help: str = "",
         also: Iterable[str] = (),
     ) -> None:
-        """Report a word that is not in `known`, and suggest the closest match in `known` or
-        `also`.
-        """
+        """Report an unknown word, and suggest the closest match in `known` or `also`."""
         listable = list(islice(known, _CANDIDATES if self.total <= _MAX_WITH_SUGGESTIONS else 8))
         candidates = [each for each in (*listable, *also) if each != word]
         suggestion = nearest(word, candidates)

@@ -197,9 +197,7 @@ class FaultResolver:
     def check_hooks(
         self, node: n.Fault, definition: FaultDefinition, targets: tuple[m.Expression, ...]
     ) -> None:
-        """Check that the service has a hook for a byzantine fault, which it must implement
-        itself.
-        """
+        """Check that the service implements a byzantine fault with a hook."""
         if definition.capability != "hooks":
             return
         for target in targets:

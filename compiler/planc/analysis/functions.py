@@ -194,9 +194,7 @@ class FunctionResolver:
         raise TypeError(f"not an expression: {type(node).__name__}")
 
     def others(self, span: Span, scope: Scope) -> m.Expression:
-        """Resolve `others`. It is a keyword in a fault with several sides; elsewhere a name
-        wins.
-        """
+        """Resolve `others`: a keyword in a fault with several sides, elsewhere possibly a name."""
         if scope.declares(OTHERS):
             if not any(each.has_sides for each in scope.chain()):
                 return self.resolver.names.name(n.Name(span, OTHERS), scope)

@@ -123,9 +123,7 @@ class NameResolver:
         return symbol.name if symbol else key.rpartition("#")[2]
 
     def reference(self, symbol: Symbol, span: Span) -> m.Expression:
-        """Return a reference to a declaration. Its type is its kind, or the type of a `let`'s
-        value.
-        """
+        """Return a reference whose type is the declaration's kind, or the type of a `let`."""
         kind = symbol.kind
         model = symbol.model
         if kind == "fault":

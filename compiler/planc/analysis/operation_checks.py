@@ -1,6 +1,4 @@
-"""Checks of operation semantics: unknown verbs and roles, duplicate keys, unused keys and
-values.
-"""
+"""Checks of operation semantics: verbs, roles, and unused `keys` and `values` settings."""
 
 from __future__ import annotations
 

@@ -60,9 +60,7 @@ class PythonModules:
         )
 
     def _found_near_library(self, file: SourceTree, path: str) -> bool:
-        """Search the directory tree around a library, because any plan in it may use the
-        library.
-        """
+        """Search the tree around a library, because any plan in it may use the library."""
         header, root = file.tree.header, self.project.root
         top, inside, _ = file.path.partition("/")
         if header is None or header.kind != "library" or not inside:

@@ -85,9 +85,7 @@ class _Checks:
     # --- clusters -------------------------------------------------------------------------------
 
     def clusters(self) -> list[m.Cluster]:
-        """Return the clusters to start: those that are referenced, or else the file's only
-        cluster.
-        """
+        """Return the referenced clusters, or else the file's only cluster."""
         found = [each for each in self.needed if isinstance(each, m.Cluster)]
         found += [each for each in self.scenario.own_clusters if each not in found]
         services = [each for each in self.items if isinstance(each, m.Explore | m.Play)]

@@ -81,9 +81,7 @@ class _Machine:
         return reference
 
     def check_event(self, client: m.Client, event: n.Name) -> None:
-        """Check that an event's operation has at most one parameter, which receives the node's
-        name.
-        """
+        """Check that an event's operation takes at most one parameter, the node's name."""
         operation = client.operation(event.id)
         total = len(operation.parameters) if operation else 0
         if total > 1:

@@ -101,9 +101,7 @@ class Symbol:
         return self._model
 
     def _shallow(self) -> bool:
-        """Return whether the chain of declarations is within the depth limit, and report it if
-        not.
-        """
+        """Check the depth of the chain of declarations, and return whether it is allowed."""
         if self.problems.open_declarations < MAX_DEPTH:
             return True
         self.problems.report(

@@ -124,9 +124,7 @@ class Actions:
         )
 
     def after_ready(self, node: m.AfterReady | None) -> list[Argument]:
-        """Return the `after_ready` argument of a service or cluster: a function of its first
-        node.
-        """
+        """Return the `after_ready` argument, which is a function of the first node."""
         if node is None:
             return []
         local = (

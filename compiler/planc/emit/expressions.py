@@ -174,9 +174,7 @@ class Expressions:
         return planc("record", code) if wrapped else code
 
     def operand(self, expression: m.Expression) -> Code:
-        """Lower the operand of a Python operator, which must not be a plain list, dict or
-        string.
-        """
+        """Lower an operand, which must not become a plain list, dict or string."""
         match expression:
             case m.ListOf(items=items):
                 return self.items(items, wrapped=True)

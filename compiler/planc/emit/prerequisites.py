@@ -38,9 +38,7 @@ def _sort_key(code: str | m.Client) -> tuple[str, ...]:
 
 
 def _after_ready(plan: m.Plan, scenario: m.Scenario) -> tuple[m.AfterReady | None, ...]:
-    """Return the `after ready` steps of a scenario's file-level clusters and of all its
-    services.
-    """
+    """Return the `after ready` steps of a scenario's services and file-level clusters."""
     clusters = [each for each in plan.declarations if each.key in scenario.clusters]
     keys = {*scenario.clusters, *m.references((*clusters, *scenario.own_clusters))}
     return tuple(

@@ -93,9 +93,7 @@ class TimedFault:
 
     @property
     def end(self) -> float | None:
-        """The end in seconds from the start of the block. A fault ends with its block at the
-        latest.
-        """
+        """The end in seconds from the start of the block, at most the block's length."""
         if self.start is None or (self.injection.duration is not None and self.length is None):
             return None
         if self.length is None:

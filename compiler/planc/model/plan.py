@@ -95,9 +95,7 @@ class Plan(Part):
         return _by_key(self)[key]
 
     def find(self, key: str) -> AnyDeclaration | None:
-        """Return the declaration with this key, or None. Scenario-level clusters are not
-        included.
-        """
+        """Return the file-level declaration with this key, or None."""
         return _by_key(self).get(key)
 
 

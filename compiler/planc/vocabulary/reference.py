@@ -1,6 +1,4 @@
-"""Generator of the manual's page of limits: `python -m planc.vocabulary.reference
-docs/reference`.
-"""
+"""Generator of docs/reference/limits.md: `python -m planc.vocabulary.reference DIRECTORY`."""
 
 from __future__ import annotations
 

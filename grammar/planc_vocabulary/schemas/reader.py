@@ -83,9 +83,7 @@ class _Dialect:
     """Whether the schema is written in a plan, which allows the short forms."""
 
     def of(self, root: Any) -> _Dialect:
-        """Return the dialect of a document. A document that declares none inherits its
-        referrer's.
-        """
+        """Return the dialect that a document declares, or else that of its referrer."""
         if not isinstance(root, Mapping):
             return self
         if version := root.get("openapi", root.get("swagger")):

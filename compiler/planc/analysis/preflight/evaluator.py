@@ -119,9 +119,7 @@ class Evaluator:
         return as_nodes(self.value(expression, names))
 
     def for_port(self, target: m.Expression, names: Names) -> Nodes | None:
-        """Return the candidates of a target that needs a port. `any` chooses among those that have
-        it.
-        """
+        """Return the candidates of a target that needs a port. `any` picks one that has it."""
         value = self.value(target, names)
         nodes = as_nodes(value) if require_nodes(self.findings, value, target.span) else None
         drawn = isinstance(target, m.Apply) and target.function == "any_of"

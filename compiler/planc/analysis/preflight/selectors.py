@@ -45,9 +45,7 @@ def select_nodes(
 def _nodes_in_role(
     findings: Findings, started: Mapping[str, Value], apply: m.Apply, nodes: Nodes
 ) -> Value:
-    """Return the nodes that may have a role. A run considers the whole clusters of the given
-    nodes.
-    """
+    """Return the nodes that may have a role, from the whole clusters of the given nodes."""
     clusters = dict.fromkeys(node.cluster for node in nodes.members)
     everyone = as_nodes(tuple(started.get(name, UNKNOWN) for name in clusters))
     if everyone is None or not everyone.members:
@@ -77,9 +75,7 @@ def require_status(findings: Findings, nodes: Nodes, span: Span) -> None:
 
 
 def require_nodes(findings: Findings, target: Value, span: Span) -> bool:
-    """Return whether a target may be valid. Report one that is definitely empty or not a
-    node.
-    """
+    """Report a target that is definitely empty or not a node, and return False for it."""
     if target is DATA or isinstance(target, (*SCALARS, Record)):
         help = "select nodes, for example n1, any 2 of store, or leader(store)"
         findings.failure("not-nodes", span, "this value is not a node", help)

@@ -93,9 +93,7 @@ def _cancel(timeline: StaticTimeline, one: TimedFault, other: TimedFault) -> str
 
 
 def _nodes(timeline: StaticTimeline, timed_fault: TimedFault) -> frozenset[tuple[str, str]] | None:
-    """Return the nodes that a fault definitely affects. The leader may change, so it is not
-    included.
-    """
+    """Return the nodes that a fault definitely affects, or None for a changing target."""
     part = timed_fault.injection
     targets = [part.links.a] if part.links and part.links.form == "of" else list(part.targets)
     return nodes_of(targets[0], timeline.known) if len(targets) == 1 else None

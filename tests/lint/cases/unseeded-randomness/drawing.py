@@ -1,4 +1,4 @@
-"""Draws anew each time."""
+"""User code with unseeded randomness."""
 
 from random import choice
 
