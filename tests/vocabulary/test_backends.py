@@ -1,4 +1,4 @@
-"""The table of backends is whole, and the documentation shows it."""
+"""Tests that the table of backends is complete and matches the documentation."""
 
 from __future__ import annotations
 
@@ -12,30 +12,30 @@ from planc.vocabulary.backends.effect_counters import EFFECT_COUNTERS
 from planc.vocabulary.backends.reference import FILE, OTHER_FEATURES, render
 
 REFERENCE = Path(__file__).parents[2] / "docs" / "reference" / FILE
-RUNGS = [
-    pytest.param(rung, id=f"{name}-{rung.name}")
+MODES = [
+    pytest.param(mode, id=f"{name}-{mode.name}")
     for name, backend in BACKENDS.items()
-    for rung in backend.modes
+    for mode in backend.modes
 ]
 
 
-@pytest.mark.parametrize("rung", RUNGS)
-def test_every_rung_has_an_entry_for_every_ability(rung: Mode) -> None:
-    assert set(rung.support) == set(CAPABILITIES)
-    assert all(way.means for way in rung.support.values())
+@pytest.mark.parametrize("mode", MODES)
+def test_every_mode_has_an_entry_for_every_capability(mode: Mode) -> None:
+    assert set(mode.support) == set(CAPABILITIES)
+    assert all(support.means for support in mode.support.values())
 
 
-def test_every_ability_that_a_fault_needs_is_in_the_table() -> None:
+def test_every_capability_that_a_fault_needs_is_in_the_table() -> None:
     needed = {word.capability for word in FAULTS.values()} - {"hooks"}
 
     assert needed | set(OTHER_FEATURES) == set(CAPABILITIES)
 
 
-def test_of_every_fault_it_is_said_how_a_system_is_seen_to_meet_it() -> None:
-    troubles = {word.capability for word in FAULTS.values()} - {"hooks"}
+def test_every_fault_has_an_effect_counter_or_a_reason() -> None:
+    capabilities = {word.capability for word in FAULTS.values()} - {"hooks"}
 
-    assert set(EFFECT_COUNTERS) == troubles
-    assert all(sign.counted or sign.caveat for sign in EFFECT_COUNTERS.values())
+    assert set(EFFECT_COUNTERS) == capabilities
+    assert all(counter.counted or counter.caveat for counter in EFFECT_COUNTERS.values())
 
 
 def test_the_documentation_shows_the_table() -> None:
