@@ -1,7 +1,7 @@
-"""A debugger at the terminal, wherever the output of the run itself goes.
+"""A debugger that uses the terminal even if the session's output is redirected.
 
-`planc run` keeps the terminal for its own display; it lends it to the run that asks for it, until
-that run has ended. Who runs pytest directly has it already.
+`planc run` uses the terminal for its progress display. On request it hands the terminal to the
+session until the session ends. A session that is started with pytest directly already has it.
 """
 
 from __future__ import annotations
@@ -18,28 +18,28 @@ from typing import Any, TextIO
 from planc_runtime.request import TERMINAL_VARIABLE
 
 _HANDOVER_TIMEOUT = 10.0
-"""Seconds until the terminal must have been lent."""
+"""Seconds to wait for the terminal."""
 _POLL_INTERVAL = 0.01
 _SKIPPED_MODULES = ("planc_runtime.*", "asyncio", "asyncio.*", "contextlib")
-"""Modules in which no step ends."""
+"""The modules that the debugger steps over."""
 
 
 class DebuggerState:
-    """Whom to ask for the terminal; the plug-in of pytest says it."""
+    """The debugger's state in this process. The pytest plug-in sets `request_terminal`."""
 
     request_terminal: Callable[[], None] | None = None
     inspected: bool = False
-    """Whether somebody has looked around at a failure of this run."""
+    """True once the debugger has stopped at a failure in this session."""
 
 
 def terminal() -> tuple[TextIO, TextIO] | None:
-    """Return the terminal, to read from and to write to, once it is ours; None without one."""
-    # Without the context of a simulated node, in which files and time are simulated as well.
+    """Acquire the terminal and return its reader and writer, or None if there is none."""
+    # Leave the context of a simulated node, in which files and time are simulated too.
     return contextvars.Context().run(_terminal)
 
 
 def _terminal() -> tuple[TextIO, TextIO] | None:
-    # Workers of pytest-xdist would all speak at once.
+    # The workers of pytest-xdist would all use the terminal at once.
     if "PYTEST_XDIST_WORKER" in os.environ:
         return None
     try:
@@ -54,13 +54,13 @@ def _terminal() -> tuple[TextIO, TextIO] | None:
 
 
 def _acquire_foreground(descriptor: int) -> bool:
-    """Say whether what is typed comes to us, after having asked for that."""
+    """Request the terminal if necessary, and return whether this process is in its foreground."""
     with suppress(OSError):
         if os.tcgetpgrp(descriptor) == os.getpgrp():
             return True
         if os.environ.get(TERMINAL_VARIABLE) and DebuggerState.request_terminal is not None:
             DebuggerState.request_terminal()
-            # Nobody tells a process that it has come to the foreground.
+            # No signal announces the move to the foreground, so this polls.
             for _ in range(int(_HANDOVER_TIMEOUT / _POLL_INTERVAL)):
                 if os.tcgetpgrp(descriptor) == os.getpgrp():
                     return True
@@ -69,7 +69,7 @@ def _acquire_foreground(descriptor: int) -> bool:
 
 
 class Debugger(pdb.Pdb):
-    """Python's own debugger; `q` ends the run as Ctrl-C does, not just the code in view."""
+    """Pdb, except that `q` ends the whole run as Ctrl-C does."""
 
     def __init__(self, reader: TextIO, writer: TextIO) -> None:
         super().__init__(stdin=reader, stdout=writer, skip=_SKIPPED_MODULES, nosigint=True)
@@ -88,15 +88,15 @@ class Debugger(pdb.Pdb):
     do_q = do_exit = do_quit
 
     def do_EOF(self, arg: str) -> bool | None:
-        """End the run as well: it is what Ctrl-D types."""
+        """End the run on Ctrl-D."""
         self.message("")
         return self.do_quit(arg)
 
 
 def stop(frame: FrameType, message: str) -> bool:
-    """Stop at the next line of a frame; returns False where there is no terminal.
+    """Stop at the next line of a frame. Return False if there is no terminal.
 
-    The caller has to return at once: whatever it calls afterwards is stepped through.
+    The caller must return immediately, because the debugger steps into whatever it calls next.
     """
     found = terminal()
     if found is None:
@@ -108,7 +108,7 @@ def stop(frame: FrameType, message: str) -> bool:
 
 
 def inspect_frame(frame: FrameType, message: str) -> bool:
-    """Look around in a frame as it is, and go on; returns False where there is no terminal."""
+    """Open the debugger on a frame and then continue. Return False if there is no terminal."""
     found = terminal()
     if found is None:
         return False

@@ -1,13 +1,13 @@
-"""What can end a scenario other than a verdict about the system under test."""
+"""The exceptions that end a scenario without a verdict on the system under test."""
 
 from __future__ import annotations
 
 
 class PlancError(Exception):
-    """A message for the user: plain words and a way out; never shown as a traceback.
+    """An error for the user, with a message and a fix. It is never shown as a traceback.
 
-    `spot` is the line that it comes from (`plan.spot`), where a block carried that line out: the
-    traceback then leads to the block alone.
+    `spot` is the source location of the statement that raised it inside a block, because the
+    traceback leads only to the block.
     """
 
     def __init__(self, message: str, *, help: str = "") -> None:
@@ -18,11 +18,11 @@ class PlancError(Exception):
 
 
 class CannotRun(PlancError):
-    """The scenario could not begin: a missing binary, a taken port, a node that dies at start."""
+    """The scenario could not start, for example because a port is in use or a node crashed."""
 
 
 class NotSupported(PlancError):
-    """A backend lacks an ability; the scenario is skipped and says which."""
+    """The backend lacks a capability, so the scenario is skipped."""
 
     def __init__(self, backend: str, ability: str, *, help: str = "") -> None:
         super().__init__(f"backend {backend!r} cannot {ability}", help=help)
@@ -31,7 +31,7 @@ class NotSupported(PlancError):
 
 
 class NotInstalled(NotSupported):
-    """A system under test is not on this machine: a skip, which says what would bring it."""
+    """A program under test is not installed, so the scenario is skipped."""
 
     def __init__(self, message: str, *, help: str) -> None:
         super().__init__("", "", help=help)
@@ -39,8 +39,10 @@ class NotInstalled(NotSupported):
 
 
 class Inconclusive(PlancError):
-    """Nothing was proven: a fault missed, a generator fell behind, a checker ran out of time."""
+    """The scenario proves nothing, for example because a fault had no effect or a check timed
+    out.
+    """
 
 
 class StepFailed(PlancError):
-    """A step of the scenario could not be done, so that what follows it makes no sense."""
+    """A step failed, so the rest of the scenario cannot run."""

@@ -1,7 +1,7 @@
-"""Write a file so that whoever reads it sees the old content or the new, and never half of one.
+"""Atomic writing and removal of the files of a run.
 
-What is read after a run, or while it lasts, goes through here: summaries, reports, gates. (The
-compiler has a `files` of its own, which keeps links and permissions: it writes files of users.)
+A reader sees either the old or the new content of a file, never a partial one. The compiler has its
+own writer for the user's files, which also preserves links and permissions.
 """
 
 from __future__ import annotations
@@ -17,9 +17,9 @@ from typing import IO
 
 @contextlib.contextmanager
 def replacing(path: Path) -> Iterator[IO[str]]:
-    """Open a text file that takes the place of `path` when, and only when, it is complete.
+    """Open a text file that replaces `path` when the block ends without an exception.
 
-    Folders above it are made. Raises OSError, and then nothing has changed.
+    Parent folders are created. Raises OSError, in which case `path` is unchanged.
     """
     path.parent.mkdir(parents=True, exist_ok=True)
     handle, scratch = tempfile.mkstemp(dir=path.parent, prefix=f".{path.name}.")

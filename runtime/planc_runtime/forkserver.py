@@ -1,13 +1,14 @@
-"""A process that has loaded all that a run needs, and forks for each run that it is asked for.
+"""The fork server: a process that imports the runtime once and forks for each session.
 
-`planc run --watch` and `planc mutate` start many runs, and to load pytest, the engine and the
-simulator takes longer than a small plan does. Nothing of the project is imported here.
+`planc run --watch`, `planc mutate` and `planc hunt` start many sessions, and importing pytest, the
+engine and the simulator takes longer than a small plan runs. The server imports nothing from the
+project.
 
     python -m planc_runtime.forkserver FD
 
-FD is a Unix socket. A request is JSON: `arguments` of pytest, `environment`, and `places`, the
-numbers that the descriptors sent with it must have. Before those come two more, for the run's
-output and for what is told of it: the number of its process, then its status, a line each.
+FD is a Unix socket that receives `ForkRequest` messages with descriptors attached. The first
+descriptor receives the session's output. The second receives two lines: the process id, and later
+the exit status. The others are renumbered as the request specifies.
 """
 
 from __future__ import annotations
@@ -29,6 +30,7 @@ from planc_runtime.backends.sim.code_cache import CODE_CACHE
 from planc_runtime.backends.sim.stdlib_patching import install
 from planc_runtime.report.html import compile_templates
 from planc_runtime.request import REQUEST_OPTION, ForkRequest, SessionRequest
+from planc_runtime.results.record import build_validators
 from planc_runtime.run_direct import run_direct
 
 PRELOADED = (
@@ -45,23 +47,24 @@ PRELOADED = (
     "planc_runtime.power",
     "planc_runtime.pytest_plugin",
     "planc_runtime.report",
+    "planc_runtime.results.merge",
 )
 _MAX_MESSAGE = 1 << 20
-"""Bytes of a request."""
+"""The maximum size of a request, in bytes."""
 _MAX_DESCRIPTORS = 16
-"""Descriptors of a request."""
+"""The maximum number of descriptors of a request."""
 _FIRST_SPARE = 64
-"""Descriptors wait from this number on while others get the numbers that they must have."""
+"""The first number for temporary copies of descriptors while they are renumbered."""
 
 
 class ForkServer:
     def __init__(self, requests: socket.socket) -> None:
         self._requests = requests
         self._status_pipes: dict[int, int] = {}
-        """Process -> where its end is told."""
+        """The pipe that receives the exit status of each child, by process id."""
 
     def serve(self) -> list[str] | None:
-        """Fork for each request; returns its arguments in the fork, and None here at the end."""
+        """Fork for each request. Return pytest's arguments in a child, and None on shutdown."""
         reading, writing = os.pipe()
         os.set_blocking(writing, False)
         signal.signal(signal.SIGCHLD, lambda *_: None)
@@ -70,7 +73,7 @@ class ForkServer:
             selector.register(self._requests, selectors.EVENT_READ)
             selector.register(reading, selectors.EVENT_READ)
             forked = self._fork(selector, reading)
-        # The selector is closed first: its descriptor may have a number that the run must have.
+        # The selector must be closed first, because the session may need its descriptor number.
         if forked is None:
             return None
         signal.set_wakeup_fd(-1)
@@ -80,7 +83,9 @@ class ForkServer:
     def _fork(
         self, selector: selectors.BaseSelector, ends: int
     ) -> tuple[ForkRequest, list[int]] | None:
-        """Return, in the process of a run, what was asked for and the descriptors sent with it."""
+        """Serve requests. Return the request and its descriptors in a child, or None on
+        shutdown.
+        """
         while True:
             for key, _ in selector.select():
                 if key.fd == ends:
@@ -95,7 +100,7 @@ class ForkServer:
                     return request, descriptors
 
     def _begin(self, descriptors: list[int]) -> bool:
-        """Fork; return whether this is the process of the run."""
+        """Fork, and return whether this is the child."""
         output, status_pipe, *others = descriptors
         preload_node_packages()
         process = os.fork()
@@ -105,7 +110,7 @@ class ForkServer:
             for each in (output, *others):
                 os.close(each)
             return False
-        # A group of its own, as that of a run that is started.
+        # The session gets its own process group, as it does in a new process.
         os.setpgid(0, 0)
         self._requests.close()
         for each in (status_pipe, *self._status_pipes.values()):
@@ -121,12 +126,12 @@ class ForkServer:
             try:
                 os.write(status_pipe, b"%d\n" % os.waitstatus_to_exitcode(status))
             except BrokenPipeError:
-                """Nobody waits for it any more."""
+                """The runner no longer waits for the status."""
             os.close(status_pipe)
 
 
 def _enter_session(request: ForkRequest, descriptors: list[int]) -> list[str]:
-    """Give this process what its run must have; return the arguments of pytest."""
+    """Set up the descriptors and environment of a session, and return pytest's arguments."""
     output, _, *others = descriptors
     _arrange([os.open(os.devnull, os.O_RDONLY), output, output, *others],
              [0, 1, 2, *request.descriptors])  # fmt: skip
@@ -148,7 +153,7 @@ def _receive(requests: socket.socket) -> tuple[bytes, list[int]]:
 
 
 def _arrange(descriptors: list[int], numbers: list[int]) -> None:
-    """Give descriptors their numbers, whatever stands there now."""
+    """Renumber the descriptors, replacing whatever has those numbers now."""
     waiting = [fcntl.fcntl(each, fcntl.F_DUPFD, _FIRST_SPARE) for each in descriptors]
     for each in set(descriptors) - set(numbers):
         os.close(each)
@@ -158,20 +163,20 @@ def _arrange(descriptors: list[int], numbers: list[int]) -> None:
 
 
 def prepare() -> None:
-    """Load all that runs need, and let them share what they compile."""
+    """Import everything that sessions need, and let them share compiled code."""
     for name in PRELOADED:
         importlib.import_module(name)
     compile_templates()
-    # What the simulator replaces is imported where it is replaced.
+    build_validators()
+    # Installing the simulator's patches once imports the modules that it patches.
     with install():
         CODE_CACHE.share()
 
 
 def preload_node_packages() -> None:
-    """Import the well-known packages that earlier runs have imported for their simulated nodes.
+    """Import the well-known packages that the simulated nodes of earlier sessions imported.
 
-    They are those that keep nothing a program could tell, so that a run finds them as a second
-    scenario does.
+    These packages hold no observable state, so a session finds them as a second scenario would.
     """
     for name in CODE_CACHE.wanted():
         if name not in sys.modules:
@@ -190,7 +195,7 @@ def _session_request(arguments: list[str]) -> SessionRequest:
 
 def main() -> None:
     requests = socket.socket(fileno=int(sys.argv[1]))
-    # As `python -m pytest` does, where the run's own process would be started.
+    # `python -m pytest` also puts the working directory first on the path.
     sys.path[0] = os.getcwd()
     prepare()
     gc.freeze()

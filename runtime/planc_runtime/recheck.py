@@ -1,7 +1,7 @@
-"""`python -m planc_runtime.recheck HISTORY`: judge a recorded history again.
+"""The command `python -m planc_runtime.recheck HISTORY`, which checks a recorded history.
 
-A verdict rests on the history alone, so that it can be had again later, elsewhere, with more
-budget or under another model. A plan's joined history is judged scenario by scenario.
+A verdict depends only on the history, so it can be computed again later, on another host, with a
+larger budget or with another model. The joined history of a plan is checked one scenario at a time.
 """
 
 from __future__ import annotations
@@ -40,11 +40,11 @@ from planc_vocabulary.format_versions import UnsupportedVersion
 from planc_vocabulary.text_sanitizer import sanitize
 
 STATES = 10_000_000
-"""More than a run allows itself: whoever asks again has time."""
+"""The default budget of states. It is larger than in a run, because time matters less here."""
 
 
 SHOWN = 12
-"""Lines of evidence."""
+"""The maximum number of lines of evidence."""
 EVERY = "all"
 DURABILITY = "no-acknowledged-write-lost"
 _KEYED = {"yes": True, "no": False, None: None}
@@ -60,7 +60,7 @@ OPTIONS: Mapping[str, Mapping[str, type]] = {
     "mutually-exclusive": {"ttl": float},
     "replicas-equal": {"unordered": bool},
 }
-"""What a property can be told with --option; of what kind it is."""
+"""The names and types of the values that `--option` can set, by property."""
 _EXAMPLES: Mapping[type, str] = {
     float: "5",
     bool: "true",
@@ -71,10 +71,10 @@ _EXAMPLES: Mapping[type, str] = {
 
 
 def main(arguments: list[str] | None = None) -> int:
-    """Return 0 when every history passes, 1 when one does not, 2 when none could be read.
+    """Return 0 if every history passes, 1 if one does not, and 2 if none could be read.
 
-    Of all properties at once many say nothing about a history: then it is enough that one passes
-    and none fails.
+    With `--property all`, many properties do not apply. It is then enough that one passes and none
+    fails.
     """
     options = _parser().parse_args(arguments)
     try:
@@ -92,11 +92,15 @@ def main(arguments: list[str] | None = None) -> int:
         defaults = _jepsen_defaults(histories[0][1]) if imported and not importing.verbatim else {}
         if options.workload:
             histories = _of_workload(histories, options.workload)
-        asked = [(name, history, wanted or [usual(history)]) for name, history in histories]
-        given = _given(options, [each for _, _, properties in asked for each in properties])
+        requested = [
+            (name, history, wanted or [default_property(history)]) for name, history in histories
+        ]
+        given = _checker_options(
+            options, [each for _, _, properties in requested for each in properties]
+        )
         results = [
-            _judge(name, history, each, {**defaults.get(each, {}), **given}, options, importing)
-            for name, history, properties in asked
+            _check(name, history, each, {**defaults.get(each, {}), **given}, options, importing)
+            for name, history, properties in requested
             for each in properties
         ]
     except PlancError as error:
@@ -114,21 +118,25 @@ def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog="planc recheck", description=__doc__)
     parser.add_argument("history", type=Path, nargs="?", default=Path("history.jsonl"))
     parser.add_argument("--property", action="append", help=f"{', '.join(HISTORY_CHECKS)}, {EVERY}")
-    parser.add_argument("--list", action="store_true", help="say what each property means")
+    parser.add_argument(
+        "--list", action="store_true", help="list the properties with their meanings"
+    )
     parser.add_argument("--model", help="register, set, counter, queue, ... or module:function")
     parser.add_argument("--option", action="append", default=[], metavar="NAME=VALUE",
-                        help="of the checker, as JSON: strict=true, ttl=5")  # fmt: skip
-    parser.add_argument("--workload", help="only what this workload did")
+                        help="a checker option with a JSON value: strict=true, ttl=5")  # fmt: skip
+    parser.add_argument("--workload", help="check only the operations of this workload")
     parser.add_argument(
         "--keyed",
         choices=("yes", "no"),
-        help="of a history of Jepsen's: values are pairs of a key and a value",
+        help="for a Jepsen history: whether values are pairs of a key and a value",
     )
     parser.add_argument("--ignore", action="append", default=[], metavar="F",
-                        help="of a history of Jepsen's: leave out these operations")  # fmt: skip
-    parser.add_argument("--states", type=int, default=STATES, help="how many to visit at most")
-    parser.add_argument("--seconds", type=float, help="how long to try at most")
-    parser.add_argument("--memory", type=float, metavar="MIB", help="how much to hold at most")
+                        help="for a Jepsen history: ignore the operations of this name")  # fmt: skip
+    parser.add_argument(
+        "--states", type=int, default=STATES, help="the maximum number of states to visit"
+    )
+    parser.add_argument("--seconds", type=float, help="the time limit in seconds")
+    parser.add_argument("--memory", type=float, metavar="MIB", help="the memory limit in MiB")
     parser.add_argument("--format", choices=("text", "json"), default="text")
     return parser
 
@@ -136,14 +144,14 @@ def _parser() -> argparse.ArgumentParser:
 def _require_understood(
     path: Path, history: History, wanted: Sequence[str], importing: Import
 ) -> None:
-    """Raise CannotRun for an imported workload that a checker would mistake for another one."""
+    """Raise CannotRun for an imported workload that a checker would misinterpret."""
     if importing.verbatim or list(wanted) == ["unique-ids"]:
-        return  # A model of the user's own, and unique-ids, take operations of any name.
+        return  # A custom model and unique-ids accept operations of any name.
     if (what := unsupported(history.operations)) is not None:
         raise CannotRun(
             f"{path}: planc does not understand {sanitize(what)}",
-            help="judge it by a model of your own with --model MODULE:FUNCTION, or leave out "
-            "operations that change nothing with --ignore NAME",
+            help="check it with a model of your own with --model MODULE:FUNCTION, or leave "
+            "out operations that change nothing with --ignore NAME",
         )
     for name, times in unknown_names(history).items():
         importing.notes.append(f"`{name}` was left out: it always failed ({times:,} in all)")
@@ -156,15 +164,15 @@ def _jepsen_defaults(history: History) -> dict[str, dict[str, Any]]:
     return {"bank-total": {"overdraft": False}, **{name: {"initial": 0} for name in from_zero}}
 
 
-def usual(history: History) -> str:
-    """Return what a history is judged by if nobody says it: by what its operations are."""
-    judged = normalize_history(history)
-    verbs = {operation.f for operation in judged}
+def default_property(history: History) -> str:
+    """Return the default property for a history, based on its operations."""
+    normalized = normalize_history(history)
+    verbs = {operation.f for operation in normalized}
     if verbs == {"txn"}:
         return "strict-serializable"
     if verbs == {GENERATE}:
         return "unique-ids"
-    balances = any(o.f == "read" and isinstance(o.value, dict) for o in judged if not o.args)
+    balances = any(o.f == "read" and isinstance(o.value, dict) for o in normalized if not o.args)
     return "bank-total" if "transfer" in verbs or balances else "linearizable"
 
 
@@ -187,24 +195,25 @@ def _listed() -> Iterator[str]:
         yield f"{name:{width}}  {meaning}"
 
 
-def _given(options: argparse.Namespace, wanted: Sequence[str]) -> dict[str, Any]:
-    """Return the options of the checkers; raises CannotRun for what cannot be one."""
+def _checker_options(options: argparse.Namespace, wanted: Sequence[str]) -> dict[str, Any]:
+    """Parse the checker options. Raises CannotRun for an invalid one."""
     known = {option: kind for name in wanted for option, kind in OPTIONS.get(name, {}).items()}
     given: dict[str, Any] = {}
     for text in options.option:
         name, equals, value = text.partition("=")
         if not equals or not name:
-            raise CannotRun(f"{text!r} is no option", help="write NAME=VALUE: strict=true")
+            raise CannotRun(f"{text!r} is not an option", help="write NAME=VALUE: strict=true")
         try:
             given[name] = json.loads(value)
         except ValueError:
             given[name] = value
         if name not in known:
             listed = f"they have {', '.join(known)}" if known else "they have none"
-            raise CannotRun(f"no property asked for has an option {name!r}", help=listed)
+            raise CannotRun(f"no selected property has an option {name!r}", help=listed)
         if not _fits(given[name], known[name]):
             raise CannotRun(
-                f"{value!r} is no {name}", help=f"write {name}={_EXAMPLES[known[name]]}"
+                f"{value!r} is not a valid value for {name}",
+                help=f"write {name}={_EXAMPLES[known[name]]}",
             )
     if options.model:
         given["model"] = _model(options.model)
@@ -218,7 +227,7 @@ def _fits(value: Any, kind: type) -> bool:
 
 
 def _model(name: str) -> Any:
-    """Return the name of a model of ours, or the function of the user's own."""
+    """Return the name of a built-in model, or import the user's function."""
     module, colon, function = name.partition(":")
     if not colon:
         if name not in MODELS:
@@ -228,11 +237,11 @@ def _model(name: str) -> Any:
     sys.path.insert(0, str(Path.cwd()))
     try:
         found = getattr(import_module(module), function, None)
-    except Exception as trouble:
+    except Exception as error:
         raise CannotRun(
-            f"the model {name!r} could not be imported: {trouble}",
-            help="it is looked for where this is run, and where Python looks",
-        ) from trouble
+            f"the model {name!r} could not be imported: {error}",
+            help="it must be importable from the working directory or from Python's path",
+        ) from error
     finally:
         sys.path.remove(str(Path.cwd()))
     if not callable(found):
@@ -243,11 +252,11 @@ def _model(name: str) -> Any:
 def read(
     path: Path, *, keyed: bool | None = None, importing: Import | None = None
 ) -> list[tuple[str, History]]:
-    """Read a history; one that was joined from several scenarios comes back in its parts."""
+    """Read a history. A joined history is split into its scenarios."""
     try:
         return list(read_histories(path, keyed=keyed, importing=importing).items())
     except Undecided as error:
-        raise CannotRun(f"{path}: {error}", help="say --keyed yes, or --keyed no") from error
+        raise CannotRun(f"{path}: {error}", help="pass --keyed yes or --keyed no") from error
     except OSError as error:
         raise CannotRun(f"{path}: {error.strerror}", help="name a history.jsonl") from error
     except UnsupportedVersion as error:
@@ -257,12 +266,12 @@ def read(
     except ValueError as error:
         raise CannotRun(
             f"{path} is not a history: {error}",
-            help="name a history.jsonl, as a run leaves it, or a history of Jepsen's",
+            help="name a history.jsonl that a run wrote, or a Jepsen history",
         ) from error
 
 
 def _of_workload(histories: list[tuple[str, History]], name: str) -> list[tuple[str, History]]:
-    """Return what a workload did in each; raises CannotRun where there is none of that name."""
+    """Filter each history by workload. Raises CannotRun if no workload has this name."""
     names = {operation.workload for _, history in histories for operation in history} - {""}
     if name not in names:
         known = ", ".join(sorted(names)) or "none"
@@ -270,7 +279,7 @@ def _of_workload(histories: list[tuple[str, History]], name: str) -> list[tuple[
     return [(scenario, history.of_workload(name)) for scenario, history in histories]
 
 
-def _judge(
+def _check(
     name: str,
     history: History,
     wanted: str,
@@ -279,16 +288,18 @@ def _judge(
     importing: Import,
 ) -> Result:
     budget = Budget(options.states, options.seconds, options.memory)
-    faults = _faults_beside(options.history, history) if wanted == DURABILITY else []
+    faults = _faults_during(options.history, history) if wanted == DURABILITY else []
     given = {**given, "faults": faults} if faults else given
     verdict = HISTORY_CHECKS[wanted](history, options=given, budget=budget)
     verdict = durable_across(verdict, [history], faults)
     rng = Random(f"power/{wanted}")
-    told = with_power(wanted, verdict, history, options=given, rng=rng, budget=budget)
-    # Whoever asks about a recorded history gets the answer; what it is worth stands beside it.
-    verdict = replace(told, result=verdict.result)
-    asked = options.property or ()
-    alone = EVERY not in asked and (len(asked) == 1 or (not asked and wanted == "linearizable"))
+    measured = with_power(wanted, verdict, history, options=given, rng=rng, budget=budget)
+    # The power is reported beside the result, but does not change it as it does in a run.
+    verdict = replace(measured, result=verdict.result)
+    requested = options.property or ()
+    alone = EVERY not in requested and (
+        len(requested) == 1 or (not requested and wanted == "linearizable")
+    )
     if options.format == "json":
         notes = {"notes": importing.notes} if importing.notes else {}
         print(json.dumps(_record(name, wanted, verdict) | notes, default=str))
@@ -297,8 +308,8 @@ def _judge(
     return verdict.result
 
 
-def _faults_beside(path: Path, history: History) -> list[Fault]:
-    """Return the faults that met a scenario's history, if its summary is in the same folder."""
+def _faults_during(path: Path, history: History) -> list[Fault]:
+    """Return the faults during a history, if the scenario's summary is in the same folder."""
     try:
         summary = ScenarioSummary.read(path.parent)
     except (OSError, ValueError):
@@ -330,7 +341,7 @@ def _run() -> int:
     try:
         return main()
     except BrokenPipeError:
-        # Whoever read along has seen enough; Python must not complain of it at its end either.
+        # The reader has closed the pipe. Python would report that again when it flushes at exit.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         return 1
 

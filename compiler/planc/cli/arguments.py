@@ -1,4 +1,4 @@
-"""argparse with manners: errors in our own form, with the nearest known word."""
+"""The argument parser of all commands, with shared options and argument types."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from planc_vocabulary.limits import STRETCH, Limit
 
 OUTPUT_FORMATS = ("full", "concise", "json", "github", "gitlab", "sarif")
 DOCUMENT_FORMATS = ("json", "gitlab", "sarif")
-"""Formats that are a whole document, also where there is nothing to tell."""
+"""The formats that print a complete document even if there are no findings."""
 HUMAN_FORMATS = ("full", "concise")
-"""Formats beside which a verb may say in its own words what it did."""
+"""The formats to which a command may add its own status lines."""
 
 
 class Parser(argparse.ArgumentParser):
-    """Options of one verb. Abbreviations are refused: scripts must not break by a new option."""
+    """The parser of one command. It rejects abbreviations, so a new option cannot break scripts."""
 
     def __init__(
         self,
@@ -71,7 +71,7 @@ class Parser(argparse.ArgumentParser):
         )
 
     def read(self, arguments: Sequence[str]) -> argparse.Namespace:
-        """Parse all arguments; raises UsageError with the nearest known option."""
+        """Parse all arguments. Raises UsageError, which suggests the most similar known option."""
         options, rest = self.parse_known_args(arguments)
         if rest:
             word = rest[0].partition("=")[0]
@@ -88,7 +88,7 @@ class Parser(argparse.ArgumentParser):
     def error(self, message: str) -> NoReturn:
         raise UsageError(f"{self.prog}: {message}", f"see `{self.prog} --help`")
 
-    def paths(self, what: str = "plan files or folders; the default is plans/") -> None:
+    def paths(self, what: str = "plan files or folders (default: plans/)") -> None:
         self.add_argument("paths", nargs="*", metavar="PATHS", help=what)
 
     def output_format(self) -> None:
@@ -97,7 +97,7 @@ class Parser(argparse.ArgumentParser):
             type=one_of("output format", OUTPUT_FORMATS),
             default="full",
             metavar="|".join(OUTPUT_FORMATS),
-            help="how findings are shown (default: full)",
+            help="the format of diagnostics (default: full)",
         )
 
     def switch(self, name: str, help: str, default: bool | None = False) -> None:
@@ -105,11 +105,9 @@ class Parser(argparse.ArgumentParser):
         self.option(name, action=action, default=default, help=help)
 
     def dask(self) -> None:
-        self.option(
-            "--dask", metavar="ADDRESS", help="run on the workers of this scheduler of Dask"
-        )
+        self.option("--dask", metavar="ADDRESS", help="run on the workers of this Dask scheduler")
 
-    def backend(self, help: str = "the backend (default: planc.yaml's, else sim)") -> None:
+    def backend(self, help: str = "the backend (default: from planc.yaml, else sim)") -> None:
         from planc.vocabulary.backends import BACKENDS
 
         metavar = "|".join((*BACKENDS, "..."))
@@ -117,7 +115,7 @@ class Parser(argparse.ArgumentParser):
 
 
 def backend_name(word: str) -> str:
-    """Be an argparse type: a backend of ours, or one that an installed package brings."""
+    """Parse the name of a built-in backend, or of one that an installed package provides."""
     from planc.vocabulary.backends import BACKENDS
 
     if word in BACKENDS:
@@ -128,7 +126,7 @@ def backend_name(word: str) -> str:
 
 
 class one_of:
-    """An argparse type: one of a few words, with the nearest one named when it is none of them."""
+    """An argparse type that accepts one of a few words, and suggests the most similar one."""
 
     def __init__(self, what: str, known: Any) -> None:
         self.what = what
@@ -144,24 +142,26 @@ class one_of:
 
 
 def factor(text: str) -> float:
-    """Be an argparse type: how many times as long, at least as long."""
+    """Parse the factor of `--stretch`."""
     try:
         value = float(text)
     except ValueError:
         value = 0.0
     if STRETCH.violation(value):
-        raise UsageError(f"`{text}` is no factor", f"write a number from 1 to {STRETCH.most}")
+        raise UsageError(
+            f"`{text}` is not a valid factor", f"write a number from 1 to {STRETCH.most}"
+        )
     return value
 
 
 def require_within(limit: Limit, value: float, written: str) -> None:
-    """Raise UsageError for the value of an option that breaks a limit."""
+    """Raise UsageError if the value of an option exceeds its limit."""
     if message := limit.violation(value):
         raise UsageError(f"`{written[:30]}` is too large: {message}", limit.fix)
 
 
 def whole_number(at_least: int, limit: Limit | None = None, unit: int = 1) -> Any:
-    """Return an argparse type: an integer with a lower bound. `unit` converts it for the limit."""
+    """Return an argparse type for a bounded integer. `unit` converts it to the limit's unit."""
 
     def read(text: str) -> int:
         try:
@@ -178,7 +178,7 @@ def whole_number(at_least: int, limit: Limit | None = None, unit: int = 1) -> An
 
 
 def expression(text: str) -> str:
-    """Read what `-k` and `-m` take, as far as words without an operator between them go."""
+    """Parse an expression of `-k` or `-m`, rejecting two words with no operator between them."""
     words = re.findall(r"[()]|[^\s()]+", text)
     for before, word in pairwise(words):
         if not {before, word} & {"and", "or", "not", "(", ")"}:

@@ -1,6 +1,6 @@
-"""Where text goes, and whether it may be coloured. Text for people never breaks on encodings.
+"""Output streams: colour detection, widths and error messages.
 
-On the path of every command: it imports next to nothing.
+Every command imports this module, so it imports almost nothing itself.
 """
 
 from __future__ import annotations
@@ -18,14 +18,14 @@ if TYPE_CHECKING:
 
 RED, BOLD, CYAN, RESET = "\x1b[1;31m", "\x1b[1m", "\x1b[1;36m", "\x1b[0m"
 TABLE_WIDTH = 160
-"""Of a wide table that goes to a file or a pipe, where no terminal sets a width."""
+"""The width of tables that go to a file or a pipe."""
 TEXT_WIDTH = 100
-"""Of text that goes there, unless COLUMNS says another."""
+"""The width of text that goes to a file or a pipe, unless COLUMNS is set."""
 MIN_WIDTH = 40
 
 
 def colored(stream: TextIO) -> bool:
-    """Say whether a stream shows colours; https://no-color.org, and FORCE_COLOR for CI."""
+    """Return whether to use colours. This honours NO_COLOR (no-color.org) and FORCE_COLOR."""
     if os.environ.get("NO_COLOR"):
         return False
     if os.environ.get("FORCE_COLOR"):
@@ -34,7 +34,7 @@ def colored(stream: TextIO) -> bool:
 
 
 def prepare() -> None:
-    """Make the standard streams print any text, whatever the locale's encoding is."""
+    """Make the standard streams accept any character, whatever the locale's encoding is."""
     for stream in (sys.stdout, sys.stderr):
         reconfigure = getattr(stream, "reconfigure", None)
         if reconfigure is not None:
@@ -56,13 +56,13 @@ def print_error(error: UsageError) -> None:
 
 
 def text_width() -> int:
-    """Return how wide lines may be that no terminal breaks."""
-    asked = os.environ.get("COLUMNS", "")
-    return max(MIN_WIDTH, int(asked)) if asked.isdecimal() else TEXT_WIDTH
+    """Return the width for text that is not wrapped by a terminal."""
+    columns = os.environ.get("COLUMNS", "")
+    return max(MIN_WIDTH, int(columns)) if columns.isdecimal() else TEXT_WIDTH
 
 
 def rich_console(stream: TextIO | None = None, width: int = TABLE_WIDTH) -> Console:
-    """Return a console for text, tables and live displays; a terminal has its own width."""
+    """Return a console for text, tables and live displays. A terminal keeps its own width."""
     from rich.console import Console
 
     stream = stream or sys.stdout

@@ -1,4 +1,4 @@
-"""The last resort: a defect of planc itself. The user gets a file to send, not a traceback."""
+"""The handler for internal errors, which writes the traceback to a file for a bug report."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ FOLDER = ".planc"
 
 
 def report(error: BaseException, arguments: list[str]) -> None:
-    """Write the traceback to a file and say what to do with it."""
+    """Write the traceback to a file and print where it is."""
     import platform
     import traceback
 
@@ -27,8 +27,8 @@ def report(error: BaseException, arguments: list[str]) -> None:
     path = _write("\n".join(lines))
     print_error(
         UsageError(
-            f"planc met a defect of its own ({type(error).__name__}); your plans are not to blame",
-            f"the details are in {path}: please report them with the plan that led to it",
+            f"internal error in planc ({type(error).__name__}); this is not an error in your plans",
+            f"the details are in {path}; please report them together with the plan",
         )
     )
 

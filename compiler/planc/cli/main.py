@@ -1,6 +1,6 @@
-"""`planc VERB ...`: find the verb, run it, and let nothing but plain words reach the user.
+"""The entry point of `planc`: dispatches to a command and turns exceptions into messages.
 
-This module is imported by every call of planc, so it imports next to nothing itself.
+Every invocation imports this module, so it imports almost nothing itself.
 """
 
 from __future__ import annotations
@@ -9,29 +9,54 @@ import sys
 
 from planc.exit_status import CANNOT_RUN, CLEAN
 
-VERBS = {
-    "init": "write a small working project to start from",
-    "check": "find mistakes in plans",
-    "lint": "say what a reviewer would ask about plans without mistakes",
-    "fmt": "format plans",
-    "compile": "turn plans into pytest modules",
-    "run": "compile plans, run them, report",
-    "mutate": "run scenarios against the bugs they claim to catch",
-    "hunt": "look for schedules of faults that break what plans promise",
-    "list": "show plans and their scenarios",
-    "gaps": "show what no scenario tests",
-    "diff": "say what a change of plans means",
-    "show": "draw clusters, timelines and state machines",
-    "explain": "explain a plan, or a diagnostic by its code",
-    "eject": "turn a scenario into a test of your own",
-    "recheck": "judge a recorded history again",
-    "lsp": "serve editors: the language server",
-    "doctor": "say what this machine lets local clusters do",
+_GROUPS = {
+    "write plans": {
+        "init": "create a small working project",
+        "check": "report errors in plans",
+        "lint": "warn about weak or suspicious plans",
+        "fmt": "format plans",
+        "compile": "compile plans to pytest modules",
+    },
+    "run plans": {
+        "run": "compile plans, run their scenarios and write reports",
+        "mutate": "check that scenarios fail when the system is broken",
+        "hunt": "search for fault schedules that violate invariants",
+        "recheck": "check a recorded history again",
+    },
+    "review plans": {
+        "list": "list plans and their scenarios",
+        "gaps": "show code and catalogue rows that no scenario tests",
+        "diff": "classify changes to plans as weaker or stronger",
+        "show": "draw clusters, timelines and state machines",
+        "explain": "explain a plan, a diagnostic or a lint rule",
+    },
+    "other": {
+        "eject": "convert a scenario to a standalone pytest module",
+        "lsp": "run the language server",
+        "doctor": "show which backends are available on this host",
+    },
 }
+VERBS = {verb: text for verbs in _GROUPS.values() for verb, text in verbs.items()}
+_EPILOG = """
+
+options:
+  -h, --help     show this help; `planc VERB --help` shows the options of a verb
+  -V, --version  show the version
+
+example:
+  planc init demo && cd demo && planc run
+
+exit status:
+  0  success
+  1  findings: errors in plans, failed scenarios or failed gates
+  2  the command could not run
+  3  nothing failed, but a result was inconclusive (run, hunt, mutate --controls)
+  4  every scenario was skipped (run, mutate --controls)
+"""
 
 
 def main(arguments: list[str] | None = None) -> int:
-    """Run one command line; return its exit status and never raise."""
+    """Run one command line and return its exit status. This function never raises."""
     arguments = sys.argv[1:] if arguments is None else arguments
     from planc.errors import UsageError
 
@@ -68,7 +93,7 @@ def _dispatch(arguments: list[str]) -> int:
         return CLEAN
     if verb not in VERBS:
         raise _unknown(verb)
-    # What importlib.import_module does, without the import of importlib.
+    # This avoids importing importlib, which would slow down `planc check`.
     name = f"planc.cli.verbs.{verb}"
     __import__(name)
     status = sys.modules[name].main(arguments[1:])
@@ -78,21 +103,14 @@ def _dispatch(arguments: list[str]) -> int:
 
 def usage() -> str:
     width = max(map(len, VERBS))
-    lines = [f"  {verb:<{width}}  {sentence}" for verb, sentence in VERBS.items()]
-    return "\n".join(
-        [
-            "usage: planc VERB [options]",
-            "",
-            "Compile declarative distributed-system test plans, run them, report.",
-            "",
-            *lines,
-            "",
-            "`planc VERB --help` shows a verb's options. planc --version, --help.",
-            "Exit status: 0 clean, 1 findings, 2 could not run; of `run` and `hunt` also 3,",
-            "something proved nothing, and of `run` 4, everything was skipped.",
-            "",
-        ]
-    )
+    lines = [
+        "usage: planc VERB [options]",
+        "",
+        "Compile declarative distributed-system test plans, run them and report the verdicts.",
+    ]
+    for title, verbs in _GROUPS.items():
+        lines += ["", f"{title}:", *(f"  {verb:<{width}}  {text}" for verb, text in verbs.items())]
+    return "\n".join(lines) + _EPILOG
 
 
 def _unknown(verb: str) -> Exception:
@@ -107,10 +125,10 @@ def _unknown(verb: str) -> Exception:
 
 
 def _pipe_closed() -> int:
-    """Whoever read our output has seen enough (`planc list | head`)."""
+    """Exit quietly after the reader has closed the pipe, as in `planc list | head`."""
     import os
 
-    # Python flushes at exit and would complain about the pipe once more.
+    # Python flushes at exit and would report the broken pipe again.
     os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
     return CLEAN
 

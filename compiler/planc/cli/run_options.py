@@ -1,14 +1,14 @@
-"""The options of `planc run`: which there are, which exclude each other, which are pytest's."""
+"""The options of `planc run`: their definitions, their conflicts and those passed to pytest."""
 
 from __future__ import annotations
 
 import importlib.util
 from collections.abc import Iterator, Sequence
-from pathlib import Path
 from typing import TYPE_CHECKING
 
 from planc.cli.arguments import Parser, expression, factor, one_of, whole_number
 from planc.errors import UsageError, suggestion
+from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE, SKIPPED
 from planc_vocabulary import limits
 from planc_vocabulary.controls.catalog import CONTROLS
 from planc_vocabulary.controls.settings import parse_control
@@ -19,12 +19,12 @@ from planc_vocabulary.simulator_versions import CURRENT, FIRST
 if TYPE_CHECKING:
     import argparse
 
-_ONLY_HERE = ("watch", "pdb", "check_determinism", "phases", "coverage", "new_baseline")
+_LOCAL_ONLY = ("watch", "pdb", "check_determinism", "phases", "coverage", "new_baseline")
 _IGNORED = {"watch": ("shrink", "phases", "fail_on_unavailable"), "check_determinism": ("shrink",)}
 
 
 def split(arguments: Sequence[str]) -> tuple[list[str], list[str]]:
-    """Return planc's arguments and, from behind `--`, pytest's."""
+    """Split the arguments at `--` into those of planc and those of pytest."""
     own = list(arguments)
     if "--" not in own:
         return own, []
@@ -33,7 +33,7 @@ def split(arguments: Sequence[str]) -> tuple[list[str], list[str]]:
 
 
 def _processes(text: str) -> str:
-    """Be an argparse type: a number of processes, or a word of pytest-xdist such as `auto`."""
+    """Parse a number of processes, or a keyword of pytest-xdist such as `auto`."""
     if text.isdecimal():
         whole_number(0, limits.PROCESSES)(text)
     return text
@@ -66,121 +66,159 @@ def _control(text: str) -> str:
 
 
 def run_parser() -> Parser:
-    parser = Parser("run", "Compile plans, run their scenarios, report.")
-    parser.paths("plan files, folders or single tests (PLAN::TEST); the default is plans/")
-    parser.backend()
-    parser.add_argument("--profile", metavar="NAME", help="a profile of planc.yaml")
-    parser.add_argument("--seed", type=whole_number(0), help="replay the run of this seed")
-    parser.add_argument(
-        "--simulator",
-        type=_simulator,
-        metavar="N",
-        help="on sim, the version of the simulator that the seed was found with",
+    parser = Parser(
+        "run",
+        "Compile plans, run their scenarios and write reports. Arguments after `--` go to pytest.",
+        examples=[
+            "planc run",
+            "planc run plans/store.plan --on local -k failover",
+            "planc run --profile nightly --repeat 20 -n 4",
+        ],
+        statuses={
+            CLEAN: "no scenario or gate failed or was inconclusive",
+            FINDINGS: "a plan has errors, or a scenario or a gate failed",
+            INCONCLUSIVE: "nothing failed, but a scenario or a gate was inconclusive",
+            SKIPPED: "every scenario was skipped",
+        },
     )
-    parser.add_argument(
-        "-k", type=expression, metavar="EXPR", help="only scenarios whose title or test matches"
-    )
-    parser.add_argument(
-        "-m", type=expression, metavar="EXPR", help="only scenarios with these tags"
-    )
-    parser.add_argument(
-        "--phases",
-        type=lambda text: [expression(each.strip()) for each in text.split(",")],
-        metavar="EXPR,...",
-        help="expressions over tags, one after the other; a failure ends the run after its phase",
-    )
-    parser.add_argument(
+    parser.paths("plan files, folders or single tests as PLAN::TEST (default: plans/)")
+    parser.option("--profile", metavar="NAME", help="take defaults from this profile of planc.yaml")
+    _add_selection(parser)
+    _add_execution(parser)
+    _add_debugging(parser)
+    _add_results(parser)
+    return parser
+
+
+def _add_selection(parser: Parser) -> None:
+    parser.section("selection (default: all scenarios)")
+    option = parser.option
+    option("-k", type=expression, metavar="EXPR", help="scenarios whose title or test name matches")
+    option("-m", type=expression, metavar="EXPR", help="scenarios whose tags match")
+    option(
         "--severity",
         type=one_of("severity", SEVERITIES),
         metavar="LEVEL",
-        help=f"only scenarios at least as severe: {', '.join(SEVERITIES)}",
+        help=f"scenarios of at least this severity: {', '.join(SEVERITIES)}",
     )
-    parser.add_argument(
-        "--changed-since", metavar="REF", help="only what a change since that commit can affect"
+    option(
+        "--changed-since",
+        metavar="REF",
+        help="scenarios that the changes since this commit can affect",
     )
-    parser.add_argument("-x", action="store_true", help="stop at the first failure")
-    parser.add_argument(
-        "-n", type=_processes, metavar="N", help="run in N processes (needs pytest-xdist)"
+    option("--watch", action="store_true", help="keep running the scenarios that each edit affects")
+
+
+def _add_execution(parser: Parser) -> None:
+    parser.section("execution")
+    option = parser.option
+    parser.backend()
+    option(
+        "--seed",
+        type=whole_number(0),
+        help="the seed of every scenario (default: the scenario's or the plan's, else 0)",
     )
-    parser.dask()
-    parser.add_argument(
+    option(
+        "--simulator",
+        type=_simulator,
+        metavar="N",
+        help="on sim, the simulator version that the seed was found with",
+    )
+    option(
         "--repeat",
         type=whole_number(1, limits.RUNS),
         metavar="N",
-        help="N times; shows flake rates",
+        help="run each scenario with N consecutive seeds and show flake rates (default: 1)",
     )
-    parser.add_argument(
+    option(
         "--stretch",
         type=factor,
         metavar="F",
-        help="`run` and `over` blocks last F times as long; `at` times and fault durations stay",
+        help="make `run` and `over` blocks last F times as long; `at` times and the durations of "
+        "faults do not change (default: 1)",
     )
-    parser.add_argument(
-        "--pdb", action="store_true", help="stop in a debugger where an expectation fails"
+    option(
+        "--phases",
+        type=lambda text: [expression(each.strip()) for each in text.split(",")],
+        metavar="EXPR,...",
+        help="run these tag expressions in order, and stop after a phase that fails",
     )
-    parser.add_argument("--reports", type=Path, metavar="DIR")
-    parser.add_argument(
-        "--plant", action=AddPlant, metavar="BUG", help="switch a planted bug on; repeatable"
+    option("-x", action="store_true", help="stop at the first failure")
+    option("-n", type=_processes, metavar="N", help="run in N processes, or `auto` (default: 1)")
+    parser.dask()
+
+
+def _add_debugging(parser: Parser) -> None:
+    parser.section("debugging")
+    option = parser.option
+    option("--pdb", action="store_true", help="open a debugger where an expectation fails")
+    option("--plant", action=AddPlant, metavar="BUG", help="enable a planted bug; repeatable")
+    option("--control", type=_control, metavar="NAME", help="apply a built-in defect from outside")
+    option(
+        "--check-determinism",
+        action="store_true",
+        help="on sim, run twice and report the first difference",
     )
-    parser.add_argument(
+    option(
+        "--shrink",
+        action="store_true",
+        help="on sim, shrink each scenario that violates a safety property and save it as a plan",
+    )
+
+
+def _add_results(parser: Parser) -> None:
+    parser.section("results")
+    parser.reports()
+    parser.switch(
+        "--coverage",
+        "measure the nodes' code coverage (default: only if the gate `code-coverage` is set)",
+        default=None,
+    )
+    parser.option(
+        "--new-baseline",
+        action="store_true",
+        help="discard the stored baselines and trends, and compare later runs with this one",
+    )
+    parser.option(
         "--fail-on-unavailable",
         action="store_true",
         help="fail if a scenario is skipped because a program or a capability is missing",
     )
-    parser.add_argument(
-        "--control", type=_control, metavar="NAME", help="apply a built-in defect from outside"
-    )
-    parser.add_argument(
-        "--new-baseline",
-        action="store_true",
-        help="forget the runs kept as a baseline, and for trends",
-    )
-    parser.add_argument(
-        "--check-determinism",
-        action="store_true",
-        help="run twice on sim, and name the first difference",
-    )
-    parser.add_argument(
-        "--shrink",
-        action="store_true",
-        help="on sim, write the least of each scenario that breaks a guarantee as a plan",
-    )
-    parser.add_argument("--watch", action="store_true", help="after each edit, run what it touches")
-    parser.switch("--coverage", "measure the nodes' Python code", default=None)
     parser.output_format()
-    return parser
 
 
 def reject_conflicts(options: argparse.Namespace) -> None:
-    """Raise UsageError for options that can't be had together."""
+    """Raise UsageError for options that cannot be combined."""
     if options.check_determinism and options.on != "sim":
         raise UsageError(
-            f"on {options.on} no run is the same twice", "`--check-determinism` is for --on sim"
+            f"runs on {options.on} are not reproducible", "`--check-determinism` is for --on sim"
         )
     if options.shrink and options.on != "sim":
-        raise UsageError(f"on {options.on} no run is the same twice", "`--shrink` is for --on sim")
+        raise UsageError(f"runs on {options.on} are not reproducible", "`--shrink` is for --on sim")
     if options.simulator and options.on != "sim":
         raise UsageError(f"{options.on} has no simulator", "`--simulator` is for --on sim")
     for name in ("plant", "shrink", "new_baseline", "coverage") if options.control else ():
         if getattr(options, name):
             flag = f"--{name.replace('_', '-')}"
             raise UsageError(f"`{flag}` cannot be combined with `--control`", "leave out one")
-    for name in _ONLY_HERE if options.dask else ():
+    for name in _LOCAL_ONLY if options.dask else ():
         if getattr(options, name):
             flag = f"--{name.replace('_', '-')}"
             raise UsageError(
-                f"`{flag}` needs the whole run on this machine", f"leave out `--dask` or `{flag}`"
+                f"`{flag}` needs the whole run on this host", f"leave out `--dask` or `{flag}`"
             )
     if options.n:
         _require_xdist()
         if options.pdb:
-            raise UsageError("several processes can't share a debugger", "leave out `-n`")
+            raise UsageError("several processes cannot share a debugger", "leave out `-n`")
     if options.watch and options.check_determinism:
-        raise UsageError("a watch runs everything once", "leave out `--check-determinism`")
+        raise UsageError(
+            "`--watch` runs each scenario only once", "leave out `--check-determinism`"
+        )
 
 
 def ignored_options(options: argparse.Namespace) -> Iterator[str]:
-    """Yield a warning for each option that another one overrides."""
+    """Yield a warning for each option that another option overrides."""
     for mode, names in _IGNORED.items():
         for name in names if getattr(options, mode) else ():
             if getattr(options, name):
@@ -196,6 +234,6 @@ def pytest_options(options: argparse.Namespace) -> list[str]:
 
 
 def real_time_concurrency(options: argparse.Namespace) -> int:
-    """Return how many scenarios are asked to share this machine in real time."""
+    """Return the number of scenarios that will share this host in real time."""
     shared = options.on != "sim" and not options.dask and str(options.n).isdecimal()
     return int(options.n) if shared else 1

@@ -1,4 +1,4 @@
-"""A profile of planc.yaml, laid under the options of `planc run`: what is typed goes first."""
+"""Profiles of planc.yaml as defaults for the options of `planc run`."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 
 def choose(config: Config, name: str | None) -> Profile | None:
-    """Return the profile of this name; raises UsageError where there is none."""
+    """Return the profile of this name. Raises UsageError if there is none."""
     if name is None:
         return None
     profiles = config.profiles
@@ -25,12 +25,12 @@ def choose(config: Config, name: str | None) -> Profile | None:
 
 
 def gates_of(config: Config, profile: Profile | None) -> Gates:
-    """Return what the run is held to: the profile's gates over those of the project."""
+    """Return the project's gates, overridden by those of the profile."""
     return config.gates if profile is None else profile.gates.over(config.gates)
 
 
 def complete(options: argparse.Namespace, config: Config, profile: Profile | None) -> None:
-    """Fill in what was not typed: by the profile, else by what holds without one."""
+    """Fill in the options that were not given, from the profile or else from the defaults."""
     from planc.cli.arguments import backend_name
 
     wanted = gates_of(config, profile)
@@ -49,7 +49,7 @@ def complete(options: argparse.Namespace, config: Config, profile: Profile | Non
     otherwise = {
         "on": config.backend,
         "repeat": 1,
-        # A gate on coverage is no gate where nothing is measured.
+        # The gate `code-coverage` needs a measurement.
         "coverage": wanted.code_coverage is not None,
         "stretch": 1.0,
     }

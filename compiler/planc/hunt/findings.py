@@ -10,10 +10,10 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from planc.atomic_write import write_atomically
-from planc.cli.verbs.lint import selection_of
 from planc.errors import UsageError
 from planc.hunt.plan_printer import FOUND, Case, write
 from planc.pipeline.lint_driver import lint_files
+from planc.project.lint_selection import selection_of
 from planc.project.project import Project
 from planc.runner.violations import Violation
 

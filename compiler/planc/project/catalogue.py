@@ -1,4 +1,4 @@
-"""The rows of a project's catalogue, and which scenarios cover each of them."""
+"""The rows of a project's catalogue, with the scenarios that cover each row."""
 
 from __future__ import annotations
 
@@ -14,8 +14,6 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class CoveringScenario:
-    """A scenario that covers a row."""
-
     plan: str
     line: int
     scenario: str
@@ -27,14 +25,14 @@ class CoveringScenario:
 class CatalogueRow:
     id: str
     says: str
-    """What the catalogue says of it; empty where it says nothing."""
+    """The row's description in the catalogue, if it has one."""
     covered_by: tuple[CoveringScenario, ...]
 
 
 def rows_with_scenarios(
     plans: Iterable[CompiledPlan], rows: Mapping[str, str] | None
 ) -> list[CatalogueRow]:
-    """Return the rows of the catalogue, or without one those that scenarios name."""
+    """Return the rows of the catalogue, or without one the rows that scenarios name."""
     found: dict[str, list[CoveringScenario]] = {row: [] for row in rows or ()}
     for plan in plans:
         for each in plan.scenarios:
@@ -44,12 +42,12 @@ def rows_with_scenarios(
                         plan.source, each.line, each.title, each.catches, each.system
                     )
                     found.setdefault(row, []).append(covering)
-    said = rows or {}
-    return [CatalogueRow(row, said.get(row, ""), tuple(by)) for row, by in found.items()]
+    descriptions = rows or {}
+    return [CatalogueRow(row, descriptions.get(row, ""), tuple(by)) for row, by in found.items()]
 
 
 def markdown(rows: Iterable[CatalogueRow]) -> Iterator[str]:
-    """Yield a table for people: a line for each row and system, with plans and what they catch."""
+    """Yield a Markdown table with one line for each row and system."""
     yield "| row | what | plans | system | planted bugs that they catch |"
     yield "| --- | --- | --- | --- | --- |"
     for row in rows:
@@ -64,17 +62,14 @@ def markdown(rows: Iterable[CatalogueRow]) -> Iterator[str]:
 
 
 def read_catalogue(project: Project) -> dict[str, str] | None:
-    """Return the rows of the project's catalogue, each with what is said of it.
-
-    None where planc.yaml names none.
-    """
+    """Return the description of each catalogue row, or None if planc.yaml names no catalogue."""
     name = project.config.catalogue
     if name is None:
         return None
     try:
         text = (project.root / name).read_text(encoding="utf-8")
     except (OSError, UnicodeDecodeError) as error:
-        reason = getattr(error, "strerror", None) or "it is no text"
+        reason = getattr(error, "strerror", None) or "it is not a text file"
         raise UsageError(
             f"planc.yaml: `catalogue`: {name} cannot be read: {reason}",
             "name a file below the project's root that lists the rows",
@@ -83,7 +78,7 @@ def read_catalogue(project: Project) -> dict[str, str] | None:
 
 
 def parse_catalogue(text: str, name: str) -> dict[str, str]:
-    """Return the rows of a catalogue that was read; raises UsageError where there is none."""
+    """Parse the text of a catalogue. Raises UsageError if it is invalid or has no rows."""
     import yaml
 
     from planc.config import catalogue

@@ -1,9 +1,9 @@
-"""What this machine lets backends do, by the runtime's word.
+"""The capabilities of the backends on this host, probed by the runtime and cached.
 
-Only the runtime can try it, so a process of the runtime does (`planc doctor` shows the same). That
-takes half a second, and what is there seldom goes away before the next boot: the answer is kept in
-the project's `.planc` folder. Bad news is never told from memory: whoever has just followed our
-advice would be told that it did not help.
+Only the runtime can probe them, so this module starts the process that `planc doctor` also uses. A
+probe takes half a second and capabilities rarely disappear before the next boot, so the result is
+cached in the project's `.planc` folder. A missing capability is always probed again, because the
+user may just have fixed it.
 """
 
 from __future__ import annotations
@@ -26,62 +26,63 @@ from planc_vocabulary.platform_support import REMEDY, unsupported_reason
 MODULE = "planc_runtime.doctor"
 CACHE_FILE = Path(".planc", "machine.json")
 _SETTINGS = (*VARIABLES, "DOCKER_HOST")
-"""Variables that change the answer."""
-_WENT_WELL = (0, 1)
+"""The environment variables that affect the result."""
+_OK_STATUSES = (0, 1)
 
 
 def require_backend(backend: str) -> None:
-    """Raise UsageError for a backend that this system cannot have."""
+    """Raise UsageError if this operating system does not support the backend."""
     if lack := unsupported_reason(backend):
         raise UsageError(lack, REMEDY)
 
 
 class HostCapabilities:
-    """Use `here()`; see pipeline.complaints.Machine."""
+    """Answers the compiler's queries about what a backend can do on this host."""
 
     def __init__(self, root: Path) -> None:
-        self._kept = root / CACHE_FILE
+        self._cache_file = root / CACHE_FILE
 
     def here(self, backend: str, needed: Collection[str]) -> Here | None:
         require_backend(backend)
-        known = self._remember()
-        if known is None or not _can(known, backend, needed):
-            known = self._ask()
+        known = self._read_cache()
+        if known is None or not _provides(known, backend, needed):
+            known = self._probe()
         found = known["backends"].get(backend)
         if found is None:
             return None
         return Here(found["rung"], found["missing"], tuple(found["remedies"]))
 
-    def _remember(self) -> dict[str, Any] | None:
+    def _read_cache(self) -> dict[str, Any] | None:
         try:
-            kept = json.loads(self._kept.read_text("utf-8"))
-            found: dict[str, Any] = kept["found"]
-            usable = kept["of"] == _identity() and _has_the_shape(found)
+            cached = json.loads(self._cache_file.read_text("utf-8"))
+            found: dict[str, Any] = cached["found"]
+            usable = cached["of"] == _identity() and _is_complete(found)
             return found if usable else None
         except (OSError, ValueError, KeyError, TypeError, AttributeError):
             return None
 
-    def _ask(self) -> dict[str, Any]:
+    def _probe(self) -> dict[str, Any]:
         command = [sys.executable, "-m", MODULE, "--format", "json"]
-        ended = subprocess.run(command, capture_output=True, text=True, check=False)
-        if ended.returncode not in _WENT_WELL:
+        process = subprocess.run(command, capture_output=True, text=True, check=False)
+        if process.returncode not in _OK_STATUSES:
             raise UsageError(
-                _said(ended.stderr, "error: ") or "what this machine allows was not found out",
-                _said(ended.stderr, "help: ") or "`planc doctor` may say more",
+                _line_after(process.stderr, "error: ")
+                or "the capabilities of this host could not be determined",
+                _line_after(process.stderr, "help: ") or "run `planc doctor` for details",
             )
-        found: dict[str, Any] = json.loads(ended.stdout)
-        self._keep(found)
+        found: dict[str, Any] = json.loads(process.stdout)
+        self._write_cache(found)
         return found
 
-    def _keep(self, found: dict[str, Any]) -> None:
-        """Remember it; a folder that can't be written is no reason to fail."""
+    def _write_cache(self, found: dict[str, Any]) -> None:
+        """Cache the result. A folder that is not writable is not an error."""
         with contextlib.suppress(OSError):
-            self._kept.parent.mkdir(exist_ok=True)
-            write_atomically(self._kept, json.dumps({"of": _identity(), "found": found}))
+            self._cache_file.parent.mkdir(exist_ok=True)
+            write_atomically(self._cache_file, json.dumps({"of": _identity(), "found": found}))
 
 
-def _has_the_shape(found: dict[str, Any]) -> bool:
-    """Say whether this is the answer of a runtime like ours: an older one may say less."""
+def _is_complete(found: dict[str, Any]) -> bool:
+    """Return whether a cached result has all fields. An older release may have stored fewer."""
     return all(
         isinstance(each["rung"], str)
         and isinstance(each["missing"], dict)
@@ -90,13 +91,13 @@ def _has_the_shape(found: dict[str, Any]) -> bool:
     )
 
 
-def _can(known: dict[str, Any], backend: str, needed: Collection[str]) -> bool:
+def _provides(known: dict[str, Any], backend: str, needed: Collection[str]) -> bool:
     found = known["backends"].get(backend)
     return found is not None and not set(needed) & set(found["missing"])
 
 
 def _identity() -> list[str]:
-    """Return what the answer depends on and changes without our doing: boot, container, user."""
+    """Return the cache key: the boot, the container, the user and the relevant settings."""
     return [
         _read("/proc/sys/kernel/random/boot_id"),
         _link("/proc/self/ns/user"),
@@ -121,6 +122,6 @@ def _link(path: str) -> str:
         return ""
 
 
-def _said(text: str, beginning: str) -> str:
-    lines = (line for line in text.splitlines() if line.startswith(beginning))
-    return next(lines, "").removeprefix(beginning)
+def _line_after(text: str, prefix: str) -> str:
+    lines = (line for line in text.splitlines() if line.startswith(prefix))
+    return next(lines, "").removeprefix(prefix)

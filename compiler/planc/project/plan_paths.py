@@ -1,4 +1,4 @@
-"""From what a user types to plan files; a path that does not exist gets the nearest that does."""
+"""Resolution of path arguments to plan files, with suggestions for paths that do not exist."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from planc.pipeline.plan_discovery import plans_below
 
 DEFAULT = "plans"
 MAX_CANDIDATES = 10_000
-"""Files below the current folder that are considered for "did you mean"."""
+"""The maximum number of plan files that are considered for a suggestion."""
 
 
 def plan_files(arguments: Sequence[str]) -> list[Path]:
-    """Return every plan file named, folders searched; sorted within a folder, none twice."""
+    """Return each named plan file once. Folders are searched recursively and in sorted order."""
     if not arguments and not Path(DEFAULT).is_dir():
         raise UsageError(
             f"there is no folder `{DEFAULT}` here",

@@ -1,4 +1,4 @@
-"""Change a plan of the user's in its place, for the verbs that mend what they find."""
+"""In-place rewriting of plan files, for `planc fmt` and `planc lint --fix`."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from planc.errors import UsageError
 
 
 def rewrite(path: Path, text: str) -> None:
-    """Give a plan another text; raises UsageError, and leaves it as it is, when that can't be."""
+    """Replace the text of a plan atomically. Raises UsageError if that fails."""
     try:
         write_atomically(path, text)
     except OSError as error:

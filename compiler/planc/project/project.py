@@ -1,8 +1,4 @@
-"""What the verbs want of the compiler: a project, its plans, and what compiling them gives.
-
-The verbs talk to the pipeline through this module alone, so that none of them repeats how
-diagnostics are shown or how a path that does not exist is explained.
-"""
+"""The project and its compiled plans: the interface between the commands and the compiler."""
 
 from __future__ import annotations
 
@@ -24,24 +20,24 @@ if TYPE_CHECKING:
 class CompiledScenario:
     title: str
     test: str
-    """The name of its function in the module."""
+    """The name of its test function."""
     line: int
     severity: str = ""
     tags: tuple[str, ...] = ()
     covers: tuple[str, ...] = ()
     catches: tuple[str, ...] = ()
     needs: tuple[str, ...] = ()
-    """Abilities of a backend."""
+    """The backend capabilities that it requires."""
     cases: int = 0
-    """Tests that it becomes; 0 without a table."""
+    """The number of rows in its table, or 0 without a table."""
     system: str = ""
-    """What it tests: its services, with the programs behind them: "api, store (redis-server)"."""
+    """The services under test, with their programs: "api, store (redis-server)"."""
 
 
 @dataclass(frozen=True)
 class CompiledPlan:
     key: str
-    """Its folder below the reports': "consensus/first"."""
+    """Its folder in the report directory: "consensus/first"."""
     title: str
     source: str
     module: Path
@@ -50,7 +46,7 @@ class CompiledPlan:
 
     @property
     def bugs(self) -> tuple[str, ...]:
-        """Return every planted bug that a scenario claims to catch, in order of appearance."""
+        """The planted bugs that its scenarios claim to catch, in order of appearance."""
         return tuple(dict.fromkeys(bug for each in self.scenarios for bug in each.catches))
 
 
@@ -67,13 +63,13 @@ class Compiled:
         return list(dict.fromkeys(bug for plan in self.plans for bug in plan.bugs))
 
     def require_modules(self) -> None:
-        """Raise UsageError when there is nothing to run, or two plans would write one report.
+        """Raise UsageError if there is nothing to run, or if two plans would share a report.
 
-        Without a module, pytest would look for tests of its own.
+        Without a module, pytest would collect the project's other tests.
         """
         if not self.plans:
             raise UsageError(
-                "no scenario stands in what was named",
+                "these files contain no scenario",
                 "a library runs with the plans that `use` it: name one of those, or their folder",
             )
         first: dict[str, str] = {}
@@ -85,7 +81,7 @@ class Compiled:
                 )
 
     def require_plant(self, bug: str) -> None:
-        """Raise UsageError when no scenario claims to catch this bug."""
+        """Raise UsageError if no scenario claims to catch this bug."""
         if bug not in self.bugs:
             raise UsageError(
                 f"no scenario of these plans catches `{bug}`",
@@ -94,7 +90,7 @@ class Compiled:
 
 
 class Project:
-    """A folder with plans, found from where the user stands."""
+    """A folder with plans, and its configuration."""
 
     def __init__(self, root: Path, config: Config) -> None:
         self.root = root
@@ -102,7 +98,7 @@ class Project:
 
     @classmethod
     def find(cls, start: Path | None = None) -> Project:
-        """Find the project at or above a folder; raises UsageError for a bad planc.yaml."""
+        """Find the project at or above a folder. Raises UsageError if planc.yaml is invalid."""
         from planc.config import ConfigError, find_root, load_config
 
         root = find_root(start or ".")
@@ -113,12 +109,12 @@ class Project:
 
     @classmethod
     def of(cls, paths: Sequence[str]) -> Project:
-        """Find the project of what was named, which may lie elsewhere."""
+        """Find the project that contains the first path, or else that of the working directory."""
         first = Path(paths[0]) if paths else Path(".")
         return cls.find(first if first.exists() else None)
 
     def files(self, paths: Sequence[str]) -> list[Path]:
-        """Return the plan files that were named, or all of the project."""
+        """Return the named plan files, or all plan files of the project."""
         from planc.project.plan_paths import plan_files
 
         if paths:
@@ -126,11 +122,11 @@ class Project:
         return plan_files([os.path.relpath(self.root / self.config.plans)])
 
     def reports(self, wanted: Path | None) -> Path:
-        """Return the absolute path of the reports' folder."""
+        """Return the absolute path of the report directory."""
         return wanted.absolute() if wanted is not None else self.root / self.config.reports
 
     def check(self, paths: Sequence[str], on: Sequence[str] = ()) -> Result:
-        """Say what is wrong; with backends named, also what they can't do on this machine."""
+        """Check the plans, and also whether the backends in `on` can run them on this host."""
         from planc import pipeline
 
         machine = None
@@ -141,7 +137,7 @@ class Project:
         return pipeline.check(self.files(paths), root=self.root, on=on, machine=machine)
 
     def generate(self, paths: Sequence[str]) -> Result:
-        """Compile in memory."""
+        """Compile the plans without writing any module."""
         from planc import pipeline
 
         return pipeline.compile(self.files(paths), root=self.root)
@@ -160,7 +156,7 @@ class Project:
 
 
 def write_modules(result: Result) -> list[Drift]:
-    """Write what has changed; what could not be written becomes a finding of the result."""
+    """Write the modules that have changed. A write error becomes a diagnostic of the result."""
     from planc import pipeline
 
     try:
@@ -171,7 +167,7 @@ def write_modules(result: Result) -> list[Drift]:
 
 
 def compiled_plans(result: Result) -> Compiled:
-    """Return what the verbs want to know of the plans; libraries have no tests and drop out."""
+    """Return the compiled plans of a result. Libraries have no tests and are omitted."""
     return Compiled(tuple(_plan(result, plan) for plan in result.plans if plan.index is not None))
 
 
@@ -211,6 +207,6 @@ def _system(services: Mapping[str, Sequence[str]]) -> str:
 
 
 def key_of(path: str) -> str:
-    """Return a plan's folder below the reports: its path without its root folder and suffix."""
+    """Return a plan's key, which is its path without the first folder and the suffix."""
     inside = path.partition("/")[2] or path
     return inside.removesuffix(".plan")

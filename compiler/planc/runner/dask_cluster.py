@@ -1,6 +1,6 @@
-"""Runs on other machines, by Dask: the project travels there, and each run is a task.
+"""The connection to a Dask cluster, which uploads the project and submits tasks.
 
-A worker that dies takes nothing with it but time: Dask gives its run to another one.
+If a worker dies, Dask runs its task again on another worker.
 """
 
 from __future__ import annotations
@@ -24,15 +24,15 @@ from typing import Any
 from planc.errors import UsageError
 from planc.project.project import Project
 
-_PATIENCE = 10
-"""Seconds for a scheduler to answer."""
-_LARGEST = 200_000_000
-"""Bytes of a project's files."""
-_LEFT = ("__pycache__", "node_modules")
+_TIMEOUT = 10
+"""Seconds to wait for the scheduler."""
+_MAX_PROJECT_SIZE = 200_000_000
+"""The maximum size of a project's files, in bytes."""
+_EXCLUDED = ("__pycache__", "node_modules")
 
 
 class DaskCluster:
-    """Those of a scheduler, all like this machine; raises UsageError where they are not."""
+    """The workers of a scheduler. Raises UsageError if their versions differ from this host's."""
 
     def __init__(self, project: Project, address: str) -> None:
         try:
@@ -40,23 +40,23 @@ class DaskCluster:
         except ImportError as error:
             raise UsageError("`--dask` needs distributed", "pip install 'planc[dask]'") from error
         try:
-            self._client: Any = distributed.Client(address, timeout=_PATIENCE, set_as_default=False)
+            self._client: Any = distributed.Client(address, timeout=_TIMEOUT, set_as_default=False)
         except (OSError, ValueError) as error:
             raise UsageError(
-                f"no scheduler of Dask answers at `{address}`", "start one by `dask scheduler`"
+                f"no Dask scheduler responds at `{address}`", "start one with `dask scheduler`"
             ) from error
         try:
-            self._require_likeness()
-            packed = _packed(project)
+            self._require_same_versions()
+            packed = _archive(project)
             self._key = hashlib.sha256(packed).hexdigest()
-            # As a task: what is scattered is gone with the last worker that had it.
+            # The archive is submitted as a task, because scattered data is lost with its workers.
             with warnings.catch_warnings(action="ignore", category=UserWarning):
-                self._packed = self._client.submit(bytes, packed, pure=False)
+                self._archive = self._client.submit(bytes, packed, pure=False)
         except BaseException:
             self._client.close()
             raise
         self.deadly: type[Exception] = distributed.scheduler.KilledWorker
-        """What a task raises of which several workers died, one after the other."""
+        """The exception of a task that has killed several workers in a row."""
 
     @property
     def threads(self) -> int:
@@ -66,61 +66,63 @@ class DaskCluster:
         self._client.close()
 
     def submit(self, work: Callable[..., Any], *arguments: Any) -> Any:
-        """Have a worker call a function with its copy of the project; return Dask's future."""
-        return self._client.submit(_at_home, self._packed, self._key, work, *arguments, pure=False)
+        """Call a function on a worker, with its copy of the project. Return the Dask future."""
+        return self._client.submit(
+            _call_with_project, self._archive, self._key, work, *arguments, pure=False
+        )
 
-    def _require_likeness(self) -> None:
-        """Raise UsageError where a worker has another planc, or another Python, or none."""
+    def _require_same_versions(self) -> None:
+        """Raise UsageError if a worker lacks planc or has another version of planc or Python."""
         try:
-            self._client.wait_for_workers(1, timeout=_PATIENCE)
+            self._client.wait_for_workers(1, timeout=_TIMEOUT)
         except TimeoutError as error:
             raise UsageError(
-                "the scheduler has no workers", "start some by `dask worker ADDRESS`"
+                "the scheduler has no workers", "start some with `dask worker ADDRESS`"
             ) from error
-        # By the standard library alone: a worker may have no planc.
+        # These calls use only the standard library, because a worker may not have planc.
         pythons = self._client.run(sysconfig.get_python_version)
         plancs = self._client.run(version, "planc", on_error="return")
-        here = _named(version("planc"), sysconfig.get_python_version())
+        here = _describe_versions(version("planc"), sysconfig.get_python_version())
         for worker, python in pythons.items():
-            there = _named(plancs[worker], python)
+            there = _describe_versions(plancs[worker], python)
             if there != here:
                 raise UsageError(
-                    f"the worker {worker} has {there}, and here is {here}",
-                    "install the same on all machines",
+                    f"the worker {worker} has {there}, but this host has {here}",
+                    "install the same versions on all hosts",
                 )
 
 
-def _named(planc: str | Exception, python: str) -> str:
+def _describe_versions(planc: str | Exception, python: str) -> str:
     if isinstance(planc, Exception):
         return f"Python {python} without planc"
     return f"planc {planc} on Python {python}"
 
 
-def _packed(project: Project) -> bytes:
-    """Return the project's files but hidden ones; raises UsageError where they are too many."""
+def _archive(project: Project) -> bytes:
+    """Archive the project without its hidden files. Raises UsageError if it is too large."""
     root = project.root.absolute()
     files = list(_files(root, project.reports(None)))
-    if sum(path.lstat().st_size for path in files) > _LARGEST:
+    if sum(path.lstat().st_size for path in files) > _MAX_PROJECT_SIZE:
         raise UsageError(
-            f"the project has more than {_LARGEST // 1_000_000} MB",
+            f"the project has more than {_MAX_PROJECT_SIZE // 1_000_000} MB",
             "run in a folder of its own, with planc.yaml, the plans and the services",
         )
     return pack(root, files)
 
 
 def pack(root: Path, files: Iterable[Path]) -> bytes:
-    """Return an archive of those that are files; of a link, what it leads to."""
-    held = io.BytesIO()
-    with tarfile.open(fileobj=held, mode="w:gz", compresslevel=1, dereference=True) as archive:
+    """Return an archive of the readable files among the paths, following symbolic links."""
+    buffer = io.BytesIO()
+    with tarfile.open(fileobj=buffer, mode="w:gz", compresslevel=1, dereference=True) as archive:
         for path in files:
             if path.is_file() and os.access(path, os.R_OK):
                 archive.add(path, path.relative_to(root))
-    return held.getvalue()
+    return buffer.getvalue()
 
 
 def unpack(packed: bytes, root: Path) -> None:
     with tarfile.open(fileobj=io.BytesIO(packed)) as archive:
-        # As `filter="data"`, which Python knows from 3.11.4 on.
+        # This equals `filter="data"`, which exists only from Python 3.11.4.
         archive.extraction_filter = getattr(tarfile, "data_filter", None)
         archive.extractall(root)
 
@@ -130,7 +132,7 @@ def _files(root: Path, reports: Path) -> Iterator[Path]:
         here = Path(folder)
         folders[:] = sorted(
             each for each in folders
-            if not each.startswith(".") and each not in _LEFT and here / each != reports
+            if not each.startswith(".") and each not in _EXCLUDED and here / each != reports
             and not (here / each / "pyvenv.cfg").exists()
         )  # fmt: skip
         yield from (here / each for each in sorted(files) if not each.startswith("."))
@@ -138,16 +140,16 @@ def _files(root: Path, reports: Path) -> Iterator[Path]:
 
 # --- on a worker --------------------------------------------------------------------------------
 
-_KNOWN: dict[str, Project] = {}
-"""The projects that came here."""
+_PROJECTS: dict[str, Project] = {}
+"""The projects that this worker has unpacked, by the hash of their archive."""
 _UNPACKING = threading.Lock()
 
 
-def _at_home(archive: bytes, key: str, work: Callable[..., Any], *arguments: Any) -> Any:
+def _call_with_project(archive: bytes, key: str, work: Callable[..., Any], *arguments: Any) -> Any:
     with _UNPACKING:
-        if key not in _KNOWN:
+        if key not in _PROJECTS:
             root = Path(tempfile.mkdtemp(prefix="planc-"))
             atexit.register(shutil.rmtree, root, ignore_errors=True)
             unpack(archive, root)
-            _KNOWN[key] = Project.find(root)
-    return work(_KNOWN[key], *arguments)
+            _PROJECTS[key] = Project.find(root)
+    return work(_PROJECTS[key], *arguments)

@@ -1,7 +1,7 @@
-"""`planc run --check-determinism`: each scenario twice, and the first thing that was not the same.
+"""The comparison of two runs for `planc run --check-determinism`.
 
-The second run has a process of its own and another order of hashes. Both write into the same
-folder, since paths stand in what nodes print.
+The second run has its own process and another hash seed. Both runs write to the same folder,
+because nodes may print paths.
 """
 
 from __future__ import annotations
@@ -16,11 +16,11 @@ from pathlib import Path
 from planc_runtime.results.progress import ScenarioResult
 
 TRACE = "trace.txt"
-"""Every callback of the simulation: second, process, what ran, the line that asked for it."""
+"""One line per callback of the simulation: time, process, callback, and where it was scheduled."""
 COMPARED = ("log.txt", "history.jsonl", "events.jsonl")
-"""What a scenario leaves that is a function of plan, code and seed."""
-WIDEST = 200
-"""Characters of a line that are shown."""
+"""The files of a scenario that must depend only on the plan, the code and the seed."""
+MAX_LINE_WIDTH = 200
+"""The maximum number of characters that are shown of a line."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,7 +30,7 @@ class Difference:
 
 
 def save_first_run(outcomes: Sequence[ScenarioResult], reports: Path, saved: Path) -> None:
-    """Put saved what the first run has left, before the second takes its place."""
+    """Move the first run's files away before the second run overwrites them."""
     for outcome in outcomes:
         (saved / outcome.folder).mkdir(parents=True, exist_ok=True)
         for name in (TRACE, *COMPARED):
@@ -42,18 +42,18 @@ def save_first_run(outcomes: Sequence[ScenarioResult], reports: Path, saved: Pat
 def differences(
     outcomes: Sequence[ScenarioResult], reports: Path, saved: Path
 ) -> Iterator[Difference]:
-    """Compare both runs, scenario by scenario; the traces are removed."""
+    """Yield the first difference of each scenario, and remove the traces."""
     for outcome in outcomes:
         before, after = saved / outcome.folder, reports / outcome.folder
-        lines = _of_traces(before / TRACE, after / TRACE)
+        lines = _compare_traces(before / TRACE, after / TRACE)
         for name in COMPARED:
-            lines = lines or _of_files(before / name, after / name)
+            lines = lines or _compare_files(before / name, after / name)
         (after / TRACE).unlink(missing_ok=True)
         if lines:
             yield Difference(outcome, lines)
 
 
-def _of_traces(one: Path, other: Path) -> tuple[str, ...]:
+def _compare_traces(one: Path, other: Path) -> tuple[str, ...]:
     last: dict[str, str] = {}
     for first, second in _pairs(one, other):
         if first != second:
@@ -63,7 +63,7 @@ def _of_traces(one: Path, other: Path) -> tuple[str, ...]:
         return ()
     before = last.get((first or second).split("\t")[1], "")
     return (
-        f"the runs part at {_second(first or second):.6f} s",
+        f"the runs diverge at {_second(first or second):.6f} s",
         f"first run:   {_callback(first)}",
         f"second run:  {_callback(second)}",
         *([f"before that: {_callback(before)}"] if before else []),
@@ -74,7 +74,7 @@ def _callback(line: str) -> str:
     if not line:
         return "nothing more"
     _, process, name, origin = line.rstrip("\n").split("\t")
-    where = f", asked for at {os.path.relpath(origin)}" if origin else ""
+    where = f", scheduled at {os.path.relpath(origin)}" if origin else ""
     return f"{process} runs {name} at {_second(line):.6f} s{where}"
 
 
@@ -82,16 +82,18 @@ def _second(line: str) -> float:
     return float(line.partition("\t")[0])
 
 
-def _of_files(one: Path, other: Path) -> tuple[str, ...]:
+def _compare_files(one: Path, other: Path) -> tuple[str, ...]:
     for first, second in _pairs(one, other):
         if first != second:
-            shown = [line.rstrip("\n")[:WIDEST] or "nothing more" for line in (first, second)]
+            shown = [
+                line.rstrip("\n")[:MAX_LINE_WIDTH] or "nothing more" for line in (first, second)
+            ]
             return f"{other.name} differs", f"first run:  {shown[0]}", f"second run: {shown[1]}"
     return ()
 
 
 def _pairs(one: Path, other: Path) -> Iterator[tuple[str, str]]:
-    """Yield the lines of two files side by side; what is not there is empty."""
+    """Yield the lines of two files in pairs. Missing lines are empty strings."""
     return itertools.zip_longest(_lines(one), _lines(other), fillvalue="")
 
 

@@ -1,4 +1,4 @@
-"""What `--changed-since` has left out: in the reports, and where nothing is left to run."""
+"""Evaluation of `-k` and `-m` expressions against scenarios that pytest did not collect."""
 
 from __future__ import annotations
 
@@ -9,21 +9,23 @@ from planc.runner.selection import UnaffectedScenario
 
 
 def matches_any(
-    left_out: Sequence[UnaffectedScenario], names: str | None, tags: str | None
+    scenarios: Sequence[UnaffectedScenario], names: str | None, tags: str | None
 ) -> bool:
-    """Say whether `-k` and `-m` choose one that was left out: then they are no slip of the pen."""
+    """Return whether `-k` and `-m` select one of these scenarios, which rules out a typo."""
 
-    def is_meant(each: UnaffectedScenario) -> bool:
+    def matches(each: UnaffectedScenario) -> bool:
         marks = {*each.plan.tags, *each.scenario.tags}
         called = (each.scenario.title, each.scenario.test, each.plan.module.name)
         words = " ".join((*called, *marks)).lower()
-        return _holds(tags, marks.__contains__) and _holds(names, lambda w: w.lower() in words)
+        return _evaluate(tags, marks.__contains__) and _evaluate(
+            names, lambda w: w.lower() in words
+        )
 
-    return any(map(is_meant, left_out))
+    return any(map(matches, scenarios))
 
 
-def _holds(expression: str | None, fits: Callable[[str], bool]) -> bool:
-    """Evaluate what pytest has accepted for `-k` or `-m`."""
+def _evaluate(expression: str | None, fits: Callable[[str], bool]) -> bool:
+    """Evaluate an expression that pytest has already accepted."""
     words = re.findall(r"[()]|[^\s()]+", expression or "")[::-1]
 
     def joined(word: str, part: Callable[[], bool]) -> list[bool]:

@@ -1,8 +1,4 @@
-"""How often a scenario fails that should pass: the rate, and how sure one can be of it.
-
-The interval is Wilson's (1927): unlike the textbook one it stays inside [0, 1] and says something
-sensible after no failure at all, which is the usual case here.
-"""
+"""Flake rates: how often each scenario failed in repeated runs, with a confidence interval."""
 
 from __future__ import annotations
 
@@ -31,7 +27,7 @@ class FlakeRate:
 
 
 def flake_rates(outcomes: Iterable[ScenarioResult]) -> list[FlakeRate]:
-    """Count the runs of each scenario; skipped ones did not run."""
+    """Count the runs of each scenario, excluding skipped runs."""
     ran = [each for each in outcomes if each.verdict != "skipped"]
     return [
         FlakeRate(runs[0].line, runs[0].title, len(runs), sum(not each.ok for each in runs))
@@ -40,7 +36,7 @@ def flake_rates(outcomes: Iterable[ScenarioResult]) -> list[FlakeRate]:
 
 
 def by_scenario(outcomes: Iterable[ScenarioResult]) -> dict[tuple[str, str], list[ScenarioResult]]:
-    """Put the runs of each scenario together, of one with a table those of each row."""
+    """Group the runs by scenario, and by row if the scenario has a table."""
     runs: dict[tuple[str, str], list[ScenarioResult]] = {}
     for outcome in outcomes:
         runs.setdefault((outcome.plan, outcome.case), []).append(outcome)

@@ -1,7 +1,7 @@
-"""Phases of a run: what fails early spares the rest.
+"""Execution of a run in phases, so that an early failure skips the slower scenarios.
 
-A phase is an expression over tags. It runs what it selects and no earlier phase has run; scenarios
-that none selects come last. After a phase with a failure nothing else is begun.
+A phase is an expression over tags. It runs the matching scenarios that no earlier phase has run.
+Scenarios that match no phase run last. After a phase with a failure, no other phase starts.
 """
 
 from __future__ import annotations
@@ -19,21 +19,21 @@ from planc.runner.request import RunRequest
 from planc.runner.result import NO_TESTS, RunResult, combine, record_errors
 from planc_runtime.results.manifest import DID_NOT_RUN, PhaseSummary, read_manifest, record_phases
 
-_GOES_ON = frozenset({"passed", "skipped", "inconclusive"})
-"""Verdicts after which the next phase is worth its time."""
+_CONTINUING = frozenset({"passed", "skipped", "inconclusive"})
+"""The verdicts after which the next phase starts."""
 _REST = "all others"
-"""The name of the last phase; it is no expression, so no other has it."""
+"""The name of the last phase. It is not a valid expression, so no other phase can have it."""
 _EMPTY = "empty"
 _TAG = re.compile(r"[\w-]+")
 
 
 def check_phases(phases: Sequence[str], compiled: Compiled, project: Project) -> None:
-    """Raise UsageError for a phase that is no expression, or names a tag that no plan has."""
+    """Raise UsageError if a phase is not a valid expression or names an unknown tag."""
     named = [tag for phase in phases for tag in _tags_in(phase)]
     known = {tag for plan in compiled.plans for tag in plan.tags}
     known |= {tag for plan in compiled.plans for each in plan.scenarios for tag in each.tags}
     if not known.issuperset(named):
-        # The same phases serve a run of some of the plans.
+        # A profile's phases also apply to a subset of the plans, so all tags of the project count.
         known.update(_tags_of(project))
     for tag in named:
         if tag not in known:
@@ -57,13 +57,13 @@ def _tags_in(phase: str) -> list[str]:
         if whole and not depth and all(map(_TAG.fullmatch, tags)):
             return tags
     raise UsageError(
-        f"the phase `{phase}` is no expression over tags",
+        f"the phase `{phase}` is not an expression over tags",
         'join tags by and, or, not and brackets, and phases by commas: "quick, disk and not slow"',
     )
 
 
 def _tags_of(project: Project) -> Iterator[str]:
-    """Yield the tags of all plans of a project, also of those that have mistakes."""
+    """Yield the tags of all plans of a project, including plans with errors."""
     from planc.analysis.dependencies import parts
     from planc.pipeline.plan_discovery import find_plans
     from planc.source.file import SourceFile
@@ -81,7 +81,7 @@ def _tags_of(project: Project) -> Iterator[str]:
 
 
 def expressions(phases: Sequence[str]) -> Iterator[str]:
-    """Yield what each phase selects, and at last the rest."""
+    """Yield the tag expression of each phase, and finally that of the remaining scenarios."""
     before: list[str] = []
     for phase in phases:
         yield " and ".join((*before, f"({phase})"))
@@ -145,7 +145,7 @@ def _verdict(phase: RunResult) -> str:
         return "interrupted"
     if phase.status == NO_TESTS:
         return _EMPTY
-    if seen - _GOES_ON:
+    if seen - _CONTINUING:
         return "failed"
     if phase.status == 0 or "inconclusive" in seen:
         return next((each for each in ("inconclusive", "passed") if each in seen), "skipped")
@@ -153,10 +153,12 @@ def _verdict(phase: RunResult) -> str:
 
 
 def _why_stop(verdict: str, phase: RunResult, request: RunRequest) -> str:
-    """Return why nothing else is begun after a phase; nothing where the run goes on."""
-    if verdict not in _GOES_ON:
-        return {"failed": "failed", "interrupted": "was interrupted"}.get(verdict, "could not end")
-    # To pytest, which is told to stop at a failure, what proves nothing is one.
+    """Return the reason for stopping after a phase, or an empty string to continue."""
+    if verdict not in _CONTINUING:
+        return {"failed": "failed", "interrupted": "was interrupted"}.get(
+            verdict, "did not complete"
+        )
+    # With `-x`, pytest also stops at an inconclusive scenario.
     expected = phase.progress.expected or 0
     cut_short = "-x" in request.pytest_args or len(phase.outcomes) < expected
     return "was inconclusive" if verdict == "inconclusive" and cut_short else ""

@@ -1,4 +1,4 @@
-"""Which of the chosen scenarios are run: by how bad a failure would be, and by what has changed."""
+"""Selection of the scenarios to run, by name, severity and change impact."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ ScenarioFilter = Callable[[CompiledPlan, CompiledScenario], bool]
 
 @dataclass(frozen=True)
 class UnaffectedScenario:
-    """A scenario that was chosen, and that no change can affect."""
+    """A selected scenario that no change can affect."""
 
     plan: CompiledPlan
     scenario: CompiledScenario
@@ -28,16 +28,16 @@ class UnaffectedScenario:
 
 @dataclass(frozen=True)
 class Selection:
-    """What a run is told to run."""
+    """The scenarios that a run executes."""
 
     compiled: Compiled
-    """The plans of which something is run."""
+    """The plans that have at least one selected scenario."""
     only: tuple[str, ...] = ()
-    """Single tests, as `PLAN::TEST[CASE]`; of a plan without one all are run."""
+    """Single tests, as `PLAN::TEST[CASE]`. A plan that is not named here runs all of its tests."""
     unaffected: tuple[UnaffectedScenario, ...] = ()
 
     def narrowed(self, wanted: ScenarioFilter) -> Selection:
-        """Keep the scenarios that are wanted, of those that are chosen."""
+        """Keep only the selected scenarios that match a filter."""
         plans, only = [], []
         for plan in self.compiled.plans:
             named = [test for test in self.only if test.startswith(plan.source + MARK)]
@@ -64,7 +64,7 @@ class Selection:
         return replace(affected, unaffected=unaffected)
 
     def scenarios(self) -> list[tuple[CompiledPlan, CompiledScenario]]:
-        """Return the scenarios that are run."""
+        """Return the selected scenarios with their plans."""
         found = []
         for plan in self.compiled.plans:
             named = {test.partition(MARK)[2].partition("[")[0] for test in self.only

@@ -1,7 +1,7 @@
-"""The terminal of `planc run`, which a debugger in the run may have.
+"""Job control that hands the terminal of `planc run` to a debugger in the session.
 
-The run is a process group of its own, in the background of the terminal: it may not read from there
-until it is brought to the foreground, as a shell does with its jobs.
+The session is a background process group. It cannot read from the terminal until it is brought to
+the foreground, as a shell does with its jobs.
 """
 
 from __future__ import annotations
@@ -19,10 +19,7 @@ class Terminal:
 
     @classmethod
     def find(cls) -> Terminal | None:
-        """Return the terminal that somebody sits at and that is ours to lend.
-
-        Those of build servers have nobody; a job in the background has none.
-        """
+        """Return the interactive terminal, or None on a CI server or in a background job."""
         if os.environ.get("CI") or not (sys.stdin and sys.stdin.isatty() and sys.stdout.isatty()):
             return None
         descriptor = sys.stdin.fileno()
@@ -37,15 +34,15 @@ class Terminal:
         self._set_foreground(group)
 
     def take_back(self) -> None:
-        """Come to the foreground again."""
+        """Return this process group to the foreground."""
         if self.handed_over:
             self.handed_over = False
             self._set_foreground(os.getpgrp())
 
     def _set_foreground(self, group: int) -> None:
-        # Who is in the background is stopped when it does this, unless it ignores that.
+        # A background process receives SIGTTOU for this call, which would stop it.
         before = signal.signal(signal.SIGTTOU, signal.SIG_IGN)
-        # The group may have ended, or the terminal be gone.
+        # The process group or the terminal may no longer exist.
         with suppress(OSError):
             os.tcsetpgrp(self._descriptor, group)
         signal.signal(signal.SIGTTOU, before)

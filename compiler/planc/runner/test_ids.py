@@ -1,4 +1,4 @@
-"""Single tests, named as a failure's replay command names them: `plans/x.plan::test_name[case]`."""
+"""Parsing of test arguments as replay commands write them: `plans/x.plan::test_name[case]`."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ from planc.runner.selection import MARK
 
 
 def without_tests(arguments: Sequence[str]) -> list[str]:
-    """Return the paths alone, each once."""
+    """Return the distinct paths of the arguments, without their test names."""
     return list(dict.fromkeys(argument.partition(MARK)[0] for argument in arguments))
 
 
 def chosen_tests(arguments: Sequence[str], compiled: Compiled, root: Path) -> list[str]:
-    """Return the tests that were named, by their plans' paths in the project.
+    """Return the named tests, with the paths of their plans relative to the project.
 
-    A plan that is also named by itself is wanted whole.
+    If a plan is also named without a test, all of its tests run.
     """
     sources = {os.path.realpath(root / plan.source): plan for plan in compiled.plans}
     found = []

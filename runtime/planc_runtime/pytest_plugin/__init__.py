@@ -1,8 +1,7 @@
-"""Scenarios as tests of pytest: options, parameters, markers, verdicts, progress, reports.
+"""The pytest plug-in that runs scenarios as tests: its options and its hooks.
 
-pytest loads this package in every session of an environment in which planc is installed; whatever
-is not needed before a scenario runs is therefore imported when it is. pytest finds its hooks here,
-under the names that it gives them.
+pytest loads this package in every session of an environment with planc, so everything that only a
+scenario needs is imported lazily. The hooks of the submodules are re-exported here for pytest.
 """
 
 from __future__ import annotations
@@ -37,7 +36,7 @@ from planc_vocabulary.simulator_versions import VERSIONS
 
 
 def _within(limit: Limit, kind: Callable[[str], float]) -> Callable[[str], float]:
-    """Return an argparse type: a number inside its limit."""
+    """Return an argparse type for a number within a limit."""
 
     def number(text: str) -> float:
         if message := limit.violation(value := kind(text)):
@@ -60,18 +59,29 @@ class _LoadRequest(argparse.Action):
 def pytest_addoption(parser: pytest.Parser) -> None:
     group = parser.getgroup("planc", "planc: scenarios of distributed systems")
     option = group.addoption
-    option("--planc-backend", default="sim", metavar="NAME", help="sim (default), local, ...")
-    option("--planc-seed", type=int, default=None, metavar="N", help="seed of every scenario")
+    option(
+        "--planc-backend",
+        default="sim",
+        metavar="NAME",
+        help="the backend: sim (default), local, docker or a plug-in",
+    )
+    option("--planc-seed", type=int, default=None, metavar="N", help="the seed for every scenario")
     option(
         "--planc-simulator", type=int, choices=VERSIONS, default=None, metavar="N",
-        help="version of the simulator's behaviour",
+        help="the version of the simulator",
     )  # fmt: skip
-    option("--planc-reports", default="reports", metavar="DIR", help="where reports are written")
     option(
-        "--planc-plant", action=AddPlant, metavar="BUG", help="switch a planted bug on; repeatable"
+        "--planc-reports",
+        default="reports",
+        metavar="DIR",
+        help="the report directory (default: reports)",
     )
+    option("--planc-plant", action=AddPlant, metavar="BUG", help="enable a planted bug; repeatable")
     option(
-        "--planc-only", action="append", metavar="PLAN::TEST", help="of this plan, run this test"
+        "--planc-only",
+        action="append",
+        metavar="PLAN::TEST",
+        help="run only this test of its plan; repeatable",
     )
     option(
         "--planc-control", type=_control, default=None, metavar="NAME",
@@ -93,23 +103,31 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         type=_within(replace(STRETCH, least=None), float),
         default=1.0,
         metavar="F",
-        help="blocks last F times as long",
+        help="make `run` and `over` blocks last F times as long",
     )
-    option("--planc-new-baseline", action="store_true", help="forget the runs kept as a baseline")
+    option(
+        "--planc-new-baseline", action="store_true", help="discard the stored baselines and trends"
+    )
     option("--planc-coverage", action="store_true", help="measure the coverage of the nodes' code")
     option(
         "--planc-phase", type=int, default=0, metavar="N",
-        help="this is the Nth part of a run, whose reports are made when all have ended",
+        help="the number of this phase of a run; the caller renders the reports after the "
+        "last one",
     )  # fmt: skip
     option(
         "--planc-phase-tags", default=None, metavar="EXPR",
-        help="of what is chosen, this part runs the scenarios with these tags",
+        help="run only the selected scenarios that match this tag expression",
     )  # fmt: skip
     option(
         REQUEST_OPTION, action=_LoadRequest, metavar="FILE",
         help="read the other options from a file that the planc command wrote",
     )  # fmt: skip
-    option("--planc-progress", default=None, metavar="FILE", help="write progress lines (- : out)")
+    option(
+        "--planc-progress",
+        default=None,
+        metavar="FILE",
+        help="write progress lines to this file, or to standard output for -",
+    )
 
 
 def _control(text: str) -> str:
@@ -124,6 +142,6 @@ def _control(text: str) -> str:
 def pytest_configure(config: pytest.Config) -> None:
     config.pluginmanager.register(Session(config), SESSION)
     if request_of(config).backend != "sim" and config.getoption("maxschedchunk", 1) is None:
-        # A worker of pytest-xdist that still has a pile when the exclusive scenarios begin would
-        # take turns with them, and run its pile alone.
+        # Hand out tests one at a time. A pytest-xdist worker that still had a queue when the
+        # exclusive scenarios begin would alternate with them and run its queue alone.
         config.option.maxschedchunk = 1

@@ -1,4 +1,4 @@
-"""One test of each scenario, of each case of its table, and of each repetition."""
+"""The collection hooks: one test for each scenario, table row and repetition."""
 
 from __future__ import annotations
 
@@ -28,32 +28,32 @@ _TAGS = pytest.StashKey[set[str]]()
 def pytest_pycollect_makemodule(
     module_path: Path, parent: pytest.Collector
 ) -> pytest.Module | None:
-    """Take charge of generated modules; all others are pytest's."""
+    """Collect generated modules, and leave all other modules to pytest."""
     try:
         with module_path.open(encoding="utf-8") as file:
-            ours = file.readline().startswith(_GENERATED)
+            is_generated = file.readline().startswith(_GENERATED)
     except (OSError, UnicodeDecodeError):
         return None
-    return GeneratedModule.from_parent(parent, path=module_path) if ours else None
+    return GeneratedModule.from_parent(parent, path=module_path) if is_generated else None
 
 
 class GeneratedModule(pytest.Module):
-    """A module that is imported by its place, so that two folders may have one of the same name.
+    """A module that is imported by its path, so that two folders may use the same file name.
 
-    pytest does so only where it is told to, and refuses the second one elsewhere.
+    By default, pytest rejects the second module of the same name.
     """
 
     def _getobj(self) -> ModuleType:
         try:
             return import_generated(self.path)
-        except UnsupportedVersion as trouble:
-            raise self.CollectError(str(trouble)) from None
+        except UnsupportedVersion as error:
+            raise self.CollectError(str(error)) from None
         except Exception:
             raise self.CollectError(traceback.format_exc()) from None
 
 
 def import_generated(path: Path) -> ModuleType:
-    """Return a generated module; raises what it raises."""
+    """Import a generated module, and propagate its exceptions."""
     digest = sha256(str(path).encode("utf-8", "surrogateescape")).hexdigest()[:12]
     name = f"planc_generated.{path.stem}_{digest}"
     spec = spec_from_file_location(name, path)
@@ -70,12 +70,12 @@ def import_generated(path: Path) -> ModuleType:
 
 @pytest.fixture
 def planc_repeat(request: pytest.FixtureRequest) -> int:
-    """Which repetition of a scenario this is, from 0."""
+    """Return the number of this repetition of a scenario, from 0."""
     return int(getattr(request, "param", 0))
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
-    """Make one test of each case, and of each repetition."""
+    """Create one test for each table row and each repetition."""
     declaration = declaration_of(metafunc)
     if declaration is None:
         return
@@ -97,9 +97,9 @@ def _case_id(row: Iterable[Any]) -> str:
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:
-    """Give a scenario its tags as markers, known to pytest also when it is strict about them.
+    """Add a scenario's tags as markers, and register them for `--strict-markers`.
 
-    `-k` looks at its whole title, of which the name of its test may be only the beginning.
+    `-k` also matches the whole title, because the test name may be truncated.
     """
     declaration = declaration_of(item)
     if declaration is None:
@@ -115,14 +115,14 @@ def pytest_itemcollected(item: pytest.Item) -> None:
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Leave out what was not named, and with a planted bug what does not claim to catch it."""
+    """Deselect the tests that were not named, and those that do not claim the planted bug."""
     request = request_of(config)
     wanted = [item for item in items if _is_wanted(item, request)]
     if len(wanted) < len(items):
         config.hook.pytest_deselected(items=[item for item in items if item not in set(wanted)])
         items[:] = wanted
     if hasattr(config, "workerinput") and request.backend != "sim":
-        # Last, so that workers need not stand still each time for the slowest of them.
+        # Exclusive scenarios run last, so that workers do not wait for each other repeatedly.
         items.sort(key=lambda item: item.get_closest_marker(EXCLUSIVE) is not None)
 
 

@@ -1,7 +1,8 @@
-"""A scenario that measures speed in real time gets the machine: its neighbours would be measured.
+"""The lock that gives a scenario tagged `exclusive` sole use of the host.
 
-A readers-writer lock of two files, so that it holds among the workers of one run and among the runs
-of `planc mutate`, and ends with its process.
+A scenario that measures speed in real time would otherwise measure its neighbours too. This is a
+readers-writer lock on two files, so it works across the workers of one run and across the runs of
+`planc mutate`, and it is released when its process exits.
 """
 
 from __future__ import annotations
@@ -13,19 +14,18 @@ from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
 EXCLUSIVE = "exclusive"
-"""The tag."""
 FOLDER = Path(".planc", "turns")
 
 
 @contextmanager
 def host_lock(root: Path, *, exclusive: bool) -> Iterator[None]:
-    """Wait until a scenario of this project may run."""
+    """Hold the project's lock, shared or exclusive, for the duration of the block."""
     folder = root / FOLDER
     with ExitStack() as stack:
-        # A project that can't be written to, or knows no locks, still runs.
+        # A read-only project, or a file system without locks, runs without the lock.
         with suppress(OSError):
             folder.mkdir(parents=True, exist_ok=True)
-            # Who waits for the room keeps the door: else others would go in for ever.
+            # A waiting writer holds the first lock, so that new readers cannot starve it.
             with _locked(folder / "door", fcntl.LOCK_EX):
                 how = fcntl.LOCK_EX if exclusive else fcntl.LOCK_SH
                 stack.enter_context(_locked(folder / "room", how))
@@ -38,6 +38,6 @@ def _locked(path: Path, how: int) -> Iterator[None]:
         descriptor = os.open(path, os.O_RDWR | os.O_CREAT, 0o666)
         stack.callback(os.close, descriptor)
         fcntl.flock(descriptor, how)
-        # Closing is not enough while a fork has the descriptor.
+        # Closing the descriptor does not release the lock while a forked child still has it.
         stack.callback(fcntl.flock, descriptor, fcntl.LOCK_UN)
         yield

@@ -1,4 +1,4 @@
-"""A scenario runs by the engine, and its failure is told by the plan's lines."""
+"""The execution hooks: run a scenario with the engine, and report failures by plan line."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _SUMMARY = pytest.StashKey[tuple[Any, str]]()
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> object:
-    """Run a scenario by the engine; anything else is pytest's."""
+    """Run a scenario with the engine, and leave all other tests to pytest."""
     declaration = declaration_of(pyfuncitem)
     if declaration is None:
         return None
@@ -67,8 +67,8 @@ def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSum
     try:
         with _host_lock(item):
             summary, folder = run_scenario(declaration, parameters, options, test)
-    except PlancError as trouble:
-        pytest.fail("\n".join(filter(None, (trouble.message, trouble.help))), pytrace=False)
+    except PlancError as error:
+        pytest.fail("\n".join(filter(None, (error.message, error.help))), pytrace=False)
     item.stash[_SUMMARY] = (summary, folder.relative_to(options.reports).as_posix())
     return summary
 
@@ -88,7 +88,7 @@ def _repetition(item: pytest.Function) -> int:
 def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Show a failure by the plan's line, and hand what is known on to the controller."""
+    """Replace a failure's traceback with the plan's lines, and attach the scenario's result."""
     report = yield
     if call.when != "call" or _SUMMARY not in item.stash:
         return report
@@ -99,7 +99,7 @@ def pytest_runtest_makereport(
 
         report.longrepr = _representation(item, summary)
         if DebuggerState.inspected:
-            # The debugger has been there when it failed; pytest's would come when all is over.
+            # The debugger already stopped at the failure. pytest's would stop after the teardown.
             call.excinfo = None
     elif report.skipped:
         report.longrepr = (str(item.path), item.location[1] or 0, f"Skipped: {summary.because}")
@@ -113,7 +113,7 @@ def _is_verdict(error: BaseException) -> bool:
 
 
 def _representation(item: pytest.Item, summary: ScenarioSummary) -> Any:
-    """Build what pytest prints: our text alone, and one line for its short summary."""
+    """Build pytest's failure output: planc's text, and one line for the short summary."""
     from _pytest._code.code import (
         ReprEntryNative,
         ReprExceptionInfo,

@@ -1,4 +1,4 @@
-"""How a test function that the compiler wrote is known from any other."""
+"""Helpers that identify the pytest items of scenarios and derive their names."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ REPEAT = "planc_repeat"
 
 
 def declaration_of(item: object) -> ScenarioDeclaration | None:
-    """Return the scenario behind a test, if there is one."""
+    """Return the scenario of a test, or None for any other test."""
     return getattr(getattr(item, "function", None), DECLARATION, None)
 
 
 def title_of(item: pytest.Item, declaration: ScenarioDeclaration) -> str:
-    """Return a scenario's title, with the values of this test's case in it."""
+    """Return a scenario's title, with the values of this test's table row filled in."""
     title = declaration.title
     if isinstance(title, str):
         return title
@@ -35,12 +35,12 @@ def title_of(item: pytest.Item, declaration: ScenarioDeclaration) -> str:
             title, Scope(dict(getattr(getattr(item, "callspec", None), "params", {})))
         )
     except PlancError:
-        # What is wrong with it is told when it runs.
+        # The error is reported when the scenario runs.
         return str(title.describe()).strip('"')
 
 
 def test_name(item: pytest.Item) -> str:
-    """Return a test's name with its case, and without the number of its repetition."""
+    """Return a test's name with its case but without its repetition number."""
     return strip_repetition(item.name)
 
 

@@ -1,4 +1,4 @@
-"""Read the scenarios' folders back. What was not finished is shown as interrupted, never lost."""
+"""Reader for the scenario folders of a report directory. Unfinished scenarios are interrupted."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.format_versions import UnsupportedVersion
 
 SCENARIOS = "scenarios"
-_OF_A_RUN = frozenset({manifest.FILE_NAME, "summary.md", "pytest.log"})
-"""Files that stand in a reports' folder itself and in none of a plan."""
+_RUN_MARKERS = frozenset({manifest.FILE_NAME, "summary.md", "pytest.log"})
+"""The files that mark a report directory. The folder of a plan has none of them."""
 
 
 def read_run(reports: Path) -> RunReport:
-    """Return everything that stands below a reports' folder, plans in order of their keys."""
+    """Read all results in a report directory, with the plans sorted by key."""
     known = manifest.read_manifest(reports)
     plans = tuple(
         replace(plan, not_reached=known.not_reached(plan.key)) if known else plan
@@ -30,12 +30,12 @@ def read_run(reports: Path) -> RunReport:
 
 
 def plan_folders(reports: Path) -> Iterator[Path]:
-    """Find the folders that hold scenarios, without a walk through what the scenarios left.
+    """Yield the folders of plans, without descending into the folders of scenarios.
 
-    Folders of other runs may lie there, as those of `planc mutate` do: they are not looked into.
+    Nested report directories, such as those of `planc mutate`, are skipped.
     """
     for here, folders, files in os.walk(reports):
-        if Path(here) != reports and not _OF_A_RUN.isdisjoint(files):
+        if Path(here) != reports and not _RUN_MARKERS.isdisjoint(files):
             folders.clear()
             continue
         folders.sort()
@@ -54,7 +54,7 @@ def read_plan(reports: Path, folder: Path) -> PlanReport:
 
 
 def read_scenario(key: str, folder: Path) -> ScenarioSummary:
-    """Return the scenario's own record, or what can be said of one that has none."""
+    """Return a scenario's summary, or a placeholder if it has no readable one."""
     try:
         summary = ScenarioSummary.read(folder)
     except (OSError, ValueError) as error:

@@ -1,4 +1,4 @@
-"""What `coverage` makes of the measurements of one plan's processes: one, and its reports."""
+"""Merging of the coverage data of one plan's processes into XML and HTML reports."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ from planc_runtime.report.model import PlanReport
 from planc_vocabulary.git_blobs import file_blob_hash
 
 SOURCES = "sources.json"
-"""Which version of each file was measured, by the name that git gives its content."""
+"""The file that records the git blob id of each source file at the time of measurement."""
 
 
 def combine(
     plan: PlanReport, folder: Path, parts: Sequence[tuple[str, CoverageData]]
 ) -> float | None:
-    """Write the reports of all parts, each with its scenario's name; return percents covered."""
-    # Branches and lines can't be mixed: one measurement without branches takes them from all.
+    """Merge the data, labelled by scenario, write the reports and return the percentage covered."""
+    # Branch data and line data cannot be merged, so one part without branches drops them all.
     branches = all(part.has_arcs() for _, part in parts)
     with tempfile.TemporaryDirectory(dir=plan.folder, prefix=".coverage.") as scratch:
         combined = CoverageData(str(Path(scratch) / "combined"))
@@ -34,7 +34,7 @@ def combine(
 
 
 def read(path: Path) -> CoverageData | None:
-    """Return the measurements of one process, or None when the file was cut short."""
+    """Return the coverage data of one process, or None if the file is truncated."""
     part = CoverageData(str(path))
     try:
         part.read()
@@ -46,7 +46,7 @@ def read(path: Path) -> CoverageData | None:
 
 
 def _labelled(part: CoverageData, scenario: str, branches: bool) -> CoverageData:
-    """Return the same measurements under the scenario's name, whatever context they had."""
+    """Return a copy of the data with the scenario's name as its only context."""
     labelled = CoverageData(no_disk=True)
     labelled.set_context(scenario)
     files = part.measured_files()
@@ -64,7 +64,7 @@ def _write(plan: PlanReport, folder: Path, scratch: Path, combined: CoverageData
     reader.load()
     try:
         with warnings.catch_warnings():
-            # A node may have run code that is gone by now; the rest is still worth a report.
+            # A node may have run a file that no longer exists. The other files are still reported.
             warnings.simplefilter("ignore", CoverageWarning)
             reader.xml_report(outfile=str(scratch / "coverage.xml"), ignore_errors=True)
             percent = reader.html_report(

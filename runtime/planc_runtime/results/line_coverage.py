@@ -1,8 +1,8 @@
-"""Lines of the nodes' code that a run covered, over all its plans.
+"""Reader for `coverage.xml` that merges the line coverage of several plans.
 
-Several plans run the same code. Their coverage.xml files are taken together line by line: a line
-counts once, and as covered when any plan has covered it. Branches are not: these files say how
-many of a line's branches were taken, not which.
+Several plans run the same code, so a line counts once and is covered if any plan covered it.
+Branches cannot be merged, because the format records how many branches of a line were taken but not
+which ones.
 """
 
 from __future__ import annotations
@@ -30,14 +30,14 @@ class LineCoverage:
 
     @property
     def worst(self) -> list[tuple[str, int, int]]:
-        """Return the files with the most lines left: name, covered lines, lines."""
+        """The files with the most uncovered lines, as (name, covered lines, lines)."""
         rows = [(name, sum(lines.values()), len(lines)) for name, lines in self.files.items()]
         left = [row for row in rows if row[1] < row[2]]
         return sorted(left, key=lambda row: (row[1] - row[2], row[0]))[:_WORST]
 
 
 def read_line_coverage(files: Iterable[Path]) -> LineCoverage:
-    """Join coverage.xml files; what is not there, or cannot be read, adds nothing."""
+    """Merge coverage.xml files. Missing and unreadable files are ignored."""
     covered = LineCoverage()
     for path in files:
         try:
@@ -46,7 +46,7 @@ def read_line_coverage(files: Iterable[Path]) -> LineCoverage:
             continue
         sources = [each.text for each in root.iterfind("sources/source") if each.text] or [""]
         for file in root.iter("class"):
-            # The file does not say below which of its sources a name lies.
+            # The format does not record which source folder contains a file.
             names = [os.path.join(source, file.get("filename", "")) for source in sources]
             name = next(filter(os.path.exists, names), names[0])
             known = covered.files.setdefault(name, {})

@@ -58,6 +58,13 @@ def write_record(path: Path, record: Record, exclude: set[str] | None = None) ->
     write_whole(path, record.model_dump_json(indent=2, by_alias=True, exclude=exclude) + "\n")
 
 
+def build_validators(base: type[Record] = Record) -> None:
+    """Compile all imported record types now, so that forked processes do not each repeat it."""
+    for kind in base.__subclasses__():
+        kind.model_rebuild()
+        build_validators(kind)
+
+
 def _printable(value: Any) -> Any:
     """Make every string in a value printable. Any of them may hold a response of the system."""
     match value:

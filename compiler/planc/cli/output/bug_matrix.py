@@ -1,4 +1,4 @@
-"""The matrix on a terminal: a row per scenario, a sign per bug, and below it what caught each."""
+"""The terminal output of `planc mutate`: the matrix, and the expectation that caught each bug."""
 
 from __future__ import annotations
 
@@ -20,23 +20,23 @@ SIGN = {
     Cell.SKIPPED: ("-", "bright_black"),
     Cell.NOT_CLAIMED: ("·", "bright_black"),
 }
-ROOM = 60
-"""Columns of the terminal that are left to the scenarios' titles."""
-LEAST_ROOM = 20
+TITLE_WIDTH = 60
+"""The number of terminal columns that are reserved for the titles of scenarios."""
+MIN_WIDTH = 20
 
 
 def show(console: Console, matrix: Matrix) -> None:
     console.print()
     show_table(console, matrix)
     console.print()
-    show_catches(console, matrix)
+    show_violations(console, matrix)
     for remark in matrix.remarks:
         console.print(f"note: {remark}", style="bright_black", soft_wrap=True)
     for finding in matrix.findings:
         console.print(f"finding: {finding}", style="bold red", soft_wrap=True)
     show_rows(console, matrix)
     if untried := matrix.untried:
-        console.print(f"not tried, for their scenarios were skipped: {', '.join(untried)}")
+        console.print(f"not tried, because their scenarios were skipped: {', '.join(untried)}")
     if not matrix.findings and len(untried) < len(matrix.bugs):
         which = "every other" if untried else "every"
         console.print(
@@ -45,33 +45,33 @@ def show(console: Console, matrix: Matrix) -> None:
 
 
 def show_rows(console: Console, matrix: Matrix) -> None:
-    """Print how many of the covered rows are shown to bite, and which ran and are not."""
+    """Print how many catalogue rows have a scenario that caught a bug, and list the others."""
     if not (covered := matrix.covered):
         return
     ran = {name: rows for name, rows in covered.items() if not all(row.skipped for row in rows)}
-    blunt = [name for name, rows in ran.items() if not proven_by(rows)]
-    words = f"rows with a scenario that caught a bug: {len(ran) - len(blunt)} of {len(covered)}"
+    unproven = [name for name, rows in ran.items() if not proven_by(rows)]
+    words = f"rows with a scenario that caught a bug: {len(ran) - len(unproven)} of {len(covered)}"
     words += f"; {len(covered) - len(ran)} skipped" if len(ran) < len(covered) else ""
-    console.print(words + (f"; not {', '.join(blunt)}" if blunt else ""), soft_wrap=True)
+    console.print(words + (f"; not {', '.join(unproven)}" if unproven else ""), soft_wrap=True)
 
 
 def show_table(console: Console, matrix: Matrix) -> None:
-    """Print the matrix; where the bugs' names need too much room, by number, with a legend."""
+    """Print the matrix. If the names of the bugs do not fit, number them and add a legend."""
     from rich.table import Table
     from rich.text import Text
 
-    named = sum(max(len(bug), 8) + 2 for bug in matrix.bugs) <= console.width - ROOM
+    named = sum(max(len(bug), 8) + 2 for bug in matrix.bugs) <= console.width - TITLE_WIDTH
     heads = list(matrix.bugs) if named else [str(n + 1) for n in range(len(matrix.bugs))]
     table = Table(box=None, pad_edge=False, header_style="bold", show_edge=False)
     left = console.width - 16 - sum(max(len(head), 2) + 2 for head in heads)
-    if heads and left < LEAST_ROOM:
+    if heads and left < MIN_WIDTH:
         show_list(console, matrix)
         return
     table.add_column(
         "scenario",
         overflow="fold" if named else "ellipsis",
         no_wrap=not named,
-        max_width=None if named else max(left, LEAST_ROOM),
+        max_width=None if named else max(left, MIN_WIDTH),
     )
     table.add_column("healthy", no_wrap=True, min_width=12)
     for head in heads:
@@ -89,7 +89,7 @@ def show_table(console: Console, matrix: Matrix) -> None:
 
 
 def show_list(console: Console, matrix: Matrix) -> None:
-    """Print each scenario that ran with its own bugs: a column for each of all has no room."""
+    """Print each scenario with its own bugs, for a terminal that is too narrow for the matrix."""
     from rich.text import Text
 
     for plan, rows in groupby((r for r in matrix.rows if not r.skipped), lambda r: r.plan):
@@ -105,12 +105,12 @@ def sign(cell: Cell, in_words: bool) -> Text:
     from rich.text import Text
 
     mark, style = SIGN[cell]
-    loud = cell.upper() if cell is Cell.MISSED else cell.value
-    return Text((loud or mark) if in_words else mark, style)
+    word = cell.upper() if cell is Cell.MISSED else cell.value
+    return Text((word or mark) if in_words else mark, style)
 
 
-def show_catches(console: Console, matrix: Matrix) -> None:
-    """Print which line of the plan caught each bug, cut off where the terminal ends."""
+def show_violations(console: Console, matrix: Matrix) -> None:
+    """Print the line of the plan that caught each bug, truncated to the terminal's width."""
     from rich.table import Table
     from rich.text import Text
 
@@ -124,7 +124,7 @@ def show_catches(console: Console, matrix: Matrix) -> None:
     table.add_column("by", no_wrap=True, overflow="ellipsis")
     names = [(bug, row.line, catches[0].concern) for row, bug, catches in caught]
     taken = sum(max(6, *map(len, column)) + 2 for column in zip(*names, strict=True))
-    table.columns[-1].max_width = max(console.width - taken, LEAST_ROOM)
+    table.columns[-1].max_width = max(console.width - taken, MIN_WIDTH)
     for row, bug, (first, *more) in caught:
         kind = Text(first.concern, "" if first.is_safety else "yellow")
         table.add_row(bug, row.line, kind, Text(in_short(first, len(more))))
@@ -133,6 +133,6 @@ def show_catches(console: Console, matrix: Matrix) -> None:
 
 
 def in_short(catch: Violation, more: int) -> str:
-    """Return the line of a catch and its words; the file is known."""
+    """Return the line number and text of a violation, without the file name."""
     others = f"  (+{more})" if more else ""
     return f":{catch.line.rpartition(':')[2]} {catch.text}{others}"

@@ -1,4 +1,4 @@
-"""The results of `planc mutate --controls` on a terminal."""
+"""The terminal output of `planc mutate --controls`."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A run while it lasts: a few lines that change on a terminal, one line per scenario elsewhere."""
+"""The progress display of a run: live lines on a terminal, and one line per scenario elsewhere."""
 
 from __future__ import annotations
 
@@ -27,15 +27,15 @@ STYLE = {
     "interrupted": "bold magenta",
     "skipped": "bright_black",
 }
-SHOWN = 8
-"""Scenarios that run at the same time and still get a line each."""
+MAX_RUNNING = 8
+"""The maximum number of running scenarios that are listed."""
 
 
 @contextlib.contextmanager
 def progress_display() -> Iterator[RunObserver]:
-    """Return what fits where the output goes.
+    """Yield the display that suits the output stream.
 
-    Build servers say CI, and some lend a terminal: their logs keep every frame of what moves.
+    Some CI servers provide a terminal but log every frame of a live display, so `CI` disables it.
     """
     if os.environ.get("CI") or not (sys.stdout.isatty() and colored(sys.stdout)):
         yield LineDisplay()
@@ -48,7 +48,7 @@ def progress_display() -> Iterator[RunObserver]:
 
 
 class LineDisplay:
-    """For files and build servers: nothing but the ends of scenarios."""
+    """Prints one line when a scenario ends, for files and CI logs."""
 
     def __init__(self) -> None:
         self.number = 0
@@ -67,11 +67,11 @@ class LineDisplay:
         self.expected = progress.expected
 
     def leave(self) -> None:
-        """Nothing of ours moves."""
+        """Do nothing, because this display does not redraw."""
 
 
 class LiveDisplay:
-    """For terminals: ended scenarios scroll up, running ones stay below with their phase."""
+    """Shows the running scenarios with their phases below the finished ones, on a terminal."""
 
     def __init__(self, console: Console, live: Live) -> None:
         self.console = console
@@ -98,7 +98,7 @@ class LiveDisplay:
         now = time.monotonic()
         rows = [
             self._running(each.title, each.phase, each.text, now - each.since)
-            for each in list(progress.running.values())[:SHOWN]
+            for each in list(progress.running.values())[:MAX_RUNNING]
         ]
         hidden = len(progress.running) - len(rows)
         self.live.update(Group(*rows, self._total(progress, hidden, now)))
@@ -123,7 +123,7 @@ class LiveDisplay:
         bad = sum(not each.ok for each in progress.outcomes)
         line = Text(f"{done} of {progress.expected} scenarios", "bold")
         if bad:
-            line.append(f", {bad} not green", "bold red")
+            line.append(f", {bad} did not pass", "bold red")
         if hidden > 0:
             line.append(f", {hidden} more running")
         seed = "" if progress.seed is None else f", seed {progress.seed}"

@@ -1,4 +1,4 @@
-"""What stands at the end of a run: the verdicts, the failures with their evidence, the paths."""
+"""The terminal output of verdicts: the table, flake rates, and failures with their evidence."""
 
 from __future__ import annotations
 
@@ -19,15 +19,15 @@ if TYPE_CHECKING:
     from rich.console import Console
 
 EVIDENCE_LINES = 12
-"""More than this stands in the report."""
+"""The maximum number of lines of evidence. The report has all of them."""
 REMARKS = 3
-"""More of one scenario stand in its summary.json."""
+"""The maximum number of remarks per scenario. Its summary.json has all of them."""
 Failure = ExpectationSummary | StatementSummary
 _WITH_UNIT = re.compile(r"(\d) (?=(?:s|ms|µs|min)\b)")
 
 
 def show_table(console: Console, outcomes: Sequence[ScenarioResult]) -> None:
-    """Print a line for each scenario; why one is not green stands above, in full."""
+    """Print one line per scenario."""
     from rich.table import Table
     from rich.text import Text
 
@@ -58,13 +58,13 @@ def _first_line(text: str) -> str:
 
 
 def show_flakes(console: Console, outcomes: Sequence[ScenarioResult]) -> None:
-    """Print how often each scenario was not green, with Wilson's interval of 95 %."""
+    """Print how often each scenario did not pass, with the 95 % Wilson interval."""
     from rich.table import Table
     from rich.text import Text
 
     table = Table(box=None, pad_edge=False, header_style="bold", show_edge=False)
     table.add_column("scenario", overflow="fold")
-    for name in ("runs", "not green", "flake rate", "95 % interval"):
+    for name in ("runs", "not passed", "flake rate", "95 % interval"):
         table.add_column(name, justify="right", no_wrap=True)
     for row in flake_rates(outcomes):
         low, high = row.interval
@@ -79,9 +79,9 @@ def show_flakes(console: Console, outcomes: Sequence[ScenarioResult]) -> None:
 
 
 def show_failures(console: Console, outcomes: Sequence[ScenarioResult], reports: Path) -> None:
-    """Print each failure: the plan's lines, measured and wanted, the smallest evidence, replay.
+    """Print each failure with its location, values, evidence and replay command.
 
-    Lines are broken where the console ends; a command never is, so that it can be copied.
+    Lines are wrapped at the console's width. The command is not, so that it can be copied.
     """
     for outcome in outcomes:
         if outcome.ok:
@@ -90,11 +90,11 @@ def show_failures(console: Console, outcomes: Sequence[ScenarioResult], reports:
         failures = _failures(reports / outcome.folder)
         console.print()
         _print(console, f"{outcome.line}  {outcome.title}", 2, "bold")
-        said = _beyond(outcome.because, failures).replace("\n", "\n    ")
-        # An exit that the plan allows is background. It follows the failures that decided.
-        exits = said.startswith("node ") and "`mortal`" in said.partition("\n")[0]
-        said, background = ("", said) if exits else (said, "")
-        _print(console, f"  {outcome.verdict}{': ' if said else ''}{said}", 4, style)
+        reason = _beyond(outcome.because, failures).replace("\n", "\n    ")
+        # An exit that the plan allows is only context, so it follows the failures.
+        exits = reason.startswith("node ") and "`mortal`" in reason.partition("\n")[0]
+        reason, background = ("", reason) if exits else (reason, "")
+        _print(console, f"  {outcome.verdict}{': ' if reason else ''}{reason}", 4, style)
         for failure in failures:
             for line, indent in _lines(failure):
                 _print(console, line, indent)
@@ -141,31 +141,32 @@ def _lines(failure: Failure) -> Iterator[tuple[str, int]]:
 
 
 def _print(console: Console, text: str, indent: int, style: str | None = None) -> None:
-    """Print text broken at spaces; a word that is wider than the console stays whole."""
+    """Print text wrapped at spaces. A word that is wider than the console is not split."""
     for line in sanitize(text).splitlines() or [""]:
-        kept = _WITH_UNIT.sub("\\1\N{NO-BREAK SPACE}", line)
+        protected = _WITH_UNIT.sub("\\1\N{NO-BREAK SPACE}", line)
         shown = textwrap.fill(
-            kept, console.width, subsequent_indent=" " * indent, break_long_words=False,
+            protected, console.width, subsequent_indent=" " * indent, break_long_words=False,
             break_on_hyphens=False, drop_whitespace=True, replace_whitespace=False,
         )  # fmt: skip
-        # Last of all: a line may begin with a command only since it was broken.
+        # Quote again, because wrapping may have moved a CI command to the start of a line.
         shown = sanitize(shown.replace("\N{NO-BREAK SPACE}", " "))
         console.print(shown, style=style, soft_wrap=True)
 
 
 def crowding(outcomes: Sequence[ScenarioResult], at_once: int, cores: int) -> str:
-    """Return what to know of real processes that failed among more scenarios than cores."""
+    """Return a note if real processes failed while more scenarios ran than there are cores."""
     at_once = min(at_once, len(outcomes))
     if at_once <= cores or all(each.ok for each in outcomes):
         return ""
     return (
-        f"note: {at_once} scenarios at a time shared {cores} core{'s' * (cores > 1)}. What was late"
-        " or timed out may be their doing: replay it alone, lower `-n`, or give it `tags exclusive`"
+        f"note: {at_once} scenarios at a time shared {cores} core{'s' * (cores > 1)}, which may "
+        "have caused delays and timeouts: replay the scenario alone, lower `-n`, or give it "
+        "`tags exclusive`"
     )
 
 
 def seeds(outcomes: Sequence[ScenarioResult]) -> str:
-    """Return "seed 7", or from which to which they go."""
+    """Return "seed 7", or the range of the seeds."""
     known = sorted({outcome.seed for outcome in outcomes})
     if not known:
         return "no seed"
@@ -173,16 +174,16 @@ def seeds(outcomes: Sequence[ScenarioResult]) -> str:
 
 
 def show_missed(bug: str, outcomes: Sequence[ScenarioResult]) -> None:
-    """Name the scenarios that pass with a bug that they say they catch.
+    """Print the scenarios that pass with a bug that they claim to catch.
 
-    A scenario with a table catches it with any of its rows.
+    A scenario with a table catches the bug if any of its rows does.
     """
     verdicts: dict[tuple[str, str], list[ScenarioResult]] = {}
     for each in outcomes:
         verdicts.setdefault((each.plan, each.function), []).append(each)
     for runs in verdicts.values():
         if {each.verdict for each in runs} == {"passed"}:
-            print(f"finding: {runs[0].line}  `{runs[0].title}` says that it catches `{bug}`,")
+            print(f"finding: {runs[0].line}  `{runs[0].title}` claims to catch `{bug}`,")
             print("  and passes although it is planted: nothing shows that it would notice")
 
 

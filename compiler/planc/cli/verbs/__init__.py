@@ -1,1 +1,1 @@
-"""One module per verb: `main(arguments) -> exit status`."""
+"""The commands, one module each. Each has a function `main(arguments)` that returns a status."""

@@ -1,8 +1,7 @@
-"""`planc check`: find mistakes in plans, all of them, and run nothing.
+"""The command `planc check`: reports all errors in plans without running anything.
 
-It runs at every keystroke of some editors and at every commit of some people. The usual call, plans
-without options that have not changed, therefore imports neither argparse nor anything else that it
-can do without.
+Editors and commit hooks call it very often. The usual call, with unchanged plan files and no
+options, therefore avoids importing argparse and everything else that it does not need.
 """
 
 from __future__ import annotations
@@ -26,12 +25,12 @@ def main(arguments: Sequence[str]) -> int:
         try:
             return _conclude(pipeline.check(arguments), "full")
         except ConfigError:
-            pass  # said below, with everything else that can be wrong with a command
+            pass  # The slow path reports the error.
     return _with_options(arguments)
 
 
 def _is_plain(argument: str) -> bool:
-    """Say whether an argument is a plan that is there: neither an option nor a mistake."""
+    """Return whether an argument is an existing plan file."""
     return not argument.startswith("-") and argument.endswith(".plan") and os.path.isfile(argument)
 
 
@@ -40,9 +39,14 @@ def _with_options(arguments: Sequence[str]) -> int:
     from planc.project.host_capabilities import require_backend
     from planc.project.project import Project
 
-    parser = Parser("check", "Find mistakes in plans.")
+    parser = Parser(
+        "check",
+        "Report all errors in plans. Nothing is run.",
+        examples=["planc check", "planc check plans/store.plan --on local"],
+        statuses={FINDINGS: "a plan has errors"},
+    )
     parser.paths()
-    parser.backend("also report what this backend can't do")
+    parser.backend("also report what this backend cannot do on this host")
     parser.output_format()
     options = parser.read(arguments)
     if options.on:

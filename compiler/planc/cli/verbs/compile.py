@@ -1,4 +1,6 @@
-"""`planc compile`: turn plans into pytest modules; --check and --diff only compare."""
+"""The command `planc compile`: compiles plans to pytest modules, or checks that those are
+current.
+"""
 
 from __future__ import annotations
 
@@ -15,10 +17,21 @@ if TYPE_CHECKING:
 
 
 def main(arguments: Sequence[str]) -> int:
-    parser = Parser("compile", "Turn plans into pytest modules.")
+    parser = Parser(
+        "compile",
+        "Compile plans to pytest modules.",
+        examples=["planc compile", "planc compile plans/ --check"],
+        statuses={FINDINGS: "a plan has errors; with --check or --diff, a module is out of date"},
+    )
     parser.paths()
-    parser.add_argument("--check", action="store_true", help="write nothing; exit 1 when stale")
-    parser.add_argument("--diff", action="store_true", help="show what would change; write nothing")
+    parser.add_argument(
+        "--check",
+        action="store_true",
+        help="write nothing, and exit with 1 if a module is out of date",
+    )
+    parser.add_argument(
+        "--diff", action="store_true", help="write nothing, and print the changes as a unified diff"
+    )
     parser.output_format()
     options = parser.read(arguments)
     result = Project.of(options.paths).generate(options.paths)
@@ -33,7 +46,7 @@ def main(arguments: Sequence[str]) -> int:
 
 
 def _differences(result: Result) -> int:
-    """Show what writing would change as a unified diff."""
+    """Print the pending changes as a unified diff."""
     from planc import pipeline
 
     drifts = pipeline.drift(result)
@@ -42,7 +55,7 @@ def _differences(result: Result) -> int:
 
 
 def _compare(result: Result, output_format: str) -> int:
-    """Say of each module that writing would change what is wrong with it, and what mends it."""
+    """Report each module that is out of date, with the fix."""
     from planc import pipeline
     from planc.pipeline.drift_diagnostics import drift_diagnostics
 

@@ -1,7 +1,5 @@
-"""`planc diff`: what a change of plans means, for those who review it. Nothing is run.
-
-planc diff --against main              the work tree against where it left `main`
-planc diff OLD NEW                     two files, or two folders
+"""The command `planc diff`: classifies the changes to plans for a reviewer, without running
+them.
 """
 
 from __future__ import annotations
@@ -26,23 +24,29 @@ from planc.project.project import Project
 if TYPE_CHECKING:
     from planc.diff import Comparison, Snapshot
 
-_SHOWN_FROM = 40
-"""Plans to read from which on a terminal is told how far it is."""
+_PROGRESS_FROM = 40
+"""The number of plans from which progress is shown on a terminal."""
 
 
 def main(arguments: Sequence[str]) -> int:
-    parser = Parser("diff", (__doc__ or "").partition("\n")[0])
-    parser.paths("plans or folders to look at; without --against: OLD NEW")
+    parser = Parser(
+        "diff",
+        "Classify the changes to plans as weaker, stronger, different or neutral. Nothing is run.",
+        examples=["planc diff --against main --fail-on weaker", "planc diff old.plan new.plan"],
+        statuses={FINDINGS: "a change matches --fail-on, or a current plan has errors"},
+    )
+    parser.paths("with --against, the plans or folders to compare; without it, OLD and NEW")
     parser.add_argument(
-        "--against", metavar="REF", help="a branch, tag or commit; a folder or file"
+        "--against", metavar="REF", help="the branch, tag, commit, folder or file to compare with"
     )
     parser.add_argument("--fail-on", type=_verdicts, default=frozenset(), metavar="VERDICT,...",
-                        help="exit 1 for: weaker, different, stronger, neutral")  # fmt: skip
+                        help="exit with 1 for changes of these kinds: weaker, different, "
+                        "stronger, neutral (default: none)")  # fmt: skip
     parser.add_argument("--output-format", "--format", type=one_of("output format", FORMATS),
                         default="text", metavar="|".join(FORMATS),
-                        help="how the changes are shown (default: text)")  # fmt: skip
+                        help="the output format (default: text)")  # fmt: skip
     options = parser.read(arguments)
-    comparison, context = _compared(options)
+    comparison, context = _compare(options)
     print(render(comparison, options.output_format, context), end="")
     return FINDINGS if _failed(comparison, options.fail_on) else CLEAN
 
@@ -53,13 +57,13 @@ def _verdicts(text: str) -> frozenset[str]:
 
 
 def _failed(comparison: Comparison, failing: frozenset[str]) -> bool:
-    """Say whether a verdict was asked to fail; a plan that cannot be read any more always does."""
+    """Return whether a change matches `--fail-on`, or a current plan has errors."""
     if any(each.side == "current" for each in comparison.broken):
         return True
     return any(each.allowed is None and each.verdict in failing for each in comparison.changes)
 
 
-def _compared(options: argparse.Namespace) -> tuple[Comparison, RenderContext]:
+def _compare(options: argparse.Namespace) -> tuple[Comparison, RenderContext]:
     paths, against = options.paths, options.against
     if against is None:
         if len(paths) != 2:
@@ -67,16 +71,16 @@ def _compared(options: argparse.Namespace) -> tuple[Comparison, RenderContext]:
                 "there is nothing to compare with",
                 "planc diff --against main, or two files or folders: planc diff OLD NEW",
             )
-        return _twins(paths[0], paths[1], options)
+        return _compare_paths(paths[0], paths[1], options)
     if _is_commit(against) or not os.path.exists(against):
-        return _history(against, paths, options)
+        return _compare_with_commit(against, paths, options)
     if len(paths) > 1:
         raise UsageError(f"`{against}` is one folder or file, to be compared with one other")
-    return _twins(against, paths[0] if paths else ".", options)
+    return _compare_paths(against, paths[0] if paths else ".", options)
 
 
 def _is_commit(name: str) -> bool:
-    """Say whether git knows a commit of this name, which comes before a folder of this name."""
+    """Return whether git knows this name as a commit, which takes precedence over a folder."""
     from planc.diff.git_repository import GitError, Repository
 
     try:
@@ -89,7 +93,7 @@ def _is_commit(name: str) -> bool:
 # --- against a commit ---------------------------------------------------------------------------
 
 
-def _history(
+def _compare_with_commit(
     against: str, paths: Sequence[str], options: argparse.Namespace
 ) -> tuple[Comparison, RenderContext]:
     from planc.diff import compare
@@ -115,10 +119,10 @@ def _history(
 
 
 def _inside(project: Project, old: str, path: str) -> str:
-    """Return a path relative to the root; it may be one that only the previous version has."""
+    """Return a path relative to the root. It may exist only in the old version."""
     inner = os.path.relpath(os.path.abspath(path), project.root).replace(os.sep, "/")
     if inner == ".." or inner.startswith("../"):
-        raise UsageError(f"`{path}` lies outside the project", "name plans of this project")
+        raise UsageError(f"`{path}` is outside the project", "name plans of this project")
     if not os.path.exists(path) and not os.path.exists(os.path.join(old, inner)):
         known = [each.as_posix() for root in (project.root, Path(old))
                  for each in (p.relative_to(root) for p in root.rglob(f"*{SUFFIX}"))]  # fmt: skip
@@ -129,7 +133,7 @@ def _inside(project: Project, old: str, path: str) -> str:
 # --- two files, two folders ---------------------------------------------------------------------
 
 
-def _twins(
+def _compare_paths(
     old_path: str, new_path: str, options: argparse.Namespace
 ) -> tuple[Comparison, RenderContext]:
     from planc.diff import compare
@@ -165,17 +169,17 @@ def _read(
 
 
 def _progress() -> Callable[[int, int], None]:
-    """Tell a terminal how far the reading is."""
+    """Return a callback that shows the progress of reading plans on a terminal."""
     stream = sys.stderr
-    still = os.environ.get("TERM") == "dumb" or os.environ.get("CI")
-    shown = stream.isatty() and not still
+    is_static = os.environ.get("TERM") == "dumb" or os.environ.get("CI")
+    shown = stream.isatty() and not is_static
 
-    def tell(done: int, total: int) -> None:
-        if shown and total >= _SHOWN_FROM and (done % 10 == 0 or done == total):
+    def show_progress(done: int, total: int) -> None:
+        if shown and total >= _PROGRESS_FROM and (done % 10 == 0 or done == total):
             text = f"\rreading plans: {done} of {total}" if done < total else "\r\x1b[K"
             print(text, end="", file=stream, flush=True)
 
-    return tell
+    return show_progress
 
 
 def _context(

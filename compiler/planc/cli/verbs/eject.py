@@ -1,4 +1,6 @@
-"""`planc eject`: turn a scenario into a test of one's own. The plan is not touched."""
+"""The command `planc eject`: converts a scenario to a standalone test, leaving the plan
+unchanged.
+"""
 
 from __future__ import annotations
 
@@ -17,11 +19,18 @@ FOLDER = "ejected"
 
 
 def main(arguments: Sequence[str]) -> int:
-    parser = Parser("eject", "Turn a scenario into a pytest module of your own.")
-    parser.add_argument("scenario", metavar="SCENARIO", help="its title, or the name of its test")
-    parser.paths("plan files or folders to look for it; the default is plans/")
+    parser = Parser(
+        "eject",
+        "Convert a scenario to a standalone pytest module. The plan is not changed.",
+        examples=['planc eject "reads see the latest write" --to tests/test_reads.py'],
+        statuses={FINDINGS: "a plan has errors"},
+    )
     parser.add_argument(
-        "--to", metavar="FILE", help=f"where to write it (default: {FOLDER}/test_....py)"
+        "scenario", metavar="SCENARIO", help="the title of the scenario, or the name of its test"
+    )
+    parser.paths("plan files or folders to search (default: plans/)")
+    parser.add_argument(
+        "--to", metavar="FILE", help=f"the file to write (default: {FOLDER}/test_NAME.py)"
     )
     options = parser.read(arguments)
     project = Project.of(options.paths)
@@ -31,12 +40,12 @@ def main(arguments: Sequence[str]) -> int:
     plan, scenario, test = _find(list(found.plans.values()), options.scenario)
     path = _target(project, options.to, test)
     _write(project, path, plan, scenario)
-    _tell(path, plan, scenario)
+    _print_next_steps(path, plan, scenario)
     return CLEAN
 
 
 def _find(plans: list[m.Plan], wanted: str) -> tuple[m.Plan, m.Scenario, str]:
-    """Find a scenario by its title or its test; raises UsageError for none and for several."""
+    """Find a scenario by its title or test name. Raises UsageError unless exactly one matches."""
     from planc.emit.python_names import name_all
 
     every = [
@@ -56,20 +65,24 @@ def _find(plans: list[m.Plan], wanted: str) -> tuple[m.Plan, m.Scenario, str]:
 
 
 def _target(project: Project, given: str | None, test: str) -> str:
-    """Return where the module goes, relative to the root; nothing is ever overwritten."""
+    """Return the module's path relative to the root. An existing file is never overwritten."""
     root = project.root.absolute()
     path = Path(given).absolute() if given else root / FOLDER / f"{test}.py"
     inner = os.path.relpath(path, root).replace(os.sep, "/")
     if inner.startswith("../"):
-        raise UsageError(f"`{given}` lies outside the project", "services are found from its root")
+        raise UsageError(
+            f"`{given}` is outside the project",
+            "choose a path in the project, because services are found from its root",
+        )
     if path.suffix != ".py" or not path.name.startswith("test_"):
         raise UsageError(f"pytest would not find `{inner}`", "call it test_SOMETHING.py")
     if inner.startswith(f"{project.config.generated}/"):
         raise UsageError(
-            f"`{inner}` lies among the generated modules", "choose a folder of your own with --to"
+            f"`{inner}` is in the folder of generated modules",
+            "choose a folder of your own with --to",
         )
     if path.exists():
-        raise UsageError(f"`{inner}` exists already", "choose another place with --to")
+        raise UsageError(f"`{inner}` exists already", "choose another file with --to")
     return inner
 
 
@@ -85,9 +98,9 @@ def _write(project: Project, path: str, plan: m.Plan, scenario: m.Scenario) -> N
         raise UsageError(f"cannot write `{path}`: {error.strerror}") from error
 
 
-def _tell(path: str, plan: m.Plan, scenario: m.Scenario) -> None:
+def _print_next_steps(path: str, plan: m.Plan, scenario: m.Scenario) -> None:
     first, last = scenario.span.line, scenario.span.end_line
-    print(f"wrote {path}: it is yours now, planc will not touch it again")
+    print(f"wrote {path}; you can edit it, because planc will not change it again")
     print(f"run it with: pytest {path}")
     print(f"remove lines {first} to {last} of {plan.path} and run `planc compile`;")
     print("until then the scenario runs twice")

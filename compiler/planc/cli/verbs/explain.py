@@ -1,9 +1,4 @@
-"""`planc explain`: a plan in plain sentences, or the long form of a diagnostic.
-
-planc explain plans/store.plan         what each scenario does and expects, as prose
-planc explain PLC0123                  what a diagnostic means, with an example and the way out
-planc explain fault-after-load         the same of a lint rule
-"""
+"""The command `planc explain`: describes a plan in prose, or explains a diagnostic or lint rule."""
 
 from __future__ import annotations
 
@@ -21,9 +16,21 @@ from planc.project.project import Project
 
 
 def main(arguments: Sequence[str]) -> int:
-    parser = Parser("explain", "Explain a plan in plain sentences, or a diagnostic by its code.")
+    parser = Parser(
+        "explain",
+        "Describe a plan in prose, or explain a diagnostic or a lint rule.",
+        examples=[
+            "planc explain plans/store.plan",
+            "planc explain PLC0101",
+            "planc explain fault-after-load",
+        ],
+        statuses={FINDINGS: "the plan has errors"},
+    )
     parser.add_argument(
-        "code", nargs="?", metavar="PLAN|CODE", help="a plan; PLC0123, or a diagnostic's name"
+        "code",
+        nargs="?",
+        metavar="PLAN|CODE",
+        help="a plan file, a diagnostic code or name, or a lint rule (default: list all codes)",
     )
     word: str | None = parser.read(arguments).code
     if word is None:
@@ -59,8 +66,8 @@ def _plan(path: str) -> int:
 
 
 def _rules() -> dict[str, Code]:
-    """Return the lint rules, those too that the project has asked packages for."""
-    from planc.cli.verbs.lint import selection_of
+    """Return the lint rules, including those of the project's plug-ins."""
+    from planc.project.lint_selection import selection_of
 
     return {name: rule.code() for name, rule in selection_of(Project.find()).known().items()}
 
@@ -80,7 +87,7 @@ def _show(code: Code) -> None:
 
 
 def _print(text: str) -> None:
-    """Print Markdown, laid out where somebody looks at it."""
+    """Print Markdown, rendered if the output is a terminal."""
     if not sys.stdout.isatty():
         print(text, end="")
         return

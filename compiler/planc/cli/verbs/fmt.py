@@ -1,4 +1,4 @@
-"""`planc fmt`: put plans into the one style there is."""
+"""The command `planc fmt`: formats plans in the canonical style."""
 
 from __future__ import annotations
 
@@ -23,26 +23,39 @@ STANDARD_INPUT = "<stdin>"
 
 
 def main(arguments: Sequence[str]) -> int:
-    parser = Parser("fmt", "Put plans into the one style there is.")
-    parser.paths("plan files or folders, or - for standard input; the default is plans/")
-    parser.add_argument(
-        "--check", action="store_true", help="write nothing; exit 1 when unformatted"
+    parser = Parser(
+        "fmt",
+        "Format plans in the canonical style.",
+        examples=["planc fmt", "planc fmt --check plans/", "planc fmt - < in.plan > out.plan"],
+        statuses={FINDINGS: "a plan cannot be parsed; with --check or --diff, one would change"},
     )
-    parser.add_argument("--diff", action="store_true", help="show what would change; write nothing")
+    parser.paths("plan files or folders, or - for standard input (default: plans/)")
     parser.add_argument(
-        "--stdin-filename", metavar="NAME", help="what messages about standard input call it"
+        "--check",
+        action="store_true",
+        help="write nothing, and exit with 1 if a plan is not formatted",
+    )
+    parser.add_argument(
+        "--diff", action="store_true", help="write nothing, and print the changes as a unified diff"
+    )
+    parser.add_argument(
+        "--stdin-filename",
+        metavar="NAME",
+        help="the file name that diagnostics use for standard input",
     )
     parser.output_format()
     options = parser.read(arguments)
     if options.diff and options.output_format not in HUMAN_FORMATS:
         raise UsageError(
-            f"--diff is a format of its own, it cannot be {options.output_format}",
+            f"--diff cannot be combined with the output format {options.output_format}",
             f"planc fmt --check --output-format {options.output_format}",
         )
     formatting = _Formatting(options.check, options.diff, options.output_format)
     if "-" in options.paths:
         if options.paths != ["-"]:
-            raise UsageError("`-` stands alone", "planc fmt - < in.plan > out.plan")
+            raise UsageError(
+                "`-` cannot be combined with other paths", "planc fmt - < in.plan > out.plan"
+            )
         return formatting.standard_input(options.stdin_filename or STANDARD_INPUT)
     if options.stdin_filename is not None:
         raise UsageError(
@@ -53,13 +66,13 @@ def main(arguments: Sequence[str]) -> int:
 
 
 class _Formatting:
-    """One run over many files: all of them are looked at, whatever is wrong with some."""
+    """Formats many files, and continues after a file with errors."""
 
     def __init__(self, check: bool, diff: bool, output_format: str) -> None:
         self.check = check
         self.diff = diff
         self.output_format = output_format
-        self.for_people = output_format in HUMAN_FORMATS
+        self.human_readable = output_format in HUMAN_FORMATS
         self.changed = 0
         self.found: list[Diagnostic] = []
         self.sources: dict[str, SourceFile] = {}
@@ -69,31 +82,31 @@ class _Formatting:
         files = project.files(paths)
         for path in files:
             source = load(path, project.root)
-            # What cannot be read has no bytes; the parser tells why.
+            # The parser reports why a file is unreadable.
             before = path.read_bytes() if path.is_file() else b""
             text = self._formatted(source, before)
             if text is not None and not (self.check or self.diff):
                 rewrite(path, text)
-                self._say(f"formatted {source.path}")
+                self._print_status(f"formatted {source.path}")
         self._show(sys.stdout)
-        if self.for_people and not self.diff:
+        if self.human_readable and not self.diff:
             changed = "would change" if self.check else "changed"
             print(f"{len(files)} file{'' if len(files) == 1 else 's'}, {self.changed} {changed}")
         return self._status
 
     def standard_input(self, name: str) -> int:
-        """Format what comes in; nothing comes out when it can't be read as a plan."""
+        """Format standard input. Nothing is written if it cannot be parsed."""
         before = sys.stdin.buffer.read()
         source = decode(before, name)
         text = self._formatted(source, before)
-        self._show(sys.stderr if self.for_people else sys.stdout)
+        self._show(sys.stderr if self.human_readable else sys.stdout)
         if not (self.check or self.diff or self.found):
             sys.stdout.flush()
             sys.stdout.buffer.write(before if text is None else text.encode())
         return self._status
 
     def _formatted(self, source: SourceFile, before: bytes) -> str | None:
-        """Return the text in the one style; None when nothing is to be done, or can be."""
+        """Return the formatted text, or None if it is unchanged or cannot be parsed."""
         self.sources[source.path] = source
         try:
             text = format_file(source)
@@ -105,14 +118,14 @@ class _Formatting:
         self.changed += 1
         if self.diff:
             _show_diff(source.path, before.decode("utf-8-sig"), text)
-        elif self.check and self.for_people:
+        elif self.check and self.human_readable:
             print(f"would format {source.path}")
         elif self.check:
             self.found.append(_unformatted(source, text))
         return text
 
-    def _say(self, line: str) -> None:
-        if self.for_people:
+    def _print_status(self, line: str) -> None:
+        if self.human_readable:
             print(line)
 
     def _show(self, file: TextIO) -> None:
@@ -127,7 +140,7 @@ class _Formatting:
 
 
 def _unformatted(source: SourceFile, text: str) -> Diagnostic:
-    """Point at the first line that would change."""
+    """Return a diagnostic at the first line that would change."""
     start = 0
     for line, wanted in _lines(source.text, text):
         if line != wanted:

@@ -1,4 +1,4 @@
-"""`planc init`: a small project that works, to start from and to change."""
+"""The command `planc init`: creates a small working project."""
 
 from __future__ import annotations
 
@@ -14,11 +14,19 @@ from planc.exit_status import CLEAN
 
 def main(arguments: Sequence[str]) -> int:
     parser = Parser(
-        "init", "Write a small working project: a plan, a service, a library, planc.yaml."
+        "init",
+        "Create a small working project: a plan, a service, a library and planc.yaml.",
+        examples=["planc init demo"],
     )
-    parser.add_argument("folder", nargs="?", default=".", metavar="DIR", help="default: here")
+    parser.add_argument(
+        "folder",
+        nargs="?",
+        default=".",
+        metavar="DIR",
+        help="the folder of the project (default: the working directory)",
+    )
     folder = Path(parser.read(arguments).folder)
-    files = [(name, data) for name, data in starter_files() if not _is_kept(folder / name)]
+    files = [(name, data) for name, data in starter_files() if not _is_preserved(folder / name)]
     refuse_to_overwrite(folder, [name for name, _ in files])
     for name, data in files:
         path = folder / name
@@ -34,8 +42,10 @@ def starter_files() -> Iterator[tuple[str, bytes]]:
     yield from _below(resources.files("planc.cli") / "starter", "")
 
 
-def _is_kept(path: Path) -> bool:
-    """Say whether a file is better left as it is: most projects have a .gitignore of their own."""
+def _is_preserved(path: Path) -> bool:
+    """Return whether an existing file is left unchanged. Most projects have their own
+    .gitignore.
+    """
     return path.name == ".gitignore" and path.exists()
 
 
@@ -45,7 +55,7 @@ def refuse_to_overwrite(folder: Path, names: Sequence[str]) -> None:
     taken = [name for name in names if (folder / name).exists()]
     if taken:
         raise UsageError(
-            f"`{folder / taken[0]}` is there already; nothing was written",
+            f"`{folder / taken[0]}` already exists; nothing was written",
             "name another folder: planc init DIR",
         )
 
@@ -62,7 +72,7 @@ def _next_steps(folder: Path) -> None:
     here = "" if folder == Path(".") else f"cd {folder} && "
     print("\ntry it:")
     for command, sentence in (
-        ("planc check", "finds mistakes"),
+        ("planc check", "reports errors"),
         ("planc run", "runs the plan on the simulator"),
         ("planc run --on local", "runs it on real processes"),
         ("planc mutate", "shows that the scenarios catch the planted bug"),

@@ -1,8 +1,4 @@
-"""`planc lint`: what a reviewer would ask about plans that have no mistakes. Nothing is run.
-
-planc lint [PATHS]                     every rule that planc.yaml does not ignore
-planc lint --fix                       write what can be mended without a change of meaning
-"""
+"""The command `planc lint`: warns about weak or suspicious plans, without running them."""
 
 from __future__ import annotations
 
@@ -20,19 +16,27 @@ from planc.errors import UsageError
 from planc.exit_status import CLEAN, FINDINGS
 from planc.lint import RuleFailed, Selection, UnknownRule
 from planc.pipeline.lint_driver import LintResult, apply_fixes, lint_files
+from planc.project.lint_selection import selection_of
 from planc.project.plan_writer import rewrite
 from planc.project.project import Project
 
 
 def main(arguments: Sequence[str]) -> int:
-    parser = Parser("lint", (__doc__ or "").partition("\n")[0])
+    parser = Parser(
+        "lint",
+        "Warn about weak or suspicious plans. Nothing is run.",
+        examples=["planc lint plans/", "planc lint --ignore fault-after-load --fix"],
+        statuses={FINDINGS: "a plan has a warning or an error"},
+    )
     parser.paths()
-    parser.add_argument("--select", action="append", default=[], metavar="RULE,...",
-                        help="only these rules")  # fmt: skip
-    parser.add_argument("--ignore", action="append", default=[], metavar="RULE,...",
-                        help="all rules but these")  # fmt: skip
-    parser.add_argument("--fix", action="store_true", help="mend what can be mended safely")
-    parser.add_argument("--list", action="store_true", help="show the rules and end")
+    parser.section("rules")
+    parser.option("--select", action="append", default=[], metavar="RULE,...",
+                  help="run only these rules (default: from planc.yaml, else all)")  # fmt: skip
+    parser.option("--ignore", action="append", default=[], metavar="RULE,...",
+                  help="skip these rules")  # fmt: skip
+    parser.option("--list", action="store_true", help="list the rules and exit")
+    parser.section("output")
+    parser.option("--fix", action="store_true", help="apply the fixes that keep a plan's meaning")
     parser.output_format()
     options = parser.read(arguments)
     project = Project.of(options.paths)
@@ -40,28 +44,13 @@ def main(arguments: Sequence[str]) -> int:
         selection = selection_of(project, _names(options.select), _names(options.ignore))
         if options.list:
             return _list(selection)
-        return _linted(project, options.paths, selection, options.fix, options.output_format)
+        return _lint(project, options.paths, selection, options.fix, options.output_format)
     except (UnknownRule, RuleFailed) as error:
         raise UsageError(error.message, error.help) from error
 
 
 def _names(given: Sequence[str]) -> tuple[str, ...]:
     return tuple(name.strip() for each in given for name in each.split(",") if name.strip())
-
-
-def selection_of(
-    project: Project, select: tuple[str, ...] = (), ignore: tuple[str, ...] = ()
-) -> Selection:
-    """Join the command line with planc.yaml: a `--select` replaces what stands there."""
-    from planc.lint.plugins import PluginError, load_plugin_rules
-
-    settings = project.config.lint
-    try:
-        plugins = load_plugin_rules(settings.get("plugins", ()))
-    except PluginError as error:
-        raise UsageError(error.message, error.help) from error
-    wanted = select or tuple(settings.get("select", ()))
-    return Selection(wanted, (*settings.get("ignore", ()), *ignore), plugins)
 
 
 def _list(selection: Selection) -> int:
@@ -72,7 +61,7 @@ def _list(selection: Selection) -> int:
     return CLEAN
 
 
-def _linted(
+def _lint(
     project: Project, paths: Sequence[str], selection: Selection, fix: bool, output_format: str
 ) -> int:
     root = str(project.root.absolute())
@@ -100,7 +89,7 @@ def _rows(project: Project) -> Iterable[str] | None:
 def _inside(root: str, path: Path) -> str:
     inner = os.path.relpath(path.absolute(), root).replace(os.sep, "/")
     if inner.startswith("../"):
-        raise UsageError(f"`{inner}` lies outside the project", "name plans of this project")
+        raise UsageError(f"`{inner}` is outside the project", "name plans of this project")
     return inner
 
 

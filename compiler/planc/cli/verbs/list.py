@@ -1,4 +1,4 @@
-"""`planc list`: plans, their scenarios, tags, what they cover, and what they need."""
+"""The command `planc list`: lists plans and scenarios with their tags, rows and requirements."""
 
 from __future__ import annotations
 
@@ -19,26 +19,37 @@ FORMATS = ("text", "json", "markdown")
 
 
 def main(arguments: Sequence[str]) -> int:
-    parser = Parser("list", "Show plans and their scenarios.")
+    parser = Parser(
+        "list",
+        "List plans and their scenarios, with tags, covered rows and planted bugs.",
+        examples=["planc list plans/", "planc list --rows --format markdown"],
+        statuses={FINDINGS: "a plan has errors"},
+    )
     parser.paths()
     parser.add_argument(
-        "--format", type=one_of("format", FORMATS), default="text", metavar="|".join(FORMATS)
+        "--format",
+        type=one_of("format", FORMATS),
+        default="text",
+        metavar="|".join(FORMATS),
+        help="the output format (default: text)",
     )
     parser.add_argument(
-        "--rows", action="store_true", help="the catalogue's rows, and which scenarios cover each"
+        "--rows",
+        action="store_true",
+        help="list the catalogue's rows with the scenarios that cover each",
     )
     options = parser.read(arguments)
     if options.format == "markdown" and not options.rows:
         raise UsageError("`--format markdown` is for rows", "add `--rows`")
     project = Project.of(options.paths)
-    said = read_catalogue(project) if options.rows else None
+    descriptions = read_catalogue(project) if options.rows else None
     result = project.check(options.paths)
     if result.has_errors:
         show_diagnostics(result, "full")
         return FINDINGS
     found = compiled_plans(result)
     if options.rows:
-        _show_rows(rows_with_scenarios(found.plans, said), options.format)
+        _show_rows(rows_with_scenarios(found.plans, descriptions), options.format)
     elif options.format == "json":
         print(json.dumps([as_json(plan) for plan in found.plans], indent=2))
     else:

@@ -1,4 +1,4 @@
-"""`planc lsp`: the language server, spoken to by an editor over standard input and output."""
+"""The command `planc lsp`: runs the language server over standard input and output."""
 
 from __future__ import annotations
 
@@ -10,8 +10,14 @@ from planc.errors import UsageError
 
 
 def main(arguments: Sequence[str]) -> int:
-    parser = Parser("lsp", "Serve editors: the language server, over standard input and output.")
-    parser.add_argument("--stdio", action="store_true", help="what it does anyway; editors say it")
+    parser = Parser(
+        "lsp",
+        "Run the language server over standard input and output. An editor starts this command.",
+        examples=["planc lsp"],
+    )
+    parser.add_argument(
+        "--stdio", action="store_true", help="ignored; accepted because editors pass it"
+    )
     parser.read(arguments)
     try:
         from planc.lsp.stdio_transport import serve

@@ -1,6 +1,6 @@
-"""`planc recheck HISTORY`: run a checker once more on a recorded history.
+"""The command `planc recheck`: runs a checker on a recorded history.
 
-The checkers are the runtime's, so a process of the runtime does it.
+The checkers are part of the runtime, so the command delegates to a runtime process.
 """
 
 from __future__ import annotations
@@ -12,60 +12,83 @@ from pathlib import Path
 
 from planc.cli.arguments import Parser, whole_number
 from planc.errors import UsageError
+from planc.exit_status import CLEAN, FINDINGS
 from planc_vocabulary import limits
 
 MODULE = "planc_runtime.recheck"
 
 
 def main(arguments: Sequence[str]) -> int:
-    parser = Parser("recheck", "Judge a recorded history again.")
-    parser.add_argument(
-        "history", metavar="HISTORY", nargs="?", help="a report's history.jsonl, or one of Jepsen's"
+    parser = Parser(
+        "recheck",
+        "Check a recorded history again, or a history from Jepsen.",
+        examples=[
+            "planc recheck reports/store/scenarios/test_crash/history.jsonl",
+            "planc recheck history.edn --property serializable --seconds 600",
+        ],
+        statuses={
+            CLEAN: "every history passes",
+            FINDINGS: "a history fails, or its check is inconclusive",
+        },
     )
     parser.add_argument(
+        "history", metavar="HISTORY", nargs="?", help="a history.jsonl, or a Jepsen history"
+    )
+    parser.section("check")
+    parser.option(
         "--property",
         action="append",
-        help="what it should be (default: what suits its operations); `all`; may be repeated",
+        help="the property to check, or `all`; repeatable (default: chosen by the operations)",
     )
-    parser.add_argument("--list", action="store_true", help="say what each property means")
-    parser.add_argument("--model", help="of what: register, queue, ... or MODULE:FUNCTION")
-    parser.add_argument(
-        "--option", action="append", metavar="NAME=VALUE", help="of the checker: strict=true, ttl=5"
+    parser.option("--list", action="store_true", help="list the properties and exit")
+    parser.option("--model", help="the data type: register, queue, ... or MODULE:FUNCTION")
+    parser.option(
+        "--option",
+        action="append",
+        metavar="NAME=VALUE",
+        help="a checker option, such as strict=true or ttl=5; repeatable",
     )
-    parser.add_argument("--workload", help="only what this workload did")
-    parser.add_argument(
+    parser.option("--workload", help="check only the operations of this workload")
+    parser.section("Jepsen histories")
+    parser.option(
         "--keyed",
         choices=("yes", "no"),
-        help="of a history of Jepsen's: values are pairs of a key and a value",
+        help="whether values are pairs of a key and a value (default: detected)",
     )
-    parser.add_argument(
-        "--ignore",
-        action="append",
-        metavar="F",
-        help="of a history of Jepsen's: leave out the operations of this name; may be repeated",
+    parser.option(
+        "--ignore", action="append", metavar="F", help="ignore operations of this name; repeatable"
     )
-    parser.add_argument(
-        "--states", type=whole_number(1, limits.STATES), help="how many to visit at most"
+    parser.section("budget")
+    parser.option(
+        "--states",
+        type=whole_number(1, limits.STATES),
+        help="the maximum number of states to visit (default: 10,000,000)",
     )
-    parser.add_argument(
-        "--seconds", type=whole_number(1, limits.TIME_BOUND), help="how long to try at most"
+    parser.option(
+        "--seconds", type=whole_number(1, limits.TIME_BOUND), help="the time limit (default: none)"
     )
-    parser.add_argument(
-        "--memory", type=whole_number(1, limits.MEMORY, 2**20), metavar="MIB", help="hold at most"
+    parser.option(
+        "--memory",
+        type=whole_number(1, limits.MEMORY, 2**20),
+        metavar="MIB",
+        help="the memory limit (default: none)",
     )
-    parser.add_argument("--format", choices=("text", "json"), help="json: a line per verdict")
+    parser.section("output")
+    parser.option(
+        "--format", choices=("text", "json"), help="json prints a line per verdict (default: text)"
+    )
     options = parser.read(arguments)
     if options.list:
         return subprocess.run([sys.executable, "-m", MODULE, "--list"], check=False).returncode
     if options.history is None:
         raise UsageError(
-            "which history?", "planc recheck reports/PLAN/scenarios/TEST/history.jsonl"
+            "no history was given", "planc recheck reports/PLAN/scenarios/TEST/history.jsonl"
         )
     history = Path(options.history)
     if not history.is_file():
         raise UsageError(
             f"there is no history `{history}`",
-            "a run leaves one per scenario: reports/PLAN/scenarios/TEST/history.jsonl",
+            "a run writes one per scenario: reports/PLAN/scenarios/TEST/history.jsonl",
         )
     command = [sys.executable, "-m", MODULE, str(history)]
     for name in ("model", "workload", "keyed", "states", "seconds", "memory", "format"):

@@ -1,4 +1,4 @@
-"""`planc show`: pictures of plans: clusters, the time of each scenario, state machines."""
+"""The command `planc show`: draws the clusters, timelines and state machines of plans."""
 
 from __future__ import annotations
 
@@ -20,15 +20,22 @@ FORMATS = ("text", "mermaid", "svg")
 
 
 def main(arguments: Sequence[str]) -> int:
-    parser = Parser("show", "Draw the clusters, scenarios and state machines of plans.")
+    parser = Parser(
+        "show",
+        "Draw the clusters, scenarios and state machines of plans.",
+        examples=["planc show plans/store.plan", "planc show --format svg > plans.svg"],
+        statuses={FINDINGS: "a plan has errors"},
+    )
     parser.paths()
-    parser.add_argument("--scenario", metavar="TITLE", help="only this scenario")
+    parser.add_argument(
+        "--scenario", metavar="TITLE", help="draw only the scenario with this title"
+    )
     parser.add_argument(
         "--format",
         type=one_of("format", FORMATS),
         default="text",
         metavar="|".join(FORMATS),
-        help="how it is drawn (default: text)",
+        help="the output format (default: text)",
     )
     options = parser.read(arguments)
     found = resolve_plans(Project.of(options.paths), options.paths)
@@ -36,29 +43,29 @@ def main(arguments: Sequence[str]) -> int:
         return FINDINGS
     plans = chosen(list(found.plans.values()), options.scenario)
     pictures = [build_diagrams(plan, SourceText(found.sources)) for plan in plans]
-    sys.stdout.write(_drawn(pictures, options.format))
+    sys.stdout.write(_render(pictures, options.format))
     return CLEAN
 
 
 def chosen(plans: list[Plan], title: str | None) -> list[Plan]:
-    """Keep one scenario, where one was asked for."""
+    """Keep only the scenario with this title, if a title is given."""
     if title is None:
         return plans
-    kept = [
+    narrowed = [
         plan.changed(scenarios=tuple(each for each in plan.scenarios if each.name == title))
         for plan in plans
     ]
-    kept = [plan for plan in kept if plan.scenarios]
-    if not kept:
+    narrowed = [plan for plan in narrowed if plan.scenarios]
+    if not narrowed:
         known = [each.name for plan in plans for each in plan.scenarios]
         raise UsageError(
             f'there is no scenario "{title}" in these plans',
             suggestion(title, known, "`planc list` shows the titles"),
         )
-    return kept
+    return narrowed
 
 
-def _drawn(pictures: list[Diagrams], output_format: str) -> str:
+def _render(pictures: list[Diagrams], output_format: str) -> str:
     from planc.show import mermaid, svg, text
 
     if output_format == "svg":

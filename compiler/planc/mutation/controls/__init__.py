@@ -1,5 +1,5 @@
-"""`planc mutate --controls`: shows whether each expectation can fail.
+"""The implementation of `planc mutate --controls`, which shows whether each expectation can fail.
 
-`campaign` schedules the runs, `evaluation` turns their records into the `results`, and `files`
-writes those as JSON, Markdown and JUnit. The defects themselves are in `planc_runtime.controls`.
+`campaign` schedules the runs, `batch_runner` executes them, `evaluation` turns their records into
+`results`, and `report` writes those. The defects themselves are in `planc_runtime.controls`.
 """

@@ -1,4 +1,4 @@
-"""Schedules the runs: each scenario once healthy, and once under each relevant control."""
+"""The schedule of runs: each scenario once healthy, and once under each relevant control."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Compares the runs of a scenario under controls with its healthy run."""
+"""Comparison of the runs of a scenario under controls with its healthy run."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from planc.mutation.controls.results import Pair, Result, ScenarioControls
 from planc.mutation.controls.scenario_run import CheckResult, ScenarioRun
 from planc_runtime.results.controls import ExpectationControls
 
-_JUDGED = ("passed", "failed", "inconclusive")
+_CHECKED = ("passed", "failed", "inconclusive")
 
 
 def wanted_runs(healthy: ScenarioRun) -> dict[str, str]:
@@ -19,15 +19,17 @@ def wanted_runs(healthy: ScenarioRun) -> dict[str, str]:
 
 
 def _unproven(healthy: ScenarioRun) -> bool:
-    """Return whether the whole run is in doubt, as when a fault was not applied."""
+    """Return whether the whole run is inconclusive, as when a fault was not applied."""
     results = {check.result for check in healthy.checks.values()}
-    return healthy.verdict not in _JUDGED or (healthy.verdict != "passed" and results <= {"passed"})
+    return healthy.verdict not in _CHECKED or (
+        healthy.verdict != "passed" and results <= {"passed"}
+    )
 
 
 def evaluate(
     healthy: ScenarioRun, controlled: Mapping[str, ScenarioRun], root: Path
 ) -> ScenarioControls:
-    """`controlled` holds the runs by control, and `root` is the folder of the results."""
+    """Evaluate the runs in `controlled`, by control. `root` is the folder of the results."""
     pairs = () if healthy.verdict == "skipped" else tuple(_pairs(healthy, controlled, root))
     return ScenarioControls(
         plan=healthy.summary.plan,
@@ -76,7 +78,7 @@ def _pairs(
 def _health_problem(check: CheckResult, healthy: ScenarioRun) -> str:
     if check.result != "passed":
         return f"the expectation does not pass on the healthy system: {check.result}"
-    return f"the healthy run proves nothing: {healthy.because}" if _unproven(healthy) else ""
+    return f"the healthy run is inconclusive: {healthy.because}" if _unproven(healthy) else ""
 
 
 def _outcome(

@@ -1,4 +1,4 @@
-"""Writes the results as JSON, Markdown and JUnit. The HTML page is made from the JSON file."""
+"""The results of the controls as HTML, JSON, Markdown and JUnit."""
 
 from __future__ import annotations
 

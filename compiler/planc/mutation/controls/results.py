@@ -85,7 +85,7 @@ class ScenarioControls:
 
     @property
     def note(self) -> str:
-        """Why the controls prove nothing about a scenario that has no finding."""
+        """The reason why the controls prove nothing about a scenario that has no finding."""
         if self.skipped:
             return f"{self.place} was skipped: {self.because}"
         results = {pair.result for pair in self.pairs}

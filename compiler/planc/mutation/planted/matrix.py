@@ -1,8 +1,8 @@
-"""Scenario by planted bug: what each claims to catch, and what it caught.
+"""The matrix of scenarios and planted bugs: the bugs that each scenario claims and catches.
 
-A scenario is run healthy first. Where that is not green, what it does with a bug proves nothing.
-Then every bug is switched on in turn; only `failed` counts as caught: `inconclusive` is not a
-catch, because nothing was proven, and neither is an error, because nothing was judged.
+Each scenario first runs on the healthy system. If it does not pass there, its results with a bug
+prove nothing. Then each bug is enabled in turn. Only the verdict `failed` counts as caught, because
+an inconclusive run or an error has not detected anything.
 """
 
 from __future__ import annotations
@@ -16,15 +16,15 @@ from planc.runner.violations import Violation, safety_first
 from planc_runtime.results.progress import ScenarioResult
 
 HEALTHY = ""
-"""Stands for no bug at all."""
+"""The key of the run without a bug."""
 
 
 class Cell(StrEnum):
     CAUGHT = "caught"
     MISSED = "missed"
-    """The scenario passed although the bug was there: a failure of the plan."""
+    """The scenario passed although the bug was enabled, so the plan is too weak."""
     UNPROVEN = "unproven"
-    """Inconclusive, an error, or not run at all."""
+    """The scenario was inconclusive, ended with an error or did not run."""
     SKIPPED = "skipped"
     NOT_CLAIMED = ""
 
@@ -38,17 +38,17 @@ class Row:
     healthy: list[ScenarioResult] = field(default_factory=list)
     planted: dict[str, list[ScenarioResult]] = field(default_factory=dict)
     broken: dict[str, list[Violation]] = field(default_factory=dict)
-    """By bug: the expectations that did not hold, of all cases of the scenario."""
+    """The violations in all cases of the scenario, by bug."""
     covers: tuple[str, ...] = ()
 
     @property
     def proven(self) -> list[str]:
-        """Return the bugs that it has caught, where it passes without them."""
+        """The bugs that the scenario caught, provided that it passes without them."""
         green = self.healthy_verdict == "passed"
         return [bug for bug in self.claims if green and self.cell(bug) is Cell.CAUGHT]
 
     def cell(self, bug: str) -> Cell:
-        """Judge one bug. Of several cases of a scenario one that catches it is enough."""
+        """Return the result for one bug. It is caught if any case of the scenario catches it."""
         if bug not in self.claims:
             return Cell.NOT_CLAIMED
         seen = {outcome.verdict for outcome in self.planted.get(bug, [])}
@@ -61,7 +61,7 @@ class Row:
         return Cell.UNPROVEN
 
     def caught_by(self, bug: str) -> list[Violation]:
-        """Return the expectations that caught a bug, guarantees first."""
+        """Return the expectations that caught a bug, safety properties first."""
         return safety_first(self.broken.get(bug, [])) if self.cell(bug) is Cell.CAUGHT else []
 
     @property
@@ -70,7 +70,7 @@ class Row:
 
     @property
     def healthy_verdict(self) -> str:
-        """Return the gravest verdict of the healthy run; "not run" when there is none."""
+        """The worst verdict of the healthy run, or "not run"."""
         order = ("failed", "error", "interrupted", "inconclusive", "passed", "skipped")
         seen = {outcome.verdict for outcome in self.healthy}
         return next((verdict for verdict in order if verdict in seen), "not run")
@@ -87,7 +87,7 @@ class Matrix:
 
     @property
     def covered(self) -> dict[str, list[Row]]:
-        """Return the scenarios by the rows of the catalogue that they cover."""
+        """The scenarios by the catalogue rows that they cover."""
         found: dict[str, list[Row]] = {}
         for row in self.rows:
             for name in row.covers:
@@ -96,39 +96,43 @@ class Matrix:
 
     @property
     def untried(self) -> list[str]:
-        """Return the bugs that only scenarios claim which were skipped."""
+        """The bugs that only skipped scenarios claim."""
         ran = [row for row in self.rows if not row.skipped]
         tried = {bug for row in ran for bug in row.claims if row.cell(bug) is not Cell.SKIPPED}
         return [bug for bug in self.bugs if bug not in tried]
 
     @property
     def findings(self) -> list[str]:
-        """Return what is wrong, a sentence each; empty when the plans keep their promises."""
+        """One sentence for each missed bug and each scenario that does not pass without a bug."""
         return [sentence for row in self.rows for sentence in self._findings_of(row)]
 
     @property
     def remarks(self) -> list[str]:
-        """Return what a reviewer should look at, a sentence each, and what is no failure.
+        """Notes for a reviewer, which do not fail the command.
 
-        Scenarios that claim to catch nothing: nothing shows that they can fail. And bugs that no
-        scenario catches by a guarantee: nothing shows that a plan would notice the harm they do.
+        They name scenarios that claim no bug, since nothing shows that those can fail. They also
+        name bugs that no safety property catches, since nothing shows that a plan would detect
+        their damage.
         """
         silent = [f"{row.place} catches nothing" for row in self.rows if not row.claims]
-        return silent + [words for bug in self.bugs if (words := self._met_by_chance(bug))]
+        return silent + [words for bug in self.bugs if (words := self._incidental_catch(bug))]
 
-    def _met_by_chance(self, bug: str) -> str:
-        """Return what to ask about a bug that no guarantee caught; nothing of others."""
+    def _incidental_catch(self, bug: str) -> str:
+        """Return a note if a bug was caught, but not by a safety property."""
         catches = [catch for row in self.rows for catch in row.caught_by(bug)]
         if not catches or any(catch.is_safety for catch in catches):
             return ""
         kinds = " and ".join(dict.fromkeys(catch.kind for catch in catches))
         first = f"{catches[0].line}  `{catches[0].text}`"
-        return f"no guarantee catches `{bug}`, only {kinds} ({first}): is that what it breaks?"
+        return (
+            f"no safety property catches `{bug}`, only {kinds} ({first}); check that this is "
+            "intended"
+        )
 
     def _findings_of(self, row: Row) -> Iterable[str]:
         where = row.place
         if row.healthy_verdict not in ("passed", "skipped"):
-            yield f"{where} is not green on the healthy system: {row.healthy_verdict}"
+            yield f"{where} does not pass on the healthy system: {row.healthy_verdict}"
         if row.skipped:
             return
         for bug in row.claims:
@@ -136,7 +140,7 @@ class Matrix:
                 case Cell.MISSED:
                     yield f"{where} passes although `{bug}` is planted"
                 case Cell.UNPROVEN:
-                    yield f"{where} proves nothing about `{bug}`: {_why(row, bug)}"
+                    yield f"{where} is inconclusive for `{bug}`: {_why(row, bug)}"
 
 
 def proven_by(rows: Iterable[Row]) -> list[str]:
@@ -144,7 +148,7 @@ def proven_by(rows: Iterable[Row]) -> list[str]:
 
 
 Evidence = Callable[[str, ScenarioResult], Sequence[Violation]]
-"""What did not hold in a run with this bug that ended so."""
+"""Returns the violations of a failed run, given its bug and its result."""
 
 
 def build(
@@ -152,7 +156,7 @@ def build(
     runs: Mapping[str, Sequence[ScenarioResult]],
     evidence: Evidence = lambda bug, outcome: (),
 ) -> Matrix:
-    """Return the matrix of these runs: bug -> outcomes, HEALTHY for the run without one."""
+    """Build the matrix from the results by bug. The key HEALTHY holds the run without a bug."""
     rows: dict[tuple[str, str], Row] = {}
     for plan in compiled.plans:
         name = plan.source.rpartition("/")[2]

@@ -1,4 +1,4 @@
-"""The matrix in files: JUnit for build servers, Markdown for their pages, JSON for the rest."""
+"""The matrix of planted bugs as JSON, Markdown and JUnit."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from planc_vocabulary.format_versions import MATRIX
 
 
 def write(matrix: Matrix, folder: Path) -> list[Path]:
-    """Write matrix.json, matrix.md and junit.xml; return their paths."""
+    """Write matrix.json, matrix.md and junit.xml, and return their paths."""
     return write_matrix(folder, as_json(matrix), as_markdown(matrix), junit_suites(matrix))
 
 
@@ -68,7 +68,7 @@ def _case(row: Row, bug: str) -> TestCase:
 
 
 def as_markdown(matrix: Matrix) -> str:
-    """Return a table with a line per scenario and bug, and below it what is to be looked at."""
+    """Return a table with a line per scenario and bug, followed by the findings and notes."""
     lines = ["| scenario | planted bug | | caught by |", "| --- | --- | --- | --- |"]
     for row in matrix.rows:
         for bug in (HEALTHY, *row.claims):
