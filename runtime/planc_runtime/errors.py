@@ -24,10 +24,10 @@ class CannotRun(PlancError):
 class NotSupported(PlancError):
     """The backend lacks a capability, so the scenario is skipped."""
 
-    def __init__(self, backend: str, ability: str, *, help: str = "") -> None:
-        super().__init__(f"backend {backend!r} cannot {ability}", help=help)
+    def __init__(self, backend: str, capability: str, *, help: str = "") -> None:
+        super().__init__(f"backend {backend!r} cannot {capability}", help=help)
         self.backend = backend
-        self.ability = ability
+        self.capability = capability
 
 
 class NotInstalled(NotSupported):

@@ -1,9 +1,8 @@
-"""What is known of one scenario when it has ended: the record that every report is made from.
+"""The summary of one scenario, `summary.json`, from which all reports are built.
 
-The engine writes one into the scenario's folder as `summary.json`; reports, the command line's
-table and the mutation matrix read nothing else. It is written once with the verdict `interrupted`
-before anything is started, so that a run that was killed leaves a scenario that is neither lost
-nor green, and once more, in place of that, when the verdict is known.
+The engine writes it twice. Before anything starts, it has the verdict `interrupted`, so that a
+killed run leaves a scenario that is neither missing nor passed. When the verdict is known, the file
+is replaced.
 """
 
 from __future__ import annotations
@@ -26,35 +25,35 @@ class ScenarioVerdict(StrEnum):
     PASSED = "passed"
     FAILED = "failed"
     INCONCLUSIVE = "inconclusive"
-    """Nothing was proven: never green."""
+    """The run neither confirmed nor refuted the plan. This never counts as a pass."""
     SKIPPED = "skipped"
-    """The backend lacks an ability, or the plan says so."""
+    """The backend lacks a capability, or the plan declares the skip."""
     ERROR = "error"
-    """It could not be run: a missing binary, a node that dies at start, a defect of planc."""
+    """The scenario could not run, for example because a node crashed at startup."""
     INTERRUPTED = "interrupted"
     """The run ended before the scenario did."""
 
 
 class ExpectationSummary(Record):
     line: str
-    """Where it stands: "first.plan:34"."""
+    """The location of the statement: "first.plan:34"."""
     text: str
-    """The statement in the plan's words."""
+    """The source text of the statement."""
     result: Result
     concern: Concern = Concern.SAFETY
-    """What kind of promise it is: by it the mutation matrix tells why a bug was caught."""
+    """The kind of property. The mutation matrix uses it to show how a bug was caught."""
     measured: str = ""
     wanted: str = ""
     evidence: list[str] = Field(default_factory=list)
-    """The smallest evidence, a line each; empty when passed."""
+    """The minimal evidence as lines of text. It is empty if the expectation passed."""
     data: dict[str, Any] = Field(default_factory=dict)
 
 
 class FaultSummary(Record):
     name: str
-    """In the plan's words: "crash leader(store) for 5s"."""
+    """The source text of the fault: "crash leader(store) for 5s"."""
     kind: str = ""
-    """What it is, whatever it is laid on: "crash", "partition", "slow_disk"."""
+    """The kind of fault without its targets: "crash", "partition", "slow_disk"."""
     line: str = ""
     targets: list[str] = Field(default_factory=list)
     start: float
@@ -62,27 +61,27 @@ class FaultSummary(Record):
     end: float | None = None
     hold: InjectionStatus
     proof: str = ""
-    """What was read back: "pid 4711 gone after 3 ms"."""
+    """The evidence that the fault was applied: "pid 4711 gone after 3 ms"."""
     healed: str = ""
-    """The proof that it was mended; empty while it was not."""
+    """The evidence that the fault was healed. It is empty until then."""
     met: int | None = None
-    """How often the system met it; None where that cannot be counted, or it is not over."""
+    """The number of times that it had an effect. It is None if uncountable or still active."""
     effect: str = ""
-    """What met it, or why nothing did: "packets cut off: 31"."""
+    """The effect, or the reason why there was none: "packets cut off: 31"."""
 
 
 class WorkloadSummary(Record):
     name: str
     offered: float | None = None
-    """Operations per second that the plan asked for; None in a closed loop."""
+    """The target rate in operations per second, or None in a closed loop."""
     reached: float = 0.0
-    """Operations per second that were really sent."""
+    """The achieved rate in operations per second."""
     operations: int = 0
     ok: int = 0
     fail: int = 0
     unknown: int = 0
     send_lag_p99: float | None = None
-    """Seconds between intended and real start, 99th percentile."""
+    """The 99th percentile of the seconds between the intended and the actual start."""
 
 
 class NodeSummary(Record):
@@ -90,7 +89,7 @@ class NodeSummary(Record):
     service: str = ""
     address: str = ""
     log: str = ""
-    """Path of the log, relative to the scenario's folder."""
+    """The path of the log, relative to the scenario's folder."""
 
 
 class StatementSummary(Record):
@@ -100,44 +99,44 @@ class StatementSummary(Record):
 
 class OmissionSummary(StatementSummary):
     reason: str = ""
-    """Why the statement was not executed, or only in part, and what to change."""
+    """The reason why the statement was not executed completely, and the fix."""
 
 
 class ScenarioSummary(Record):
     version: int = 1
-    """Of the file's form; one of the first release says none."""
+    """The format version. Files of the first release have none."""
     plan: str
-    """Key of the plan and its folder below reports/: "consensus/first"."""
+    """The key of the plan, which is its folder in the report directory: "consensus/first"."""
     plan_title: str = ""
     about: str = ""
-    """The sentence by which the plan describes itself."""
+    """The plan's own description."""
     source: str
-    """Path of the plan: "plans/consensus/first.plan"."""
+    """The path of the plan: "plans/consensus/first.plan"."""
     title: str
     test: str
     """The pytest node's name: "test_x[case]"."""
     params: dict[str, Any] = Field(default_factory=dict)
     units: dict[str, str] = Field(default_factory=dict)
-    """Of those parameters that are amounts: "s", "ratio", "bytes", "/s", "bit/s"."""
+    """The units of the parameters that are quantities: "s", "ratio", "bytes", "/s", "bit/s"."""
     line: str = ""
-    """Where the scenario stands: "first.plan:22"."""
+    """The location of the scenario: "first.plan:22"."""
     backend: str = ""
     seed: int = 0
     simulator: int | None = None
-    """The version of the simulator; None on other backends."""
+    """The version of the simulator, or None on other backends."""
     planted: str | None = None
-    """The planted bug that was switched on."""
+    """The planted bugs that were enabled."""
     control: str | None = None
     """The control that was applied, with its settings."""
     repeat: int = 0
-    """Which repetition this is, from 0, under --planc-repeat."""
+    """The number of this repetition, from 0."""
     verdict: ScenarioVerdict = ScenarioVerdict.INTERRUPTED
     because: str = ""
-    """One sentence; empty when passed."""
+    """The reason for the verdict. It is empty if the scenario passed."""
     skip: Literal["declared", "unavailable"] | None = None
     """Why it was skipped: the plan excludes it, or a program or capability is missing."""
     duration: float = 0.0
-    """Seconds on the controller's clock: simulated ones on sim."""
+    """Seconds on the controller's clock, which is simulated on sim."""
     wall: float = 0.0
     owner: str = ""
     severity: str = "medium"
@@ -145,15 +144,15 @@ class ScenarioSummary(Record):
     covers: list[str] = Field(default_factory=list)
     catches: list[str] = Field(default_factory=list)
     replay: str = ""
-    """The one command that runs exactly this again."""
+    """The command that repeats exactly this run."""
     expectations: list[ExpectationSummary] = Field(default_factory=list)
     faults: list[FaultSummary] = Field(default_factory=list)
     workloads: list[WorkloadSummary] = Field(default_factory=list)
     nodes: list[NodeSummary] = Field(default_factory=list)
     conditions: list[str] = Field(default_factory=list)
-    """What the network was made to be before anything went wrong, where the plan says so."""
+    """The network conditions that the plan sets before any fault."""
     remarks: list[str] = Field(default_factory=list)
-    """What was seen of the run although the plan does not ask about it."""
+    """Observations that no expectation of the plan checks."""
     statements: list[StatementSummary] = Field(default_factory=list)
     """All statements of the scenario's body, in the plan's order."""
     not_reached: list[StatementSummary] = Field(default_factory=list)
@@ -161,7 +160,7 @@ class ScenarioSummary(Record):
     """Statements that were due but dropped. Any of them prevents a pass."""
 
     def write(self, folder: Path) -> Path:
-        """Write `summary.json` into a folder, all of it or nothing; return its path."""
+        """Write `summary.json` into a folder atomically, and return its path."""
         path = folder / FILE_NAME
         # Fields that were assigned after construction have not been validated yet.
         write_record(path, type(self).model_validate(self.model_dump() | {"version": SUMMARY}))

@@ -167,7 +167,7 @@ class _Run:
 
     def check_determinism(self, config: Gates) -> int:
         """Run everything twice with different hash seeds, and report the first differences."""
-        # Only one gate applies: a scenario that was skipped twice proves nothing about determinism.
+        # Only one gate applies: a scenario that was skipped twice was never compared.
         config = type(config)().model_copy(update={"unavailable_rate": config.unavailable_rate})
         request = replace(self.request(), trace=True)
         differences = None
