@@ -23,6 +23,7 @@ from pygments.token import (
 )
 
 from planc_grammar.keywords import load_keywords
+from planc_vocabulary.measures import PERCENTILE_LOOKAHEAD
 
 _WORDS = load_keywords()
 _groups: Any = bygroups  # Pygments has no annotations for this function.
@@ -101,7 +102,7 @@ class PlanLexer(RegexLexer):
             (r"#[^\n]*", Comment.Single),
             (r'"""', String, "lines"),
             (r'"', String, "text"),
-            (r"p\d+(?:\.\d+)?(?=[ \t]+(?:latency|staleness)\b)", Number),
+            (r"p\d+(?:\.\d+)?" + PERCENTILE_LOOKAHEAD, Number),
             (r"(\d[\d_]*(?:\.\d+)?)([A-Za-zµμ][A-Za-z0-9µμ]*(?:/[a-z]+)?|/[a-z]+\b|%)",
              _groups(Number, Literal.Unit)),
             (r"\d[\d_]*(?:\.\d+)?", Number),

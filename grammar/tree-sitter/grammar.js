@@ -827,12 +827,12 @@ module.exports = grammar({
     measure: $ => seq($._measured, optional(seq('of', $.name)), optional(seq('on', $.plain))),
 
     _measured: $ => choice(
-      $.measured_percentile,
-      $.measured_mean,
-      $.measured_max,
-      $.measured_old_percentile,
-      $.measured_old_mean,
-      $.measured_old_max,
+      $.measured_latency_percentile,
+      $.measured_latency_mean,
+      $.measured_latency_max,
+      $.measured_staleness_percentile,
+      $.measured_staleness_mean,
+      $.measured_staleness_max,
       $.measured_throughput,
       $.measured_throughput_in_bytes,
       $.measured_goodput,
@@ -853,17 +853,17 @@ module.exports = grammar({
       $.measured_average,
     ),
 
-    measured_percentile: $ => seq($.percentile, 'latency'),
+    measured_latency_percentile: $ => seq($.percentile, 'latency'),
 
-    measured_mean: $ => seq('mean', 'latency'),
+    measured_latency_mean: $ => seq('mean', 'latency'),
 
-    measured_max: $ => seq('max', 'latency'),
+    measured_latency_max: $ => seq('max', 'latency'),
 
-    measured_old_percentile: $ => seq($.percentile, 'staleness'),
+    measured_staleness_percentile: $ => seq($.percentile, 'staleness'),
 
-    measured_old_mean: $ => seq('mean', 'staleness'),
+    measured_staleness_mean: $ => seq('mean', 'staleness'),
 
-    measured_old_max: $ => seq('max', 'staleness'),
+    measured_staleness_max: $ => seq('max', 'staleness'),
 
     measured_throughput: $ => 'throughput',
 

@@ -122,18 +122,13 @@ from planc_runtime.plan.declarations import stop as _how_to_stop
 from planc_runtime.plan.entities import Cluster, Plan, Stop
 from planc_runtime.plan.expectations import (
     after_heal,
-    availability,
-    availability_over_time,
     before_faults,
     between_marks,
-    downtime,
     during_faults,
-    error_rate,
     every_illegal_transition_is_refused,
-    goodput,
     history,
-    latency,
     matches_schema,
+    measure,
     memory_growth,
     near,
     no_acknowledged_write_is_lost,
@@ -142,15 +137,13 @@ from planc_runtime.plan.expectations import (
     of_metric,
     open_files_growth,
     open_files_of,
+    operation_measure,
     outside_faults,
     reached,
     recovery,
-    send_lag,
     share_of_requests,
     some_acknowledged_write_is_lost,
-    staleness,
-    throughput,
-    throughput_in_bytes,
+    statistic_measure,
 )
 from planc_runtime.plan.expr import Expr, let, var
 from planc_runtime.plan.faults import (
@@ -260,6 +253,17 @@ def stop(
         return _stop_nodes(how, seconds, every)
     return _how_to_stop(how, kill_after)
 
+
+latency = statistic_measure("latency")
+staleness = statistic_measure("staleness")
+throughput = operation_measure("throughput")
+throughput_in_bytes = operation_measure("throughput in bytes")
+goodput = operation_measure("goodput")
+error_rate = operation_measure("error rate")
+availability = operation_measure("availability")
+availability_over_time = operation_measure("availability over time")
+downtime = operation_measure("downtime")
+send_lag = operation_measure("send lag")
 
 __all__ = [
     "Action",
@@ -375,6 +379,7 @@ __all__ = [
     "matches",
     "matches_schema",
     "max_",
+    "measure",
     "memory",
     "memory_growth",
     "metric",

@@ -5,7 +5,8 @@ import pytest
 from planc.hunt.statement_filter import walk
 from planc.source import SourceFile
 from planc.syntax import nodes, parse
-from planc.vocabulary.expectations import HISTORY_PROPERTIES, MEASURES, NO_LOST_WRITES, WINDOWS
+from planc.vocabulary import MEASURES
+from planc.vocabulary.expectations import HISTORY_PROPERTIES, NO_LOST_WRITES, WINDOWS
 
 from .families import FAMILIES
 from .grid import Truth, cells, compare

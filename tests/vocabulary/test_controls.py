@@ -4,14 +4,17 @@ from pathlib import Path
 
 import pytest
 
-from planc.vocabulary.expectations import HISTORY_PROPERTIES, MEASURES, NO_LOST_WRITES
+from planc.vocabulary.expectations import HISTORY_PROPERTIES, NO_LOST_WRITES
 from planc_runtime.controls.defects import DEFECTS
 from planc_vocabulary import VERBS
 from planc_vocabulary.controls.catalog import CONTROLS
-from planc_vocabulary.controls.declarations import MEASURE_CONTROLS, PROPERTY_CONTROLS
+from planc_vocabulary.controls.declarations import PROPERTY_CONTROLS
 from planc_vocabulary.controls.settings import ControlSettings, parse_control
+from planc_vocabulary.measures import MEASURES
 
 MANUAL = (Path(__file__).parents[2] / "docs/controls.md").read_text()
+
+MEASURE_CONTROLS = {name: row.controls for name, row in MEASURES.items()}
 
 
 def controls_of(measure):
@@ -25,7 +28,6 @@ def test_every_property_declares_a_control():
 
 
 def test_every_measure_declares_a_control_or_why_it_has_none():
-    assert MEASURE_CONTROLS.keys() == MEASURES.keys()
     for name, measure in MEASURE_CONTROLS.items():
         assert bool(controls_of(measure)) != bool(measure.exempt), name
 

@@ -13,8 +13,6 @@ from planc.syntax import nodes as n
 from planc.vocabulary import HISTORY_PROPERTIES, MEASURES
 from planc_vocabulary.windowed_properties import WINDOWED_PROPERTIES
 
-_MILLISECONDS = ("latency", "send lag")
-
 
 class ExpectationResolver:
     def __init__(self, resolver: ExpressionResolver) -> None:
@@ -155,7 +153,7 @@ class ExpectationResolver:
                 help="write `throughput in bytes`",
             )
             return self.resolver.placeholder(node.span)
-        proposed = with_unit(node, measure.type, small=measure.name in _MILLISECONDS)
+        proposed = with_unit(node, measure.type, small=MEASURES[measure.name].sub_second)
         self.problems.report(
             "missing-unit" if proposed else "not-comparable",
             node.span,

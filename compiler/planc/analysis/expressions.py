@@ -15,7 +15,8 @@ from planc.analysis.symbols import Symbol
 from planc.analysis.types import describe_type, fits
 from planc.source.span import Span
 from planc.syntax import nodes as n
-from planc.vocabulary import LATENCY_STATS, MEASURES, UNITS
+from planc.vocabulary import MEASURES, UNITS
+from planc_vocabulary.measures import STATISTICS
 from planc_vocabulary.units import to_si
 
 PERCENTILE = re.compile(r"p(\d{1,2}(\.\d+)?|100)")
@@ -188,8 +189,8 @@ class ExpressionResolver(ResolverBase):
     def measure(self, node: n.Measure, scope: Scope) -> m.Measure:
         word = MEASURES.get(node.name)
         stat = node.stat
-        of_latency = node.name in ("latency", "staleness") and stat not in LATENCY_STATS
-        if stat and of_latency and not PERCENTILE.fullmatch(stat):
+        is_percentile = word is not None and word.has_percentiles and stat not in STATISTICS
+        if stat and is_percentile and not PERCENTILE.fullmatch(stat):
             self.problems.report(
                 "unknown-percentile",
                 node.span,

@@ -12,8 +12,8 @@ from planc.analysis.scope import Scope
 from planc.analysis.symbols import FileSymbols, Symbol
 from planc.source.span import Span
 from planc.syntax import nodes as n
-from planc.vocabulary.expectations import MEASURES
 from planc_vocabulary.limits import CONSTANT_SIZE
+from planc_vocabulary.measures import MEASURES
 
 _NODE_NAME = re.compile(r"n[1-9]\d*")
 _MEASURED = [word.name for word in MEASURES.values() if word.name.isidentifier()]

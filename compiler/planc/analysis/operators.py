@@ -11,6 +11,7 @@ from planc.analysis.resolver_base import ResolverBase
 from planc.analysis.scope import Scope
 from planc.analysis.types import COMPUTABLE, QUANTITIES, describe_type, fits, replace, with_unit
 from planc.syntax import nodes as n
+from planc_vocabulary.measures import MEASURES
 
 COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
 _LONGEST_FOLDED = 4096
@@ -130,7 +131,7 @@ def _comparable(op: str, left: str, right: str) -> bool:
 def _not_comparable(
     resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> None:
-    small = isinstance(left, m.Measure) and left.name in ("latency", "send lag")
+    small = isinstance(left, m.Measure) and MEASURES[left.name].sub_second
     for bare, other in ((node.right, left), (node.left, right)):
         proposed = with_unit(bare, other.type, small=small)
         if proposed:

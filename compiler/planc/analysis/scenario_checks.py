@@ -11,11 +11,11 @@ from planc.analysis.symbols import FileSymbols
 from planc.diagnostics import Severity
 from planc.syntax import nodes as n
 from planc.vocabulary import BACKENDS, FAULTS
+from planc_vocabulary.measures import MEASURES
 
 _FAULT_MEASURES = ("recovery",)
 _FAULT_WINDOWS = ("during faults", "before faults", "after heal")
 _SETTINGS = (n.Setting, n.Ids, n.Cases, n.Allow, n.Cluster)
-_UNRECORDED = ("memory growth", "open files", "open files growth", "metric")
 
 
 def check_scenario(
@@ -205,7 +205,7 @@ class _Checks:
             return
         for each in self.items:
             recorded = isinstance(each, m.ExpectHistory) or (
-                isinstance(each, m.Measure) and each.name not in _UNRECORDED
+                isinstance(each, m.Measure) and not MEASURES[each.name].of_nodes
             )
             if recorded and isinstance(each, m.Item):
                 self.problems.report(

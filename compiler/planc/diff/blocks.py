@@ -18,6 +18,7 @@ from planc.diff.change import (
 )
 from planc.diff.differ import Differ, Scope
 from planc.diff.statement_pairing import find_inversions, pair
+from planc_vocabulary.measures import MEASURES
 
 Body = tuple[m.Statement, ...]
 _CHECKS = (m.Always, m.Never, m.Eventually, m.Stays, m.Expect, m.WaitUntil, m.Explore, m.Play)
@@ -203,7 +204,7 @@ def kind_of(statement: m.Statement) -> object:
             return (
                 "expect",
                 expectation.kind,
-                name.removesuffix(" over time").replace("goodput", "throughput"),
+                name and (MEASURES[name].variant_of or name),
             )
         case m.Bind(call=call) | m.Invoke(call=call):
             return ("call", call is not None)

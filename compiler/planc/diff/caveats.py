@@ -11,14 +11,15 @@ from collections.abc import Callable, Iterator, Sequence
 
 from planc import model as m
 from planc.analysis.numbers import number_of
+from planc_vocabulary.measures import MEASURES
 
 Parts = Sequence[m.Part]
 """All parts of a scenario, and of the declared faults that it uses."""
 Caveat = Callable[[Parts], str]
 """Says how an edit can make a scenario easier to pass, or returns "" if it cannot."""
 
-_SHARES = ("availability", "availability over time", "error rate", "share")
-_RATES = ("throughput", "throughput in bytes", "goodput")
+_SHARES = [row.name for row in MEASURES.values() if row.type == "percent"]
+_RATES = [row.name for row in MEASURES.values() if row.type in ("rate", "bandwidth")]
 _EXTREMES = ("max", "min", "p100", "increase")
 _FIXED_WINDOWS = ("during faults", "before faults", "between")
 

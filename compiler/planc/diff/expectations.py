@@ -11,6 +11,7 @@ from planc.diff.boundary_values import MEASURED, UNKNOWN, constant_of
 from planc.diff.canonical_form import Form
 from planc.diff.change import DIFFERENT, STRONGER, WEAKER, Verdict, by_set, combine_verdicts
 from planc.diff.differ import Differ, Scope
+from planc_vocabulary.measures import MEASURES
 
 _SESSIONS = ("read-your-writes", "monotonic-reads", "monotonic-writes", "writes-follow-reads")
 _LEVELS = (
@@ -275,8 +276,9 @@ def limit_text(differ: Differ, expectation: m.ExpectMeasure, which: int) -> str:
     return f"{expectation.form} {value}"
 
 
-_COUNTS_MORE = {("goodput", "throughput"): WEAKER, ("throughput", "goodput"): STRONGER}
-"""Throughput also counts operations that were refused."""
+_BOUNDED = [(row.name, row.at_most) for row in MEASURES.values() if row.at_most]
+_COUNTS_MORE = dict.fromkeys(_BOUNDED, WEAKER) | {(b, a): STRONGER for a, b in _BOUNDED}
+"""A lower limit is easier to meet for a measure that counts more operations."""
 
 
 _OUTLIERS = caveats.always("a mean and a percentile notice different outliers")

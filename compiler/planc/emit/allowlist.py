@@ -13,6 +13,7 @@ from collections.abc import Iterator
 from planc.emit.expressions import RENAMED
 from planc.vocabulary import FAULTS, FUNCTIONS
 from planc.vocabulary.functions import SCHEMA_FILE
+from planc_vocabulary.measures import MEASURES
 
 NODES = frozenset(
     {
@@ -29,6 +30,7 @@ NODES = frozenset(
 PLANC = frozenset(
     {
         *FAULTS,
+        *(row.function or "measure" for row in MEASURES.values()),
         *(RENAMED.get(name, name) for name in FUNCTIONS if name != SCHEMA_FILE),
         "plan", "service", "binary", "module", "ready", "status", "stop", "plant", "cluster",
         "nodes", "links", "client", "operation", "workload", "ramp", "keys", "unique", "sized",
@@ -42,12 +44,10 @@ PLANC = frozenset(
         "links_to", "links_between", "heal", "fault", "sequence", "together", "pick", "weight",
         "repeat_every", "repeat", "when", "for_each", "do_call", "do_http", "do_exec", "do_python",
         "do_wait", "do_wait_until", "do_mark", "do_eventually", "do_stays", "do_expect",
-        "history", "no_acknowledged_write_is_lost", "some_acknowledged_write_is_lost", "latency",
-        "throughput", "goodput", "error_rate", "availability", "downtime", "send_lag", "recovery",
-        "availability_over_time", "share_of_requests", "memory_growth", "open_files_of",
-        "open_files_growth", "of_metric", "near", "not_slower_than_baseline",
+        "history", "no_acknowledged_write_is_lost", "some_acknowledged_write_is_lost",
+        "near", "not_slower_than_baseline",
         "no_log_line_matches", "reached", "metrics", "tls", "token",
-        "staleness", "throughput_in_bytes", "for_good", "succeeds", "answers", "fails", "times_out",
+        "for_good", "succeeds", "answers", "fails", "times_out",
         "every_illegal_transition_is_refused", "matches_schema", "during_faults",
         "outside_faults", "before_faults", "after_heal", "between_marks", "scenario", "cases",
         "for_values", "library", "inject", "quantity", "sql", "param",

@@ -22,6 +22,7 @@ from planc.emit.python_tree import (
     positional,
 )
 from planc.emit.units import literal
+from planc_vocabulary.measures import MEASURES
 
 RENAMED = {
     "nodes": "nodes_of",
@@ -45,17 +46,6 @@ RENAMED = {
             "json",
         )
     },
-}
-MEASURES = {
-    "availability over time": "availability_over_time",
-    "error rate": "error_rate",
-    "throughput in bytes": "throughput_in_bytes",
-    "send lag": "send_lag",
-    "share": "share_of_requests",
-    "memory growth": "memory_growth",
-    "open files": "open_files_of",
-    "open files growth": "open_files_growth",
-    "metric": "of_metric",
 }
 _FUNCTIONS = {
     "and": "both",
@@ -215,13 +205,15 @@ class Expressions:
         return self.lower(expression) if is_number(expression) else self.operand(expression)
 
     def measure(self, measure: m.Measure) -> Code:
-        arguments: list[Argument] = []
-        if measure.name in ("latency", "staleness"):
-            arguments.append(Argument(Constant(measure.stat or "mean")))
+        row = MEASURES[measure.name]
+        arguments = [] if row.function else [Argument(Constant(row.label))]
+        if measure.stat is not None:
+            arguments.append(Argument(Constant(measure.stat)))
         if measure.metric is not None:
-            arguments += [Argument(Constant(measure.stat)), Argument(self.lower(measure.metric))]
+            arguments.append(Argument(self.lower(measure.metric)))
         if measure.target is not None:
-            arguments.append(Argument(self.lower(measure.target)))
+            target = self.lower(measure.target)
+            arguments.append(Argument(target) if row.function else keyword("t", target))
         if measure.labels is not None:
             arguments.append(keyword("labels", self.operand(measure.labels)))
         if measure.of is not None:
@@ -230,7 +222,7 @@ class Expressions:
             arguments.append(keyword("on", self.lower(measure.workload)))
         if measure.window is not None:
             arguments.append(keyword("window", self.window(measure.window)))
-        return planc(MEASURES.get(measure.name, measure.name), *arguments)
+        return planc(row.function or "measure", *arguments)
 
     def window(self, window: m.Window) -> Code:
         if window.form == "between":

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from planc import model as m
-from planc.emit.expressions import MEASURES
-from planc.vocabulary import MEASURES as WORDS
+from planc.vocabulary import MEASURES
 
 
 def needs(plan: m.Plan, scenario: m.Scenario) -> tuple[str, ...]:
@@ -14,8 +13,8 @@ def needs(plan: m.Plan, scenario: m.Scenario) -> tuple[str, ...]:
         match part:
             case m.FaultInjection(name=name):
                 found[name] = None
-            case m.Measure(name=name) if WORDS[name].of_nodes:
-                found[MEASURES.get(name, name)] = None
+            case m.Measure(name=name) if MEASURES[name].of_nodes:
+                found[MEASURES[name].identifier] = None
     return tuple(sorted(found))
 
 

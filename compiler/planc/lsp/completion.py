@@ -215,8 +215,10 @@ def _named(context: CompletionContext, what: str) -> Iterator[Candidate]:
         yield Candidate(name, KINDS.get(kind, Kind.EnumMember), detail=detail, about=about, rank=1)
 
 
-_MEASURES = {"latency": "p99 latency", "metric": "increase of metric"}
-"""The completion text of measures that have several forms."""
+_MEASURES = {name: f"p99 {name}" for name, row in MEASURES.items() if row.has_percentiles} | {
+    "metric": "increase of metric"
+}
+"""The form that is offered for each measure that has several."""
 
 
 def _values(context: CompletionContext) -> Iterator[Candidate]:

@@ -7,6 +7,19 @@ the keywords that the parser accepts, and value names inside an expression.
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
+
+from planc_vocabulary.measures import GENERATED_RULES, PERCENTILE, MeasureDefinition
+
+
+def _measures(wanted: Callable[[MeasureDefinition], bool]) -> str:
+    """Return a pattern for the token kinds of the forms of some measures."""
+    forms = (" ".join(words) for row, words in GENERATED_RULES.values() if wanted(row))
+    return f"(?:{'|'.join(forms)})".replace(PERCENTILE, "percentile").upper()
+
+
+_OF_OPERATIONS = _measures(lambda row: row.per_operation)
+_RATES = _measures(lambda row: row.type == "rate")
 
 _TABLE: tuple[tuple[str, str, str], ...] = (
     ("", r"^CLIENT NAME OVER$", "protocol"),
@@ -43,10 +56,8 @@ _TABLE: tuple[tuple[str, str, str], ...] = (
     ("", r"^EXPECT HISTORY OF$", "workload"),
     ("", r"^EXPECT HISTORY .*IS(?: NOT)?$", "property"),
     ("", r"^EXPECT HISTORY .*AS$", "model"),
-    ("", r"^EXPECT (?:PERCENTILE|MEAN|MAX) LATENCY OF$", "operation"),
-    ("", r"^EXPECT (?:THROUGHPUT|GOODPUT|ERROR RATE|AVAILABILITY) OF$", "operation"),
-    ("", r"^EXPECT (?:(?:PERCENTILE|MEAN|MAX) LATENCY|THROUGHPUT|GOODPUT|ERROR RATE"
-         r"|AVAILABILITY|DOWNTIME)(?: OF \w+)? ON$", "workload"),
+    ("", rf"^EXPECT {_OF_OPERATIONS} OF$", "operation"),
+    ("", rf"^EXPECT {_OF_OPERATIONS}(?: OF \w+)? ON$", "workload"),
     ("", r"ZONE$", "zone"),
     ("", r"CUT CONNECTIONS OF$|REFUSE CONNECTIONS (?:TO|FROM)$", "value"),
 )  # fmt: skip
@@ -56,7 +67,7 @@ _COMPILED = [(blocks.split(), re.compile(pattern), what) for blocks, pattern, wh
 PREFERRED_UNITS: tuple[tuple[str, str], ...] = (
     (r"(?:DROP|DUPLICATE|REORDER|CORRUPT|LOSS|AVAILABILITY.*|ERROR RATE.*|CPU.*TO)$", "percent"),
     (r"DRIFT .*BY$", "percent"),
-    (r"(?:RATE|GOODPUT.*|THROUGHPUT.*)$", "rate"),
+    (rf"(?:RATE|{_RATES}.*)$", "rate"),
     (r"LIMIT LINKS .*TO$", "bandwidth"),
     (r"(?:SIZE|MEMORY .*)$", "size"),
     (r"(?:AT|FOR|WITHIN|BY|EVERY|WAIT|OVER|TIMEOUT|THINK|AFTER|RETRANSMIT)$", "duration"),

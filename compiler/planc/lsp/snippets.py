@@ -6,6 +6,7 @@ import re
 from functools import cache
 
 from planc.vocabulary import FAULTS
+from planc_vocabulary.measures import MEASURES
 
 _PARTS = {
     "T": "{n1}", "LINKS": "links of {n1}", "D": "{50ms}", "P%": "{10%}", "R": "{1Mbit/s}",
@@ -38,15 +39,9 @@ STATEMENTS: dict[str, tuple[str, str]] = {
 EXPECTATIONS: tuple[str, ...] = (
     "history is {linearizable}",
     "no acknowledged write is lost",
-    "availability >= {95%}",
-    "availability over time >= {99%}",
-    "error rate < {1%}",
-    "p99 latency outside faults < {100ms}",
-    "recovery after each fault < {3s}",
-    "goodput >= {90/s}",
+    *(row.snippet for row in MEASURES.values() if row.snippet),
     "every illegal transition is refused",
     'no log line matches "{panic|DATA RACE}"',
-    'increase of metric "{errors_total}" of {store} <= {0}',
 )
 
 DECLARATIONS: dict[str, str] = {

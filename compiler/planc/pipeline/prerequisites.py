@@ -22,6 +22,7 @@ from planc.source import Span
 from planc.vocabulary.backends.docker import NEED_INTERCEPTION
 from planc_vocabulary import program_lookup
 from planc_vocabulary.limits import LOCAL_NODES
+from planc_vocabulary.measures import MEASURES
 
 _VALUE = "\U000f0000"
 """The placeholder for a value in a command that is known only at run time."""
@@ -104,7 +105,7 @@ class Prerequisites:
                 case m.Client(over="sql"):
                     message = f"`sim` cannot run the driver of the SQL client `{part.name}`"
                     yield part.span, message, "run it `--on local`"
-                case m.Measure(name="memory growth") | m.Apply(function="memory"):
+                case m.Measure() | m.Apply() if _measures_memory(part):
                     message = "`sim` cannot measure the memory of a node: all share one process"
                     yield part.span, message, "run it `--on local`"
                 case m.ExecCall():
@@ -293,3 +294,9 @@ def _is_user(name: str) -> bool:
     except KeyError:
         return False
     return True
+
+
+def _measures_memory(part: m.Measure | m.Apply) -> bool:
+    if isinstance(part, m.Measure):
+        return MEASURES[part.name].gauge == "memory"
+    return part.function == "memory"

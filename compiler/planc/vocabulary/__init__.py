@@ -7,12 +7,9 @@ parser, analyzer, emitter, formatter, documentation and editor grammars all read
 from planc.vocabulary.backends import BACKENDS, LATER_BACKENDS, Backend
 from planc.vocabulary.expectations import (
     HISTORY_PROPERTIES,
-    LATENCY_STATS,
-    MEASURES,
     MODELS,
     WINDOWS,
     HistoryProperty,
-    MeasureDefinition,
 )
 from planc.vocabulary.faults import FAULTS, FaultDefinition
 from planc.vocabulary.functions import FUNCTIONS, FunctionDefinition
@@ -26,6 +23,7 @@ from planc.vocabulary.keywords import (
     SEVERITIES,
     SIGNALS,
 )
+from planc_vocabulary.measures import MEASURES, MeasureDefinition
 from planc_vocabulary.type_names import TypeName
 from planc_vocabulary.units import UNITS, Unit
 
@@ -38,7 +36,6 @@ __all__ = [
     "HISTORY_PROPERTIES",
     "HOOKS",
     "HTTP_METHODS",
-    "LATENCY_STATS",
     "LATER_BACKENDS",
     "MEASURES",
     "MODELS",

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from planc_vocabulary.type_names import TypeName
-
 
 @dataclass(frozen=True, slots=True)
 class HistoryProperty:
@@ -55,87 +53,5 @@ MODELS = (
     "register", "key-value", "text", "set", "counter", "queue", "stack", "list", "lock", "lease",
 )  # fmt: skip
 """The built-in models that may follow `as`. `as python "module:function"` names a custom one."""
-
-LATENCY_STATS = ("mean", "max")
-"""The statistics other than percentiles such as `p50` or `p99.9`."""
-
-
-@dataclass(frozen=True, slots=True)
-class MeasureDefinition:
-    name: str
-    """The value of `Measure.name` in the syntax tree."""
-    form: str
-    type: TypeName
-    meaning: str
-    per_operation: bool = True
-    """Whether `of OP` may follow."""
-    of_nodes: bool = False
-    """Whether it is sampled from the nodes while the scenario runs."""
-
-
-MEASURES: dict[str, MeasureDefinition] = {
-    word.name: word
-    for word in (
-        MeasureDefinition(
-            "latency", "pNN latency | mean latency | max latency", "duration",
-            "the time from an operation's scheduled start until it was served",
-        ),
-        MeasureDefinition(
-            "staleness", "pNN staleness | mean staleness | max staleness", "duration",
-            "the time since the value that a read returned was overwritten",
-        ),
-        MeasureDefinition(
-            "throughput", "throughput", "rate",
-            "operations served per second, including those that were refused",
-        ),
-        MeasureDefinition(
-            "throughput in bytes", "throughput in bytes", "bandwidth",
-            "bytes written and read per second, excluding keys and protocol overhead",
-        ),
-        MeasureDefinition("goodput", "goodput", "rate", "successful operations per second"),
-        MeasureDefinition("error rate", "error rate", "percent", "the share of operations not served"),
-        MeasureDefinition("availability", "availability", "percent", "the share of operations served"),
-        MeasureDefinition(
-            "availability over time", "availability over time", "percent",
-            "the share of time that is not downtime, regardless of the number of operations",
-        ),
-        MeasureDefinition(
-            "downtime", "downtime", "duration",
-            "the total length of the outages longer than 0.5 s, for all operations or for one "
-            "kind",
-        ),
-        MeasureDefinition(
-            "recovery", "recovery after each fault", "duration",
-            "the time until every kind of operation is served again; the maximum over all faults",
-        ),
-        MeasureDefinition(
-            "send lag", "send lag", "duration",
-            "the delay with which operations were sent, which shows whether the rate was "
-            "sustained", False,
-        ),
-        MeasureDefinition(
-            "share", "share of requests per node", "percent",
-            "the largest share of the requests that one node received", False,
-        ),
-        MeasureDefinition(
-            "memory growth", "memory growth of T", "size",
-            "the largest growth of a node's memory, from a least-squares fit",
-            False, True,
-        ),
-        MeasureDefinition(
-            "open files", "open files of T", "number",
-            "the largest number of files that a node had open", False, True,
-        ),
-        MeasureDefinition(
-            "open files growth", "open files growth of T", "number",
-            "the largest growth of a node's open files, from a least-squares fit",
-            False, True,
-        ),
-        MeasureDefinition(
-            "metric", "increase | rate | max | min | mean of metric S of T", "any",
-            "a statistic of a scraped Prometheus metric, checked for each node", False, True,
-        ),
-    )
-}  # fmt: skip
 
 WINDOWS = ("during faults", "outside faults", "before faults", "after heal", "between")

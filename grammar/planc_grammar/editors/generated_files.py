@@ -12,6 +12,7 @@ from planc_grammar.editors.grammar_model import FOLDER
 from planc_grammar.editors.keyword_roles import words
 from planc_grammar.editors.textmate import tm_language
 from planc_grammar.editors.treesitter import grammar_js, highlights_scm
+from planc_vocabulary.measures import PERCENTILE_KEYWORDS
 
 TREE_SITTER = FOLDER.parent / "tree-sitter"
 TEXTMATE = FOLDER.parent / "textmate"
@@ -28,7 +29,18 @@ def files() -> dict[Path, str]:
         TEXTMATE / "plan.tmLanguage.json": tm_language(),
         TREE_SITTER / "grammar.js": grammar_js(),
         TREE_SITTER / "queries" / "highlights.scm": highlights_scm(),
+        TREE_SITTER / "src" / "percentile_keywords.h": _percentile_header(),
     }
+
+
+def _percentile_header() -> str:
+    """Return the C header from which the scanner learns which keywords follow a percentile."""
+    test = " || ".join(f'strcmp(word, "{each}") == 0' for each in PERCENTILE_KEYWORDS)
+    return (
+        "// Made from grammar/planc_vocabulary/measures.py: python -m planc_grammar.editors\n"
+        f"#define LONGEST_PERCENTILE_KEYWORD {max(map(len, PERCENTILE_KEYWORDS))}\n"
+        f"#define IS_PERCENTILE_KEYWORD(word) ({test})\n"
+    )
 
 
 def digest() -> str:

@@ -11,6 +11,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from planc_grammar.editors.keyword_roles import inner_words, last_words, words
+from planc_vocabulary.measures import PERCENTILE_LOOKAHEAD
 
 _NAMED = "service cluster client workload fault mock machine schedule"
 """Declaration keywords that are followed by the declared name."""
@@ -111,9 +112,7 @@ def _value() -> Iterable[dict[str, Any]]:
     kinds = words()
     yield _comment()
     yield _include("text")
-    yield _simple(
-        "constant.numeric.percentile", r"\bp\d+(?:\.\d+)?(?=[ \t]+(?:latency|staleness)\b)"
-    )
+    yield _simple("constant.numeric.percentile", r"\bp\d+(?:\.\d+)?" + PERCENTILE_LOOKAHEAD)
     yield _match(
         r"(?<![\w.])(\d[\d_]*(?:\.\d+)?)([A-Za-zµμ][A-Za-z0-9µμ]*(?:/[a-z]+)?|/[a-z]+\b|%)",
         "constant.numeric",

@@ -62,7 +62,7 @@ CONTROLS: dict[str, Control] = {
             "stale-reads",
             "reads return old values",
             "let each client read a key again after it has changed: use fewer `keys`, mix reads "
-            "and writes, and run for longer than any staleness limit",
+            "and writes, and run for longer than any limit on the age of reads",
             READS,
         ),
         Control(

@@ -1,12 +1,10 @@
-"""Tables of the controls that must break each history property and each measure.
+"""Table of the controls that must break each history property.
 
 A control is listed only if a system with that defect violates the property. `monotonic-reads`, for
 example, allows writes to be lost, so `dropped-writes` is not listed for it.
 """
 
 from __future__ import annotations
-
-from dataclasses import dataclass
 
 _OBJECTS = ("stale-reads", "dropped-writes", "duplicated-deliveries", "double-grants", "lost-data")
 _ISOLATED = ("false-failures", "split-transactions")
@@ -43,44 +41,4 @@ PROPERTY_CONTROLS: dict[str, tuple[str, ...]] = {
     "watch-complete": ("missed-deliveries",),
     "replicas-equal": ("isolated-replicas",),
     "no-lost-writes": ("dropped-writes", "lost-data"),
-}
-
-
-@dataclass(frozen=True, slots=True)
-class MeasureControls:
-    """The controls that move a measure. An upper limit needs one that raises the measure."""
-
-    raised_by: tuple[str, ...] = ()
-    lowered_by: tuple[str, ...] = ()
-    higher_is_better: bool = False
-    regressed_by: tuple[str, ...] = ()
-    """Controls that must break `not slower than baseline`."""
-    exempt: str = ""
-    """Why no control can move the measure."""
-
-
-_SERVED = MeasureControls(
-    ("false-successes",), ("error-responses", "no-recovery"), True, ("brownout",)
-)
-_OF_NODES = MeasureControls(
-    exempt="planc cannot change a node's resource usage or metrics from outside"
-)
-
-MEASURE_CONTROLS: dict[str, MeasureControls] = {
-    "latency": MeasureControls(("late-responses",), regressed_by=("slowdown",)),
-    "staleness": MeasureControls(("stale-reads",)),
-    "throughput": _SERVED,
-    "throughput in bytes": MeasureControls((), ("error-responses",), True, ("brownout",)),
-    "goodput": _SERVED,
-    "error rate": MeasureControls(("error-responses", "no-recovery"), ("false-successes",)),
-    "availability": _SERVED,
-    "availability over time": _SERVED,
-    "downtime": MeasureControls(("error-responses", "no-recovery"), ("false-successes",)),
-    "recovery": MeasureControls(("no-recovery",)),
-    "send lag": MeasureControls(exempt="it measures the load generator, not the system"),
-    "share": MeasureControls(exempt="it measures how the client routes its requests"),
-    "memory growth": _OF_NODES,
-    "open files": _OF_NODES,
-    "open files growth": _OF_NODES,
-    "metric": _OF_NODES,
 }

@@ -2,6 +2,7 @@
 // starts a table row, a number with a unit, and a percentile such as `p99`. It mirrors
 // compiler/planc/syntax/lexer.py, and tests compare the two.
 
+#include "percentile_keywords.h"
 #include "tree_sitter/parser.h"
 
 #include <string.h>
@@ -126,7 +127,7 @@ static bool scan_quantity(TSLexer *lexer) {
 }
 
 static bool scan_percentile(TSLexer *lexer) {
-  char word[11];
+  char word[LONGEST_PERCENTILE_KEYWORD + 2];
   advance(lexer);
   if (!is_digit(lexer->lookahead)) return false;
   while (is_digit(lexer->lookahead)) advance(lexer);
@@ -139,7 +140,7 @@ static bool scan_percentile(TSLexer *lexer) {
   if (lexer->lookahead != ' ' && lexer->lookahead != '\t') return false;
   while (lexer->lookahead == ' ' || lexer->lookahead == '\t') advance(lexer);
   read_word(lexer, word, sizeof word);
-  return (strcmp(word, "latency") == 0 || strcmp(word, "staleness") == 0) && take(lexer, PERCENTILE);
+  return IS_PERCENTILE_KEYWORD(word) && take(lexer, PERCENTILE);
 }
 
 bool tree_sitter_plan_external_scanner_scan(void *payload, TSLexer *lexer, const bool *valid) {

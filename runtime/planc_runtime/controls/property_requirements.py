@@ -24,11 +24,10 @@ from planc_runtime.plan.expr import Binary, subexpressions, value_of
 from planc_runtime.plan.scope import Missing
 from planc_vocabulary.controls.catalog import CONTROLS
 from planc_vocabulary.controls.declarations import (
-    MEASURE_CONTROLS,
     PROPERTY_CONTROLS,
-    MeasureControls,
 )
 from planc_vocabulary.controls.settings import ControlSettings
+from planc_vocabulary.measures import MEASURES_BY_LABEL, MeasureControls
 
 _EXPECTS_VIOLATION = Requirements(exempt="it expects a violation, which a defect cannot remove")
 _NO_LOST_WRITES = "no-lost-writes"
@@ -144,7 +143,8 @@ class Derivation:
         ordinal = next((n for n, at in enumerate(starts, 1) if load.start <= at < load.end), 0)
         kind = (subject.window or Window()).kind
         # A limit on the whole run tolerates some outage, so another expectation may detect it.
-        of_outages = measure.name in ("recovery", "downtime")
+        row = MEASURES_BY_LABEL[measure.name]
+        of_outages = row.of_outages and row.type == "duration"
         return Requirement(
             ControlSettings("no-recovery", fault=ordinal or 1),
             Subject(),
@@ -189,7 +189,7 @@ def property_of(expectation: Any) -> str | None:
 
 
 def _declaration(measure: Measure) -> MeasureControls:
-    return MEASURE_CONTROLS["share" if measure.name == "share of requests" else measure.name]
+    return MEASURES_BY_LABEL[measure.name].controls
 
 
 def _shares_keys(one: Workload, other: Workload) -> bool:
@@ -204,12 +204,12 @@ def _controls_against(
         return declared.raised_by
     if symbol in (">", ">=") or (symbol == "!=" and limit == 0):
         return declared.lowered_by
-    is_share = measure.name in ("error rate", "availability", "availability over time")
-    at_top = is_share and limit == 1
+    row = MEASURES_BY_LABEL[measure.name]
+    at_top = row.type == "percent" and limit == 1
     if symbol == "!=":
         return declared.raised_by if at_top else ()
     # An equality is broken by a worse value, unless it already asks for the worst.
-    lowers = at_top or (declared.higher_is_better and limit > 0)
+    lowers = at_top or (row.better == "higher" and limit > 0)
     return declared.lowered_by if lowers else declared.raised_by
 
 

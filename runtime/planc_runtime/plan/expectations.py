@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, Protocol
 
 from planc_runtime.history.windows import Window, WindowKind
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.expr import Expr, describe, only_expressions, value_of
 from planc_runtime.plan.schema import mismatches
 from planc_runtime.plan.scope import Missing, Scope
+from planc_vocabulary.measures import MEASURES_BY_LABEL
 
 
 class RunExpectation(Expr):
@@ -204,62 +205,57 @@ def some_acknowledged_write_is_lost() -> Expr:
     return AcknowledgedWrites(lost=True)
 
 
-def latency(
-    stat: str, of: Any = None, on: Workload | None = None, window: Window | None = None
+def measure(
+    name: str,
+    stat: str | None = None,
+    *,
+    t: Expr | None = None,
+    of: Any = None,
+    on: Workload | None = None,
+    window: Window | None = None,
 ) -> Expr:
-    """Measure latency from the intended start, in seconds: "p99", "mean", "max"."""
-    return Measure("latency", stat, of, on, window)
+    """Measure any row of `planc_vocabulary.measures`. `t` gives the nodes, if the row has some."""
+    return Measure(name, stat, of, on, window, t)
 
 
-def staleness(
-    stat: str, of: Any = None, on: Workload | None = None, window: Window | None = None
-) -> Expr:
-    """Measure how long ago a read value was overwritten, in seconds: "p99", "mean", "max"."""
-    return Measure("staleness", stat, of, on, window)
+class OperationMeasure(Protocol):
+    def __call__(
+        self, of: Any = None, on: Workload | None = None, window: Window | None = None
+    ) -> Expr: ...
 
 
-def throughput(of: Any = None, on: Workload | None = None, window: Window | None = None) -> Expr:
-    """Measure operations served per second."""
-    return Measure("throughput", None, of, on, window)
+class StatisticMeasure(Protocol):
+    def __call__(
+        self, stat: str, of: Any = None, on: Workload | None = None, window: Window | None = None
+    ) -> Expr: ...
 
 
-def throughput_in_bytes(
-    of: Any = None, on: Workload | None = None, window: Window | None = None
-) -> Expr:
-    """Measure the bytes per second that operations wrote and read."""
-    return Measure("throughput in bytes", None, of, on, window)
+def operation_measure(name: str) -> OperationMeasure:
+    """Return the API function of a measure over operations."""
+
+    def function(of: Any = None, on: Workload | None = None, window: Window | None = None) -> Expr:
+        return Measure(name, None, of, on, window)
+
+    _document(function, name)
+    return function
 
 
-def goodput(of: Any = None, on: Workload | None = None, window: Window | None = None) -> Expr:
-    """Measure operations per second that ended ok."""
-    return Measure("goodput", None, of, on, window)
+def statistic_measure(name: str) -> StatisticMeasure:
+    """Return the API function of a measure that takes a statistic such as "p99" or "max"."""
+
+    def function(
+        stat: str, of: Any = None, on: Workload | None = None, window: Window | None = None
+    ) -> Expr:
+        return Measure(name, stat, of, on, window)
+
+    _document(function, name)
+    return function
 
 
-def error_rate(of: Any = None, on: Workload | None = None, window: Window | None = None) -> Expr:
-    """Measure the share of operations that were not served."""
-    return Measure("error rate", None, of, on, window)
-
-
-def availability(of: Any = None, on: Workload | None = None, window: Window | None = None) -> Expr:
-    """Measure the share of operations that were served."""
-    return Measure("availability", None, of, on, window)
-
-
-def availability_over_time(
-    of: Any = None, on: Workload | None = None, window: Window | None = None
-) -> Expr:
-    """Measure the share of time in which no client waited for an operation that was not served."""
-    return Measure("availability over time", None, of, on, window)
-
-
-def downtime(of: Any = None, on: Workload | None = None, window: Window | None = None) -> Expr:
-    """Measure the seconds without service."""
-    return Measure("downtime", None, of, on, window)
-
-
-def send_lag(of: Any = None, on: Workload | None = None, window: Window | None = None) -> Expr:
-    """Measure the 99th percentile of the delay before operations were sent, in seconds."""
-    return Measure("send lag", None, of, on, window)
+def _document(function: Any, name: str) -> None:
+    row = MEASURES_BY_LABEL[name]
+    function.__name__ = function.__qualname__ = row.function
+    function.__doc__ = f"Measure {row.meaning}."
 
 
 def recovery(on: Workload | None = None, window: Window | None = None, of: Any = None) -> Expr:

@@ -17,8 +17,9 @@ from planc import model as m
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
 from planc.lint.timeline import READ_AT_THE_END, StaticTimeline, TimedCheck, TimedFault
+from planc_vocabulary.measures import MEASURES
 
-_OF_NODES = ("memory growth", "open files", "open files growth", "metric")
+_OF_NODES = [row.name for row in MEASURES.values() if row.of_nodes]
 
 
 @rule(

@@ -20,6 +20,7 @@ from planc.lint.rule_inputs import Subject
 from planc.lint.static_values import number
 from planc.lint.timeline import StaticTimeline
 from planc.vocabulary import BACKENDS
+from planc_vocabulary.measures import MEASURES
 
 SMALLEST_LATENCY = 0.001
 SMALLEST_DOWNTIME = 0.5
@@ -72,7 +73,7 @@ def check(plan: Subject) -> Iterator[Finding]:
 def _measure(timeline: StaticTimeline, measure: m.Measure, limit: float) -> str:
     """Return why a limit is too small to measure, or "" if it is not."""
     real = [name for name in _backends(timeline) if name != "sim"]
-    if measure.name in ("latency", "send lag") and limit < SMALLEST_LATENCY and real:
+    if MEASURES[measure.name].sub_second and limit < SMALLEST_LATENCY and real:
         return (
             f"{limit * 1e6:g} us is below the measurement error on {', '.join(real)}, which is "
             "about a millisecond"

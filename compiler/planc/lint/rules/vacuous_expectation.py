@@ -13,10 +13,10 @@ from planc import model as m
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
 from planc.lint.static_values import number
+from planc_vocabulary.measures import MEASURES
 
-_SHARES = ("availability", "availability over time", "error rate", "share")
-_NEVER_NEGATIVE = ("latency", "throughput", "throughput in bytes", "goodput", *_SHARES,
-                   "downtime", "recovery", "send lag", "open files")  # fmt: skip
+_SHARES = [row.name for row in MEASURES.values() if row.type == "percent"]
+_NEVER_NEGATIVE = [row.name for row in MEASURES.values() if not row.signed]
 _NEVER_FALL = ("increase", "rate")
 """The statistics of a counter, which are never negative."""
 

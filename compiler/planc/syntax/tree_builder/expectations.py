@@ -10,6 +10,7 @@ from planc.syntax import nodes as n
 from planc.syntax.tree_builder.base import Children
 from planc.syntax.tree_builder.faults import Faults
 from planc.vocabulary.expectations import HISTORY_PROPERTIES, MODELS, NO_LOST_WRITES
+from planc_vocabulary.measures import GENERATED_RULES, PERCENTILE, STATISTICS, TARGET
 
 
 class Expectations(Faults):
@@ -79,21 +80,6 @@ class Expectations(Faults):
         (name, stat, target, *metric), of, workload = children
         return n.Measure(span, name, stat, of and of.id, workload, target, *metric)
 
-    def measured_percentile(self, span: Span, children: Children) -> Any:
-        return "latency", children[0], None
-
-    def measured_old_percentile(self, span: Span, children: Children) -> Any:
-        return "staleness", children[0], None
-
-    def measured_memory_growth(self, span: Span, children: Children) -> Any:
-        return "memory growth", None, children[-1]
-
-    def measured_open_files_growth(self, span: Span, children: Children) -> Any:
-        return "open files growth", None, children[-1]
-
-    def measured_open_files(self, span: Span, children: Children) -> Any:
-        return "open files", None, children[-1]
-
     def metric(self, span: Span, children: Children) -> Any:
         name, labels, target = children
         return target, name, labels
@@ -102,8 +88,14 @@ class Expectations(Faults):
         return n.Window(span, "between", children[0], children[1])
 
 
-def _measured(name: str, stat: str | None = None) -> Callable[..., Any]:
-    return lambda self, span, children: (name, stat, None)
+def _measured(name: str, words: list[str]) -> Callable[..., Any]:
+    """Return the builder of a generated rule, which yields (name, statistic, target)."""
+    keyword = words[0] if words[0] in STATISTICS else None
+    return lambda self, span, children: (
+        name,
+        children[0] if words[0] == PERCENTILE else keyword,
+        children[-1] if TARGET in words else None,
+    )
 
 
 def _window(kind: str) -> Callable[..., n.Window]:
@@ -122,22 +114,7 @@ for _word, _stat in (
     ("average", "mean"),
 ):
     setattr(Expectations, f"measured_{_word}", _metric(_stat))
-for _stat in ("mean", "max"):
-    setattr(Expectations, f"measured_{_stat}", _measured("latency", _stat))
-for _stat in ("mean", "max"):
-    setattr(Expectations, f"measured_old_{_stat}", _measured("staleness", _stat))
-for _name in (
-    "throughput",
-    "throughput in bytes",
-    "goodput",
-    "error rate",
-    "availability",
-    "availability over time",
-    "downtime",
-    "recovery",
-    "send lag",
-    "share",
-):
-    setattr(Expectations, f"measured_{_name.replace(' ', '_')}", _measured(_name))
+for _rule, (_row, _words) in GENERATED_RULES.items():
+    setattr(Expectations, _rule, _measured(_row.name, _words))
 for _kind in ("during faults", "outside faults", "before faults", "after heal"):
     setattr(Expectations, f"window_{_kind.split()[0]}", _window(_kind))

@@ -19,12 +19,45 @@ from math import ceil, inf
 from planc_runtime.checkers.describe import describe, plural
 from planc_runtime.checkers.measures.bounds import Bounds
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
-from planc_runtime.history import Operation, Outcome
+from planc_runtime.checkers.measures.registry import Part, per_part
+from planc_runtime.checkers.measures.sample_selection import (
+    without_conflicts,
+    without_refused_connections,
+)
+from planc_runtime.history import Operation, Outcome, Timeline, Window
 from planc_runtime.interfaces.unit_formatting import show
 
 _WORST = 5
 _SHED = frozenset({"429, the plan calls it failed", "503, the plan calls it failed"})
 """Load shedding that the client declares with `fails when`. It is not served, but it is timed."""
+
+
+def _timed(
+    chosen: Sequence[Operation], operations: list[Operation], timeline: Timeline, window: Window
+) -> tuple[Sequence[Operation], str]:
+    """Exclude the operations that have no response time, and note how many they are."""
+    reached = without_refused_connections(chosen, operations, timeline)
+    timed = without_conflicts(reached)
+    notes = [
+        f"{plural(count, noun)} {why}"
+        for count, noun, why in (
+            (len(chosen) - len(reached), "connection", "refused during faults"),
+            (len(reached) - len(timed), "transaction", "aborted by a conflict"),
+        )
+        if count
+    ]
+    return timed, f"not counting {' and '.join(notes)}" if notes else ""
+
+
+@per_part("latency", default_stat="mean", worst=inf, sample_filter=_timed)
+def _latency_of_part(part: Part, stat: str) -> Measurement:
+    spans = part.spans.spans
+    return latency(part.operations, stat, spans[-1][1] if spans else 0.0)
+
+
+@per_part("send lag", default_stat="p99")
+def _send_lag_of_part(part: Part, stat: str) -> Measurement:
+    return send_lag(part.operations, stat)
 
 
 def latency(operations: Sequence[Operation], stat: str, now: float = -inf) -> Measurement:

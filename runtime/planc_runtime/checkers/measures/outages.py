@@ -23,8 +23,9 @@ from planc_runtime.checkers.measures.outage_detection import (
     services,
     unrecovered_node,
 )
+from planc_runtime.checkers.measures.registry import MeasureInput, per_window
 from planc_runtime.checkers.measures.sample_selection import GRACE
-from planc_runtime.history import FaultWindow, Intervals, Operation, Timeline
+from planc_runtime.history import FaultWindow, History, Intervals, Operation, Timeline, WindowKind
 from planc_runtime.interfaces.unit_formatting import show
 
 _RUN_LONGER = "let the load run longer after the last fault"
@@ -45,6 +46,30 @@ class _Recovery:
     @property
     def value(self) -> float:
         return 0.0 if self.worst is None else self.worst.length
+
+
+@per_window("recovery")
+def _recovery_in_window(given: MeasureInput) -> Measurement:
+    marked, spans = given.window.kind is WindowKind.BETWEEN, given.spans
+    faults = [each for each in given.timeline.faults if not marked or spans.contains(each.start)]
+    return recovery(given.operations, given.timeline, faults)
+
+
+@per_window("downtime", worst=inf)
+def _downtime_in_window(given: MeasureInput) -> Measurement:
+    return _if_idle(given, "s") or downtime(given.operations, given.spans, given.timeline)
+
+
+@per_window("availability over time", worst=0.0)
+def _availability_in_window(given: MeasureInput) -> Measurement:
+    idle = _if_idle(given, "ratio")
+    return idle or availability_over_time(given.operations, given.spans, given.timeline)
+
+
+def _if_idle(given: MeasureInput, unit: str) -> Measurement | None:
+    """Return an empty measurement if the window has no operations."""
+    due = given.timeline.select(History(given.operations), given.window)
+    return None if len(due) else no_measurement(unit, "no operation was due")
 
 
 def recovery(
@@ -109,7 +134,7 @@ def _recovery(
 
 
 def _is_expected(kind: KindService, fault: FaultWindow, load: float) -> bool:
-    """Return whether a kind of operation is part of the load, and was not broken before the fault."""
+    """Return whether a kind of operation is part of the load and worked before the fault."""
     worked = kind.was_served(-inf, fault.start) or not kind.was_due(-inf, fault.start - GRACE)
     return worked and kind.load_end > fault.start and kind.was_due(load, inf)
 

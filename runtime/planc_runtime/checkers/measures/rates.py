@@ -16,24 +16,43 @@ from planc_runtime.checkers.describe import describe, plural
 from planc_runtime.checkers.measures.bounds import Bounds
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
 from planc_runtime.checkers.measures.payload_size import payload
-from planc_runtime.history import Intervals, Operation
+from planc_runtime.checkers.measures.registry import MeasureInput, Part, per_part, per_window
+from planc_runtime.checkers.measures.sample_selection import (
+    as_seen_inside,
+    in_window,
+    stall_threshold,
+)
+from planc_runtime.history import Intervals, Operation, Timeline, Window, WindowKind
 from planc_runtime.interfaces.unit_formatting import show
 
 _NO_OPERATIONS = "no operation was attempted"
 _EXAMPLES = 5
 
 
-def availability(operations: Sequence[Operation]) -> Measurement:
+def _as_seen_inside(
+    chosen: Sequence[Operation], operations: list[Operation], timeline: Timeline, window: Window
+) -> tuple[Sequence[Operation], str]:
+    """Give the operations of a bounded window the outcomes that they had inside it."""
+    if window.kind not in (WindowKind.DURING_FAULTS, WindowKind.BETWEEN):
+        return chosen, ""
+    spans = timeline.intervals(window)
+    return list(as_seen_inside(chosen, spans, stall_threshold(operations))), ""
+
+
+@per_part("availability", worst=0.0, sample_filter=_as_seen_inside)
+def availability(part: Part, stat: str) -> Measurement:
     """Measure the share of operations that were served; one in flight may still be served."""
-    errors = error_rate(operations)
+    errors = error_rate(part, stat)
     if errors.value is None:
         return errors
     low, high = errors.interval
     return replace(errors, value=1 - errors.value, within=Bounds(1 - high, 1 - low))
 
 
-def error_rate(operations: Sequence[Operation]) -> Measurement:
+@per_part("error rate", worst=1.0, sample_filter=_as_seen_inside)
+def error_rate(part: Part, stat: str) -> Measurement:
     """Measure the share of operations that were not served: 1 - availability."""
+    operations = part.operations
     if not operations:
         return no_measurement("ratio", _NO_OPERATIONS)
     errors = [o for o in operations if not o.served]
@@ -43,18 +62,22 @@ def error_rate(operations: Sequence[Operation]) -> Measurement:
     return found.widened(Bounds.exactly(ended / len(operations)), reason)
 
 
-def throughput(operations: Sequence[Operation], intervals: Intervals) -> Measurement:
+@per_part("throughput", worst=0.0, by_completion=True)
+def throughput(part: Part, stat: str) -> Measurement:
     """Measure served operations per second, counting each at the time of its response."""
-    return _rate([o for o in operations if o.served], operations, intervals)
+    return _rate([o for o in part.operations if o.served], part.operations, part.spans)
 
 
-def goodput(operations: Sequence[Operation], intervals: Intervals) -> Measurement:
+@per_part("goodput", worst=0.0, by_completion=True)
+def goodput(part: Part, stat: str) -> Measurement:
     """Measure successful operations per second. Refusals do not count."""
-    return _rate([o for o in operations if o.succeeded], operations, intervals)
+    return _rate([o for o in part.operations if o.succeeded], part.operations, part.spans)
 
 
-def throughput_in_bytes(operations: Sequence[Operation], intervals: Intervals) -> Measurement:
+@per_part("throughput in bytes", worst=0.0, by_completion=True)
+def throughput_in_bytes(part: Part, stat: str) -> Measurement:
     """Measure the payload bytes per second of the successful operations in a window."""
+    operations, intervals = part.operations, part.spans
     if not operations:
         return no_measurement("bytes/s", _NO_OPERATIONS)
     if intervals.duration <= 0:
@@ -98,8 +121,10 @@ def _answered_in(intervals: Intervals, good: Sequence[Operation]) -> list[Operat
     return [o for done, o in answered if intervals.contains(round(done - usual, 6))]
 
 
-def share_of_requests(operations: Sequence[Operation], node: str | None) -> Measurement:
+@per_window("share of requests")
+def share_of_requests(given: MeasureInput) -> Measurement:
     """Measure one node's share of the operations sent; without a node, the largest share."""
+    operations, node = in_window(given.operations, given.timeline, given.window), given.of
     counts = Counter(o.node for o in operations if o.node is not None)
     total = counts.total()
     if not total:

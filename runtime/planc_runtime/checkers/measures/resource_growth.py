@@ -18,10 +18,9 @@ from itertools import pairwise
 from math import inf, sqrt
 
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
+from planc_runtime.checkers.measures.registry import MeasureInput, Reading, per_window
 from planc_runtime.history import Intervals
 
-Reading = tuple[float, float]
-"""A time in seconds and a value."""
 _LEAST_READINGS = 5
 _Z = 1.959963984540054
 """Quantile of the normal distribution for a two-sided interval of 95 %."""
@@ -34,6 +33,21 @@ class Slope:
     value: float
     low: float
     high: float
+
+
+@per_window("memory growth")
+def _memory_growth(given: MeasureInput) -> Measurement:
+    return growth(given.readings, given.spans, "bytes")
+
+
+@per_window("open files growth")
+def _open_files_growth(given: MeasureInput) -> Measurement:
+    return growth(given.readings, given.spans, "files")
+
+
+@per_window("open files")
+def _open_files(given: MeasureInput) -> Measurement:
+    return highest(given.readings, given.spans, "files")
 
 
 def growth(

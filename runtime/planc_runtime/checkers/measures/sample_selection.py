@@ -9,7 +9,7 @@ from itertools import groupby
 from math import inf
 from statistics import median
 
-from planc_runtime.history import Intervals, Operation, Outcome, Timeline
+from planc_runtime.history import History, Intervals, Operation, Outcome, Timeline, Window
 from planc_runtime.history.http_not_found import is_assumed_absent
 from planc_runtime.history.operation import REDIRECTS
 from planc_vocabulary import canonical_verb
@@ -100,6 +100,13 @@ def without_recent(operations: Sequence[Operation], now: float) -> Sequence[Oper
         return operations
     since = now - stall_threshold(operations)
     return [o for o in operations if o.completed is not None or o.intended < since]
+
+
+def in_window(
+    operations: list[Operation], timeline: Timeline, window: Window
+) -> Sequence[Operation]:
+    """Return the operations of a window, except those that are in flight and have not stalled."""
+    return without_recent(timeline.select(History(operations), window).operations, timeline.end)
 
 
 def without_refused_connections(

@@ -23,9 +23,11 @@ from planc_runtime.checkers.describe import describe, plural
 from planc_runtime.checkers.measures.bounds import Bounds
 from planc_runtime.checkers.measures.latency import least_samples, statistic
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
+from planc_runtime.checkers.measures.registry import MeasureInput, per_window
 from planc_runtime.checkers.measures.sample_selection import GRACE
 from planc_runtime.checkers.realtime_order import changed_nothing
-from planc_runtime.history import Operation, Outcome
+from planc_runtime.history import History, Operation, Outcome
+from planc_runtime.history.normalize import normalize_history
 from planc_runtime.interfaces.unit_formatting import show
 
 _WRITES = ("write", "cas", "delete")
@@ -54,6 +56,13 @@ class _Changes:
     def age(self, written: float, read: Operation) -> float:
         """Return how long before a read the first change that began after a moment had ended."""
         return max(0.0, read.invoked - self._ends[bisect_right(self._begins, written)])
+
+
+@per_window("staleness", default_stat="max", worst=inf, counts_refusals=False)
+def _staleness_in_window(given: MeasureInput) -> Measurement:
+    chosen = {o.index for o in given.timeline.select(History(given.operations), given.window)}
+    everything = normalize_history(given.shared).operations
+    return staleness(everything, chosen, given.stat, given.timeline.disturbed.spans)
 
 
 def staleness(

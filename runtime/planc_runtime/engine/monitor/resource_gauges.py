@@ -16,10 +16,11 @@ from planc_runtime.faults.targets import resolve_nodes
 from planc_runtime.interfaces.backend import HasProbes, World
 from planc_runtime.plan.expr import Expr
 from planc_runtime.plan.scenario_requirements import requirements_of
+from planc_vocabulary.measures import MEASURES
 
 PERIOD = 0.5
 """Seconds between two readings of a node."""
-REQUIRED_BY = frozenset({"memory_growth", "open_files_of", "open_files_growth"})
+REQUIRED_BY = frozenset(row.identifier for row in MEASURES.values() if row.gauge)
 
 
 class ResourceGauges:

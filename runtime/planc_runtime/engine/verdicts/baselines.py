@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from math import inf
 
-from planc_runtime.checkers.measures import Measurement, counted, measure_part, sampled, show
+from planc_runtime.checkers.measures import Measurement, Part, counted, measure_part, sampled, show
 from planc_runtime.checkers.measures.baseline_comparison import (
     Answer,
     Ratio,
@@ -27,11 +27,9 @@ from planc_runtime.checkers.measures.sample_selection import (
     without_doubtful_refusals,
 )
 from planc_runtime.checkers.measures.time_blocks import (
-    HIGHER_IS_BETTER,
-    IN_BLOCKS,
-    Part,
     intervals,
     least_operations,
+    supports_blocks,
     values,
 )
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -48,6 +46,7 @@ from planc_runtime.history.windows import NO_RESPONSE, Intervals, Timeline, Wind
 from planc_runtime.interfaces.backend import World
 from planc_runtime.plan.expectations import Measure, NotSlower
 from planc_runtime.plan.expr import value_of
+from planc_vocabulary.measures import MEASURES_BY_LABEL
 
 RESULT = {
     Answer.NO_WORSE: Result.PASSED,
@@ -65,7 +64,7 @@ class Comparison:
 
     @property
     def higher_is_better(self) -> bool:
-        return self.measure.name in HIGHER_IS_BETTER
+        return MEASURES_BY_LABEL[self.measure.name].better == "higher"
 
     @property
     def wanted(self) -> str:
@@ -103,7 +102,7 @@ class Baselines:
         scope, measure = self.context.scope(), wanted.measure
         of = None if measure.of is None else str(value_of(measure.of, scope))
         comparison = Comparison(measure, of, float(value_of(wanted.by, scope)))
-        if measure.name not in IN_BLOCKS:
+        if not supports_blocks(measure.name):
             reason = (
                 f"a run has one {measure.name}: there is nothing to compare it with block by block"
             )

@@ -26,12 +26,11 @@ from planc_runtime.plan.expectations import (
     NotSlower,
 )
 from planc_runtime.plan.expr import Binary, Expr, Var
+from planc_vocabulary.measures import MEASURES
 
-SERVED = frozenset(
-    {"availability", "availability over time", "goodput", "throughput", "throughput in bytes"}
-)
+SERVED = frozenset(row.label for row in MEASURES.values() if row.better == "higher")
 """Measures that grow with the amount of service."""
-OF_NODES = frozenset({"metric", "memory growth", "open files", "open files growth"})
+OF_NODES = frozenset(row.label for row in MEASURES.values() if row.of_nodes)
 """Measures of a node's own resources and counters. Exceeding their bound indicates a leak."""
 MIRRORED = {"<": ">", "<=": ">=", ">": "<", ">=": "<="}
 

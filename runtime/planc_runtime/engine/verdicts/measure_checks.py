@@ -8,9 +8,8 @@ from functools import partial
 from math import inf, isinf
 from typing import Any
 
-from planc_runtime.checkers.measures import Measurement, measure, of_metric, show
+from planc_runtime.checkers.measures import Measurement, better_when, measure, of_metric, show
 from planc_runtime.checkers.measures.bounds import Bounds, decide, decide_within
-from planc_runtime.checkers.measures.time_blocks import better_when
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
 from planc_runtime.engine.monitor.resource_gauges import ResourceGauges
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -34,8 +33,8 @@ from planc_runtime.plan.expectations import (
 from planc_runtime.plan.expr import Binary, describe, value_of
 from planc_runtime.plan.node_targets import nodes_in
 from planc_runtime.plan.scope import Missing
+from planc_vocabulary.measures import MEASURES_BY_LABEL
 
-_OF_OUTAGES = ("recovery", "downtime", "availability over time")
 _WORST_FIRST = (Result.FAILED, Result.INCONCLUSIVE, Result.PASSED)
 
 
@@ -59,8 +58,10 @@ class MeasureChecks:
         of = None if wanted.of is None else str(value_of(wanted.of, scope))
         # Node resources are measured over the whole run, and a load only while it was running.
         workload = None if wanted.on is None else wanted.on.name
-        served = timeline_of(workload, self.phases, until_heal=wanted.name in _OF_OUTAGES)
-        stale = wanted.name == "staleness"
+        served = timeline_of(
+            workload, self.phases, until_heal=MEASURES_BY_LABEL[wanted.name].of_outages
+        )
+        is_shared = MEASURES_BY_LABEL[wanted.name].needs_shared_history
         return measure(
             wanted.name,
             correction.history(self._of(wanted.on)),
@@ -70,14 +71,14 @@ class MeasureChecks:
             window=wanted.window or window,
             readings=self._readings(wanted),
             shared=correction.history(shared_history(wanted.on, self.oplog, self.phases))
-            if stale
+            if is_shared
             else None,
         )
 
     def _readings(self, wanted: Measure) -> Mapping[str, Sequence[tuple[float, float]]] | None:
         if wanted.target is None:
             return None
-        what = "memory" if wanted.name.startswith("memory") else "files"
+        what = MEASURES_BY_LABEL[wanted.name].gauge
         return self.gauges.readings(wanted.target, what)
 
     def _of_metric(self, wanted: Measure, window: Window | None) -> Measurement:

@@ -18,7 +18,8 @@ from planc_runtime.checkers.measures.baseline_comparison import (
     compare,
     orders,
 )
-from planc_runtime.checkers.measures.time_blocks import Part, values
+from planc_runtime.checkers.measures.registry import Part
+from planc_runtime.checkers.measures.time_blocks import values
 from planc_runtime.history import Intervals
 from support.histories import op
 
