@@ -145,12 +145,12 @@ class ExpectationResolver:
             if measure.type == "percent":
                 return self.resolver.amount(node, scope, "percent", measure.name)
             return found
-        if measure.name == "throughput" and found.type == "bandwidth":
+        if found.type == "bandwidth" and (in_bytes := MEASURES.get(f"{measure.name} in bytes")):
             self.problems.report(
                 "not-comparable",
                 node.span,
-                "throughput counts operations, but this is a bandwidth",
-                help="write `throughput in bytes`",
+                f"{measure.name} counts operations, but this is a bandwidth",
+                help=f"write `{in_bytes.form}`",
             )
             return self.resolver.placeholder(node.span)
         proposed = with_unit(node, measure.type, small=MEASURES[measure.name].sub_second)
