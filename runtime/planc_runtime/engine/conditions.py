@@ -45,6 +45,8 @@ class WaitTimedOut(StepFailed):
 
 @dataclass(frozen=True, slots=True)
 class Conditions:
+    """Evaluator of conditions, at one instant or over time."""
+
     topology: Topology
     context: EvalContext
     recorder: Recorder
@@ -56,7 +58,7 @@ class Conditions:
     async def becomes_true(
         self, condition: Any, within: float, since: float
     ) -> tuple[float | None, Sample]:
-        """Wait until a condition holds. Return the elapsed seconds, or None, and the last sample."""
+        """Wait until a condition holds. Return the elapsed seconds or None, and the last sample."""
         if isinstance(condition, CallCondition):
             return await self._retry_call(condition, within, since)
         clock = self.context.now
@@ -66,9 +68,9 @@ class Conditions:
         while not last.holds:
             left = began + within - clock()
             if left <= 0:
-                return None, await sample_condition(
-                    condition, self.context, self.observations, since
-                ) if quiet is False else last
+                if quiet is False:
+                    last = await sample_condition(condition, self.context, self.observations, since)
+                return None, last
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(left):
                     await self.context.observed()
@@ -126,7 +128,7 @@ class Conditions:
         )
 
     async def sample_now(self, condition: Any) -> Sample:
-        """Poll every node and evaluate a condition, waiting briefly for nodes that do not respond."""
+        """Poll every node and evaluate a condition, waiting briefly for unresponsive nodes."""
         await self.observer.poll_all()
         clock = self.context.now
         began = clock()
@@ -297,7 +299,8 @@ class InvariantMonitor:
         data = {"known": {name: round(share.of_time, 4) for name, share in found.items()}}
         count = f"{self.samples:,} observation{'s' if self.samples > 1 else ''}"
         if self.samples < self.unobserved:
-            measured = f"the condition could be evaluated in only {count} of {self.samples + self.unobserved:,}"
+            total = self.samples + self.unobserved
+            measured = f"the condition could be evaluated in only {count} of {total:,}"
             return Verdict(Result.INCONCLUSIVE, measured, wanted, self.unknown, data)
         measured = f"true in all of {count}" if self.wanted else f"true in none of {count}"
         measured = "; ".join(filter(None, (measured, condition_nodes.describe_visibility(found))))

@@ -32,7 +32,7 @@ from planc_runtime.engine.verdicts.outcome import (
     is_scenario_error,
     record_error,
 )
-from planc_runtime.errors import Inconclusive
+from planc_runtime.errors import Inconclusive, PlancError
 from planc_runtime.faults.active import ActiveFaults
 from planc_runtime.faults.capabilities import fault_kinds_in, require
 from planc_runtime.plan.scenario import bound
@@ -44,6 +44,8 @@ TIMEOUT = 600.0
 
 @dataclass(frozen=True, slots=True)
 class Lifecycle:
+    """The phases of one scenario run, in order."""
+
     config: ScenarioConfig
     topology: Topology
     context: EvalContext
@@ -80,7 +82,7 @@ class Lifecycle:
                 self.recorder.close()
 
     async def _set_up(self) -> None:
-        """Start the mocks, then all clusters. Nothing starts if the backend lacks a required fault."""
+        """Start the mocks and then all clusters, unless the backend lacks a required fault."""
         self.recorder.emit(
             "scenario", phase="setup", title=self.recorder.summary.title, seed=self.config.seed
         )
@@ -96,7 +98,7 @@ class Lifecycle:
         self.recorder.emit("scenario", phase="drive")
         declaration = self.config.declaration
         limit = declaration.timeout
-        # Without nodes there is no default timeout, because a simulation detects a deadlock by itself.
+        # Without nodes there is no default timeout, because a simulation detects deadlocks.
         default = TIMEOUT if self.topology.nodes() else None
         seconds = default if limit is None else number(limit, self.context.scope())
         seconds = None if seconds is None else seconds * self.config.options.stretch
@@ -108,13 +110,10 @@ class Lifecycle:
         except TimeoutError as late:
             if not time_limit.expired():
                 raise
-            message, delay = (
-                f"the scenario did not end within {seconds:g} s",
-                self.overload.explain_delay(began),
-            )
-            over = (
-                Inconclusive(f"inconclusive: {message}, {delay}") if delay else OutOfTime(message)
-            )
+            message = f"the scenario did not end within {seconds:g} s"
+            over: PlancError = OutOfTime(message)
+            if delay := self.overload.explain_delay(began):
+                over = Inconclusive(f"inconclusive: {message}, {delay}")
             raise over.with_traceback(late.__traceback__) from late
         finally:
             self.time_limit.timeout = None

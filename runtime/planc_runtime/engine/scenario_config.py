@@ -23,7 +23,7 @@ class ScenarioConfig:
 
     @property
     def root(self) -> Path:
-        """The project's root: where the plan's path and the services' folders start from."""
+        """The project root, to which the plan's path and the services' folders are relative."""
         location = self.declaration.plan.location
         module = Path(location.file) if location else Path.cwd() / "module.py"
         return project_root(module, self.declaration.plan.source)
@@ -33,11 +33,11 @@ class ScenarioConfig:
         return (self.root / self.declaration.plan.source).parent
 
     def line(self, location: SourceLocation | None) -> PlanLine:
-        """Return the plan's line for a line of the generated module."""
+        """Map a location in the generated module to its line in the plan."""
         if location is None:
             return PlanLine(self.declaration.plan.source, 0)
         return locate(location, self.declaration.plan.source)
 
     def rng(self, *name: Any) -> Random:
-        """Return a stream that depends on the seed and its own name only."""
+        """Return a random stream that depends only on the seed and its name."""
         return Random("/".join(map(str, (self.seed, *name))))

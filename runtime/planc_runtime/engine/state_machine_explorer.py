@@ -79,6 +79,8 @@ def states(machine: StateMachine) -> list[str]:
 
 @dataclass(frozen=True, slots=True)
 class StateMachineExplorer:
+    """Runner of `explore` statements, which keeps their results."""
+
     topology: Topology
     context: EvalContext
     observer: Observer

@@ -21,6 +21,8 @@ from planc_runtime.results.summary import FaultSummary
 from planc_vocabulary.faults import FAULTS
 
 T = TypeVar("T")
+_KIND_KEY = "trouble"
+"""The stored key for the kind of a fault in its events."""
 
 HEALED_BY_START = frozenset({"crash", "stop", "restart", "lose_unsynced"})
 """The faults that end when the node runs again."""
@@ -28,7 +30,7 @@ HEALED_BY_START = frozenset({"crash", "stop", "restart", "lose_unsynced"})
 INSTANT_FAULTS = frozenset(
     kind for kind, word in FAULTS.items() if not word.lasts and word.category != "link"
 )
-"""Actions that are over at once and leave no window of time behind."""
+"""Faults that end immediately and therefore have no time window."""
 
 
 @dataclass(eq=False, slots=True)
@@ -187,7 +189,7 @@ class ActiveFaults:
             "fault",
             id=f"f{injected.number}",
             name=injected.record.name,
-            trouble=injected.kind,
+            **{_KIND_KEY: injected.kind},
             line=injected.record.line,
             phase=phase,
             targets=injected.record.targets,
@@ -211,7 +213,7 @@ class ActiveFaults:
         return self._topology.world.now() - (asyncio.get_running_loop().time() - at)
 
     def windows(self) -> list[FaultWindow]:
-        """Return the troubles that took hold, as spans of time."""
+        """Return the time windows of the faults that were applied."""
         return [
             FaultWindow(
                 injected.record.name,

@@ -1,4 +1,4 @@
-"""A project of a user, small: a plan, a service in plain asyncio, modules as planc emits them."""
+"""A small test project: a plan, an asyncio service, and modules in the form that planc emits."""
 
 from __future__ import annotations
 
@@ -70,7 +70,7 @@ load = planc.workload(
     keys=planc.keys(5),
 )  # tiny.plan:5
 
-# A closed loop: on a busy machine it slows down, where an open loop proves nothing.
+# A closed loop: on a busy host it slows down, whereas an open loop would be inconclusive.
 steady = planc.workload(
     "steady",
     on=store,
@@ -115,8 +115,7 @@ class Project:
         )
 
     def load(self, path: Path) -> Any:
-        # A module of this name may have been another one a moment ago: what is kept of it, its
-        # compiled form included, may not be told from this one's by time and size.
+        # An earlier module of this name may have the same size and time, so caches are cleared.
         linecache.checkcache()
         module_map.cache_clear()
         module = types.ModuleType("test_tiny")

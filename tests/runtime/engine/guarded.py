@@ -1,4 +1,4 @@
-"""A service that answers only who has a token, and forgets all tokens when it is told to."""
+"""A test service that requires a token, and can be made to revoke all tokens."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A service that speaks TLS, and answers with the name in the certificate that it was shown."""
+"""A TLS test service that responds with the name in the client's certificate."""
 
 from __future__ import annotations
 

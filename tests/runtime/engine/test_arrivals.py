@@ -1,4 +1,4 @@
-"""When lines of a log arrived, and what else a scenario's folder keeps for its report."""
+"""Tests of log timestamps and of the merged log."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def node_with(log: Path) -> Any:
     )
 
 
-def test_a_new_length_is_noted_once_with_the_time_of_the_look(tmp_path: Path) -> None:
+def test_a_new_log_size_is_recorded_once_with_the_time_of_the_poll(tmp_path: Path) -> None:
     times = iter([1.0, 2.5])
     node = node_with(tmp_path / "n1.log")
     arrivals = LogTimestamps(tmp_path / "arrivals.jsonl", times.__next__)
@@ -36,21 +36,21 @@ def test_a_new_length_is_noted_once_with_the_time_of_the_look(tmp_path: Path) ->
     ]
 
 
-def test_without_a_word_there_is_no_file(tmp_path: Path) -> None:
+def test_no_file_is_written_for_empty_logs(tmp_path: Path) -> None:
     arrivals = LogTimestamps(tmp_path / "arrivals.jsonl", lambda: 0.0)
     arrivals.record_size(node_with(tmp_path / "n1.log"))
     arrivals.close()
     assert not (tmp_path / "arrivals.jsonl").exists()
 
 
-def test_what_cannot_be_noted_does_not_end_a_scenario(tmp_path: Path) -> None:
+def test_a_write_error_does_not_end_the_scenario(tmp_path: Path) -> None:
     (tmp_path / "n1.log").write_text("ready\n")
     arrivals = LogTimestamps(tmp_path / "no such folder" / "arrivals.jsonl", lambda: 0.0)
     arrivals.record_size(node_with(tmp_path / "n1.log"))
     arrivals.close()
 
 
-def test_one_log_has_all_lines_in_the_order_of_time(tmp_path: Path) -> None:
+def test_the_merged_log_has_all_lines_in_time_order(tmp_path: Path) -> None:
     (tmp_path / "logs").mkdir()
     arrivals = LogTimestamps(tmp_path / LINE_TIMES, lambda: 0.0)
     sizes: dict[str, int] = {}

@@ -1,4 +1,4 @@
-"""Questions to nodes: one connection, opened again when it is lost."""
+"""Tests of the probe client's connection reuse and reconnection."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ def served(body: bytes, more: str = "") -> bytes:
 
 
 class Server:
-    """Counts connections; answers with what it is given, or not at all."""
+    """A server that counts connections and sends a given response, or none."""
 
     def __init__(self, *answers: bytes | None) -> None:
         self._answers = iter(answers)
@@ -45,7 +45,7 @@ class Server:
         self._server.close()
 
 
-def test_a_connection_is_kept() -> None:
+def test_the_connection_is_reused() -> None:
     async def asked() -> tuple[list[HttpResponse], int]:
         server = Server(served(b"1"), served(b"2"))
         async with server as asker:
@@ -56,7 +56,7 @@ def test_a_connection_is_kept() -> None:
     assert connections == 1
 
 
-def test_a_question_is_asked_again_where_a_kept_connection_is_lost() -> None:
+def test_a_request_is_retried_when_a_reused_connection_is_lost() -> None:
     async def asked() -> tuple[HttpResponse, int]:
         server = Server(served(b"1"), b"", served(b"2"))
         async with server as asker:
@@ -78,7 +78,7 @@ def test_a_request_that_is_not_repeatable_is_sent_once() -> None:
         asyncio.run(asked())
 
 
-def test_who_waits_is_answered_although_the_connection_is_dropped() -> None:
+def test_a_pending_request_completes_when_the_connection_is_dropped() -> None:
     async def asked() -> HttpResponse:
         server = Server(served(b"1"), None, served(b"2"))
         async with server as asker:
@@ -92,7 +92,7 @@ def test_who_waits_is_answered_although_the_connection_is_dropped() -> None:
     assert asyncio.run(asked()).body == b"2"
 
 
-def test_a_new_connection_that_is_closed_has_no_excuse() -> None:
+def test_a_closed_new_connection_is_not_retried() -> None:
     async def asked() -> None:
         async with Server(b"") as asker:
             await asker.ask(STATUS, 5.0)
@@ -101,7 +101,7 @@ def test_a_new_connection_that_is_closed_has_no_excuse() -> None:
         asyncio.run(asked())
 
 
-def test_silence_is_told() -> None:
+def test_a_timeout_is_reported() -> None:
     async def asked() -> None:
         async with Server(served(b"1"), None) as asker:
             await asker.ask(STATUS, 5.0)

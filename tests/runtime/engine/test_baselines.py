@@ -1,4 +1,4 @@
-"""`not slower than baseline`: what it is compared with, in the same run and with runs kept."""
+"""Tests of `not slower than baseline`, within one run and against stored runs."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import pytest
 from planc_runtime.engine.verdicts import baseline_store
 from planc_runtime.engine.verdicts.baseline_store import BaselineStore, Runs
 
-TROUBLED = """
+WITH_FAULT = """
 async with s.run(load, seconds=12.0) as run:
     run.at(6.0, planc.slow(planc.links_of(planc.node(store, "n1")), {}, seconds=5.0))
 await s.expect(planc.not_slower_than_baseline({}, {}))
@@ -36,7 +36,7 @@ def judged(play: Any, body: str, **options: Any) -> Any:
 def test_what_comes_after_the_first_fault_is_compared_with_what_was_before(
     play: Any, delay: float, measure: str, by: float, result: str
 ) -> None:
-    found = judged(play, TROUBLED.format(delay, measure, by))
+    found = judged(play, WITH_FAULT.format(delay, measure, by))
     assert found.result.value == result, found.measured
     if result == "inconclusive":
         assert "inconclusive" in found.measured or "block by block" in found.measured
@@ -63,7 +63,7 @@ await s.expect(planc.not_slower_than_baseline(
     )
 
 
-def test_without_a_quiet_part_runs_of_this_machine_stand_in(project: Any) -> None:
+def test_stored_runs_are_used_without_a_fault_free_part(project: Any) -> None:
     path = project.scenario(
         """
         async with s.run(load, seconds=8.0) as run:
@@ -106,7 +106,7 @@ def kept(tmp_path: Path, machine: str = "here", **options: bool) -> BaselineStor
     return BaselineStore(tmp_path / "baselines/x.json", machine, **chosen)
 
 
-def test_runs_are_kept_for_this_machine(tmp_path: Path) -> None:
+def test_runs_are_stored_per_host(tmp_path: Path) -> None:
     assert kept(tmp_path).read().values == ()
     assert kept(tmp_path).save(Runs(0.5, ((1.0, 2.0),))) == "kept as a baseline"
     assert kept(tmp_path).read() == Runs(0.5, ((1.0, 2.0),))
@@ -129,7 +129,7 @@ def test_a_file_of_another_shape_counts_as_absent(tmp_path: Path, text: str) -> 
     assert kept(tmp_path).read().values == ()
 
 
-def test_a_machine_knows_itself(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_host_fingerprint_depends_on_the_kernel(monkeypatch: pytest.MonkeyPatch) -> None:
     here = baseline_store.fingerprint()
     assert here == baseline_store.fingerprint()
     monkeypatch.setattr(baseline_store.platform, "release", lambda: "9.9")

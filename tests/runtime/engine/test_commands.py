@@ -1,4 +1,4 @@
-"""Commands on a node see what the node sees: its network, names, folder, environment and files."""
+"""Tests that commands on a node share its network, names, directory, environment and files."""
 
 from __future__ import annotations
 
@@ -72,8 +72,8 @@ def test_folder_environment_and_files_are_the_nodes(project: Any) -> None:
         ready=PREPARED,
     )
     failed = [(e.line, e.measured) for e in summary.expectations if e.result.value != "passed"]
-    said = "no-such-program on n1: program 'no-such-program' is not on the PATH"
-    assert failed == [("tiny.plan:24", said)], summary.because
+    message = "no-such-program on n1: program 'no-such-program' is not on the PATH"
+    assert failed == [("tiny.plan:24", message)], summary.because
 
 
 @pytest.mark.skipif(network_mode.select().name not in (ROOT, USERNS), reason="there is no lab here")
@@ -95,7 +95,7 @@ def test_network_and_names_are_the_nodes(project: Any) -> None:
     assert summary.verdict is ScenarioVerdict.PASSED, summary.because
 
 
-def test_a_setup_that_wants_a_file_is_told_when_that_is_written(project: Any) -> None:
+def test_a_setup_command_that_needs_a_later_file_gets_a_hint(project: Any) -> None:
     head = HEAD.replace("READY", PREPARED).replace("echo setup $COLOUR > made", "cat conf/limits")
     body = """
     @planc.scenario(PLAN, "it works", clusters=[store])  # tiny.plan:10

@@ -1,4 +1,4 @@
-"""What kind of promise each expectation is recorded as: safety, liveness, service, or a step."""
+"""Tests of the classification of expectations as safety, liveness, service or step."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ EXPECTED = [
     (planc.availability() == 1.0, "service"),
     (planc.availability() >= 0.9, "service"),
     (planc.error_rate() < 0.1, "service"),
-    # Who bounds service from above says that something is not done.
+    # An upper bound on service states that something must not happen.
     (planc.goodput(of="write") == 0.0, "safety"),
     (planc.availability() < 0.05, "safety"),
     (planc.both(planc.history().is_("linearizable"), planc.recovery() < 5.0), "service"),
@@ -37,7 +37,7 @@ EXPECTED = [
 
 
 @pytest.mark.parametrize(("expectation", "concern"), EXPECTED, ids=lambda e: str(e)[:60])
-def test_what_a_final_expectation_is_about(expectation: Any, concern: str) -> None:
+def test_the_concern_of_a_final_expectation(expectation: Any, concern: str) -> None:
     assert concern_of(expectation) == concern
 
 
@@ -58,7 +58,7 @@ await s.expect(planc.availability() > 0.5)
         ('await s.call(kv, "read", "k", on=planc.node(store, "n2"))', "step"),
     ],
 )
-def test_statements_are_recorded_as_what_they_are(play: Any, last: str, concern: str) -> None:
+def test_statements_are_recorded_with_their_concern(play: Any, last: str, concern: str) -> None:
     found = [(e.concern, e.result.value) for e in play(BODY.replace("{last}", last)).expectations]
     assert found == [
         (Concern.SAFETY, "passed"),

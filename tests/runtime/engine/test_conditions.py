@@ -1,4 +1,4 @@
-"""eventually, stays, always, never, wait until: over observations, with evidence."""
+"""Tests of `eventually`, `stays`, `always`, `never` and `wait until`."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ def test_stays_ends_with_the_first_violation(play: Any) -> None:
     assert [e.result.value for e in summary.expectations] == ["passed", "failed"]
 
 
-def test_what_can_never_be_looked_at_proves_nothing(play: Any) -> None:
+def test_a_condition_that_can_never_be_evaluated_is_inconclusive(play: Any) -> None:
     summary = play("await s.stays(planc.node(store, 'n1')['status']['nothing'] == 1, seconds=1.0)")
     assert summary.verdict is ScenarioVerdict.INCONCLUSIVE
     assert "the condition could never be evaluated" in summary.because
@@ -76,7 +76,7 @@ def test_wait_until_goes_on_as_soon_as_it_holds(play: Any) -> None:
     assert summary.duration < 1.0
 
 
-def test_soft_expectations_are_all_judged(play: Any) -> None:
+def test_all_expectations_are_evaluated_after_a_failure(play: Any) -> None:
     summary = play(
         f"""
         await s.expect({LEADERS} == 2)

@@ -1,4 +1,4 @@
-"""Files of the project in a node's folder."""
+"""Tests of project files that are copied into a node's directory."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def test_a_copy_is_the_same_byte_for_byte_and_has_its_mode(project: Any) -> None
     assert found.stat().st_mode & 0o777 == 0o600
 
 
-def test_a_file_that_has_gone_is_named(tmp_path: Path) -> None:
+def test_a_missing_file_is_reported(tmp_path: Path) -> None:
     gone = service("web", folder=".", copies={"a.key": "files/a.key"})
     with pytest.raises(CannotRun, match=r"'a.key' of web cannot be copied from files/a.key"):
         copies_of(gone, tmp_path)

@@ -1,4 +1,4 @@
-"""A node that ends by itself has failed, unless the plan had a part in it."""
+"""Tests that an unexpected exit fails the scenario unless the plan caused or allows it."""
 
 from __future__ import annotations
 
@@ -19,8 +19,8 @@ class Frail(tiny.Tiny):
     def store(self):
         try:
             super().store()
-        except OSError as trouble:
-            print(f"cannot store: {trouble}", flush=True)
+        except OSError as error:
+            print(f"cannot store: {error}", flush=True)
             sys.exit(4)
 
 async def main(node):
@@ -36,7 +36,7 @@ Play = Callable[..., ScenarioSummary]
 
 @pytest.fixture
 def frail(project: Any) -> Play:
-    """Run a scenario over a service that ends when it cannot store."""
+    """Run a scenario with a service that exits when it cannot write."""
     (project.plans / "systems" / "frail.py").write_text(FRAIL)
 
     def run(body: str, head: str = HEAD) -> ScenarioSummary:
@@ -48,7 +48,7 @@ def frail(project: Any) -> Play:
     return run
 
 
-def test_a_node_that_ends_by_itself_fails_the_scenario_whatever_else_holds(play: Play) -> None:
+def test_an_unexpected_exit_fails_the_scenario(play: Play) -> None:
     summary = play(f"{DIES}await s.expect(planc.count(planc.leaders(store)) == 1)")
     assert summary.verdict is ScenarioVerdict.FAILED
     death, other = summary.expectations
@@ -58,7 +58,7 @@ def test_a_node_that_ends_by_itself_fails_the_scenario_whatever_else_holds(play:
     assert other.result.value == "passed"
 
 
-def test_it_is_seen_although_the_plan_starts_the_node_at_once(play: Play) -> None:
+def test_an_exit_is_detected_although_the_plan_restarts_the_node_at_once(play: Play) -> None:
     summary = play(
         f"""
         {DIES.splitlines()[0]}
@@ -70,7 +70,7 @@ def test_it_is_seen_although_the_plan_starts_the_node_at_once(play: Play) -> Non
     assert "exit status 3" in summary.because
 
 
-def test_a_scenario_and_a_service_can_say_that_it_is_meant(play: Play, frail: Play) -> None:
+def test_mortal_allows_an_exit(play: Play, frail: Play) -> None:
     assert play(DIES, mortal=True).verdict is ScenarioVerdict.PASSED
     service = HEAD.replace(
         '    folder="plans/demo/systems",', '    folder="plans/demo/systems", mortal=True,'
@@ -79,12 +79,12 @@ def test_a_scenario_and_a_service_can_say_that_it_is_meant(play: Play, frail: Pl
 
 
 @pytest.mark.parametrize("how", ["crash", "stop", "restart"])
-def test_who_was_ended_by_the_plan_has_not_ended_by_itself(play: Play, how: str) -> None:
+def test_a_node_that_the_plan_stopped_has_not_exited_unexpectedly(play: Play, how: str) -> None:
     summary = play(f'await s.do(planc.{how}(planc.node(store, "n2"), seconds=0.5))')
     assert summary.verdict is ScenarioVerdict.PASSED
 
 
-def test_who_ends_of_a_fault_that_leaves_no_other_way_has_done_right(frail: Play) -> None:
+def test_an_exit_under_a_fatal_fault_is_allowed(frail: Play) -> None:
     summary = frail(
         """
 async with s.run(load, seconds=3.0) as run:
@@ -95,7 +95,7 @@ await s.expect(planc.count(planc.running(store)) == 2)
     assert summary.verdict is ScenarioVerdict.PASSED, summary.because
 
 
-def test_who_ends_long_after_the_fault_has_not_ended_of_it(frail: Play) -> None:
+def test_an_exit_long_after_a_fault_is_not_explained_by_it(frail: Play) -> None:
     summary = frail(
         f"""
 await s.do(planc.fail_fsync(planc.node(store, "n2"), seconds=0.5))
@@ -105,7 +105,7 @@ await s.wait(3.0)
     assert summary.verdict is ScenarioVerdict.FAILED
 
 
-def test_a_status_is_told_in_words() -> None:
+def test_exit_statuses_are_described() -> None:
     assert [
         describe_exit(0),
         describe_exit(3),
@@ -121,7 +121,7 @@ def test_a_status_is_told_in_words() -> None:
     ]
 
 
-def test_a_node_that_does_not_know_a_signal_has_failed(play: Play) -> None:
+def test_an_exit_on_an_unhandled_signal_fails_the_scenario(play: Play) -> None:
     summary = play('await s.do(planc.inject("signal", planc.node(store, "n2"), "HUP"))')
     assert summary.verdict is ScenarioVerdict.FAILED
     assert "n2 exited unexpectedly, with signal 1 (SIGHUP)" in summary.because

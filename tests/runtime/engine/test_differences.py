@@ -1,4 +1,4 @@
-"""A comparison that fails says where its values differ, and says it once."""
+"""Tests that a failed comparison reports the first difference exactly once."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ PAIRS: list[tuple[Any, Any, str]] = [
 ]
 
 
-def told(play: Any, *conditions: str) -> list[str]:
+def expected(play: Any, *conditions: str) -> list[str]:
     summary = play("\n".join(f"await s.expect({each})" for each in conditions))
     assert not any(each.evidence for each in summary.expectations)
     return [each.measured for each in summary.expectations]
@@ -52,12 +52,12 @@ def told(play: Any, *conditions: str) -> list[str]:
 
 def test_the_first_difference_is_named_once(play: Any) -> None:
     conditions = (f"planc.let('a', {a!r}) == planc.let('b', {b!r})" for a, b, _ in PAIRS)
-    assert told(play, *conditions) == [words for _, _, words in PAIRS]
+    assert expected(play, *conditions) == [words for _, _, words in PAIRS]
 
 
-def test_so_it_is_in_other_conditions(play: Any) -> None:
+def test_other_conditions_also_report_the_first_difference(play: Any) -> None:
     a, other = f"planc.let('a', {LONG})", [*LONG[:-1], 7]
-    same, literal, equal, nodes = told(
+    same, literal, equal, nodes = expected(
         play,
         f"planc.same(planc.let('all', {[LONG, LONG, other]}))",
         f"planc.both(True, {a} == {other})",

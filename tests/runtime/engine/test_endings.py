@@ -1,4 +1,4 @@
-"""Calls that have to end in a certain way: at once, or when they have been made often enough."""
+"""Tests of calls as conditions, made once or retried."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def results(summary: Any) -> list[str]:
         (f'planc.answers({GONE}, planc.var("status") == 404)', "passed"),
     ],
 )
-def test_a_call_is_made_once_and_judged(play: Any, wanted: str, result: str) -> None:
+def test_an_expected_call_is_made_once(play: Any, wanted: str, result: str) -> None:
     summary = play(
         f"""
         await s.call(kv, "write", "k", "v", on=planc.node(store, "n1"))
@@ -60,7 +60,7 @@ def test_a_call_is_made_again_until_its_node_is_back(play: Any) -> None:
     assert results(summary) == ["passed", "passed"], summary.because
 
 
-def test_a_node_that_sleeps_does_not_answer_in_time(play: Any) -> None:
+def test_a_paused_node_times_out(play: Any) -> None:
     summary = play(
         f"""
         async with s.over(4.0) as run:
@@ -80,7 +80,7 @@ def test_what_never_succeeds_ends_the_wait_with_the_last_answer(play: Any) -> No
     assert "answered 404" in summary.because
 
 
-def test_a_way_out_is_told_where_the_call_was_to_succeed() -> None:
+def test_a_fix_is_suggested_only_if_the_call_was_expected_to_succeed() -> None:
     class Refusing:
         async def reply(self, *asked: Any) -> Reply:
             return Reply(Outcome.FAIL, error="no TLS: the server's certificate is for another name")
@@ -89,6 +89,6 @@ def test_a_way_out_is_told_where_the_call_was_to_succeed() -> None:
     call: Any = planc.do_call(planc.client("kv", over="http"), "read", "k")
     faults: Any = SimpleNamespace(all=[])
     ending = asyncio.run(ending_of(steps, call, faults))
-    for wanted, told in ((planc.succeeds(call), True), (planc.fails(call), False)):
+    for wanted, expected in ((planc.succeeds(call), True), (planc.fails(call), False)):
         seen = wanted.witness(Scope(readings={id(wanted): ending}))
-        assert ("{tls.cert}" in " ".join(seen)) is told
+        assert ("{tls.cert}" in " ".join(seen)) is expected

@@ -1,4 +1,4 @@
-"""What a user reads of a scenario that is not green: the plan's line comes first, always."""
+"""Tests of failure messages, which always begin with the plan's line."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def expectation(result: Result, line: str = "tiny.plan:12") -> ExpectationSummar
     )
 
 
-def test_a_failed_expectation_with_all_that_belongs_to_it() -> None:
+def test_the_full_message_of_a_failed_expectation() -> None:
     unknown = expectation(Result.INCONCLUSIVE, "tiny.plan:11")
     text = render(
         summary(

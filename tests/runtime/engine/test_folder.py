@@ -1,4 +1,4 @@
-"""Where nodes keep their data: at a path that leaves room for a Unix socket's name."""
+"""Tests that the nodes' data directory has a path short enough for Unix sockets."""
 
 from __future__ import annotations
 

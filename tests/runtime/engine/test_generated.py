@@ -1,4 +1,4 @@
-"""`for X in N values like SCHEMA`: what is made, what is told of what fails."""
+"""Tests of `for X in N values like SCHEMA`: generation, shrinking and reporting."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ SCHEMAS = [
 
 
 @pytest.mark.parametrize("schema", SCHEMAS, ids=str)
-def test_a_schema_accepts_what_is_like_it_and_refuses_the_rest(schema: Any) -> None:
+def test_like_values_are_valid_and_unlike_values_are_invalid(schema: Any) -> None:
     @settings(max_examples=30, deadline=None, database=None)
     @given(like(schema), unlike(schema))
     def holds(right: Any, wrong: Any) -> None:
@@ -46,7 +46,7 @@ def test_a_schema_accepts_what_is_like_it_and_refuses_the_rest(schema: Any) -> N
     holds()
 
 
-def test_most_wrong_values_are_right_but_for_one_thing() -> None:
+def test_most_invalid_values_violate_one_constraint() -> None:
     found: list[str] = []
 
     @settings(max_examples=100, deadline=None, database=None)
@@ -70,22 +70,22 @@ async for trial in s.generated("n", 100, {described}):
 """
 
 
-def test_what_holds_for_all_values_is_one_expectation(play: Any) -> None:
+def test_all_passing_trials_give_one_expectation(play: Any) -> None:
     summary = play(block("n < 1000", "like={'type': 'integer', 'maximum': 999}"))
     assert summary.verdict == "passed"
-    [said] = summary.expectations
-    assert said.measured == "it holds for 100 values"
+    [result] = summary.expectations
+    assert result.measured == "it holds for 100 values"
 
 
-def test_of_what_fails_the_simplest_is_told(play: Any) -> None:
+def test_the_minimal_failing_value_is_reported(play: Any) -> None:
     summary = play(block("n < 1000", "like='integer'"))
     assert summary.verdict == "failed"
-    [said] = summary.expectations
-    assert said.measured == "with n = 1000 n was 1000"
-    assert said.data["simplest"] == 1000
+    [result] = summary.expectations
+    assert result.measured == "with n = 1000 n was 1000"
+    assert result.data["simplest"] == 1000
 
 
-def test_a_step_that_fails_is_an_answer(play: Any) -> None:
+def test_a_failed_step_fails_the_trial(play: Any) -> None:
     summary = play(
         """
 async for trial in s.generated("n", 100, like="integer"):
@@ -107,7 +107,7 @@ def test_python_may_describe_the_values(play: Any, project: Any) -> None:
     assert summary.expectations[0].data["simplest"] == 52
 
 
-def test_a_schema_that_nothing_fits_is_a_mistake(play: Any) -> None:
+def test_an_unsatisfiable_schema_is_an_error(play: Any) -> None:
     summary = play(block("n == 1", "unlike={'title': 'anything'}"))
     assert summary.verdict == "error"
     assert "no values for `n`" in summary.because
@@ -128,7 +128,7 @@ def once(n):
 
 
 @pytest.mark.parametrize("function", ["poisoned", "once"])
-def test_a_service_that_remembers_gets_no_innocent_value_blamed(
+def test_a_stateful_service_does_not_cause_a_wrong_shrunk_value(
     play: Any, project: Any, function: str
 ) -> None:
     (project.plans / "remembering.py").write_text(REMEMBERING)
@@ -139,12 +139,12 @@ async for trial in s.generated("n", 100, like="integer"):
         await s.python("remembering:{function}", n)
 """
     )
-    [said] = summary.expectations
-    assert said.data["simplest"] == (1000 if function == "once" else said.data["first"])
-    assert "answers depend on what was sent before" in said.evidence[-1]
+    [result] = summary.expectations
+    assert result.data["simplest"] == (1000 if function == "once" else message.data["first"])
+    assert "answers depend on what was sent before" in result.evidence[-1]
 
 
-def test_a_strategy_may_be_loud_and_make_what_is_no_json(play: Any, project: Any) -> None:
+def test_a_strategy_may_print_and_return_non_json_values(play: Any, project: Any) -> None:
     (project.plans / "inputs.py").write_text(
         "from hypothesis import strategies as st\nprint('a' * 200_000)\nDAYS = st.dates()\n"
     )
@@ -160,7 +160,7 @@ def test_no_value_is_tried_twice() -> None:
     assert sorted(tried) == ["false", "true"]
 
 
-def test_a_load_writes_generated_values_and_tells_of_those_that_got_through(project: Any) -> None:
+def test_a_load_writes_generated_values_and_reports_unexpected_outcomes(project: Any) -> None:
     path = project.module(
         """
 wrong = planc.workload(

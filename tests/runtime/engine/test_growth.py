@@ -1,4 +1,4 @@
-"""Limits of what is not known exactly: broken, kept, or can't tell."""
+"""Tests of limits on measurements that are known only as an interval."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ BOUNDS = {"n1": (1.0, 3.0), "n2": (5.0, 9.0), "n3": (-inf, inf)}
 
 
 @pytest.mark.parametrize(
-    ("each", "limit", "result", "told"),
+    ("each", "limit", "result", "expected"),
     [
         ({"n1": 2.0}, 4, "passed", "memory growth was 2 B on n1"),
         ({"n1": 2.0, "n2": 7.0}, 10, "passed", "memory growth was 7 B on n2"),
@@ -29,7 +29,7 @@ BOUNDS = {"n1": (1.0, 3.0), "n2": (5.0, 9.0), "n3": (-inf, inf)}
     ],
 )
 def test_a_limit_is_broken_where_a_whole_interval_is_beyond_it(
-    each: dict[str, float], limit: float, result: str, told: str
+    each: dict[str, float], limit: float, result: str, expected: str
 ) -> None:
     bounds = {node: BOUNDS[node] for node in each if node in BOUNDS}
     found = Measurement(max(each.values()), "bytes", 20, each=each, bounds=bounds)
@@ -37,4 +37,4 @@ def test_a_limit_is_broken_where_a_whole_interval_is_beyond_it(
         WANTED, found, f"< {limit}", lambda of: decide(of, "<", Bounds(limit, limit))
     )
     assert verdict.result.value == result
-    assert told in verdict.measured
+    assert expected in verdict.measured

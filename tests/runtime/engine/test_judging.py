@@ -1,4 +1,4 @@
-"""Measures, windows, weaknesses, baselines, and the doubts that keep a verdict from being green."""
+"""Tests of measures, windows, known weaknesses, final reads and inconclusive runs."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ def test_measures_are_compared_in_their_windows(play: Any) -> None:
     assert {text: verdict.result.value for text, verdict in found.items()} == wanted
 
 
-def test_a_part_of_the_run_that_there_is_not_proves_nothing(play: Any) -> None:
+def test_an_empty_window_is_inconclusive(play: Any) -> None:
     lines = 'planc.no_log_line_matches("panic", window=planc.{}())'
     wanted = {
         lines.format("during_faults"): "inconclusive",
@@ -115,7 +115,7 @@ def test_a_write_that_was_lost_for_good_is_found_by_the_final_reads(project: Any
     }
 
 
-def test_could_not_read_is_not_lost(play: Any) -> None:
+def test_an_unreadable_key_is_not_a_lost_write(play: Any) -> None:
     summary = play(
         """
         async with s.run(load, seconds=1.0) as run:
@@ -128,7 +128,7 @@ def test_could_not_read_is_not_lost(play: Any) -> None:
     assert "did not serve again within 15 s: `write` ended with " in summary.because
 
 
-def test_a_cluster_that_answers_and_keeps_nothing_is_not_silent(project: Any) -> None:
+def test_a_cluster_that_acknowledges_but_stores_nothing_loses_writes(project: Any) -> None:
     tiny = project.plans / "systems" / "tiny.py"
     forgetful = tiny.read_text().replace("self.values[key] = body", "pass")
     assert forgetful != tiny.read_text()
@@ -162,12 +162,12 @@ def test_a_cluster_that_takes_numbers_only_serves(project: Any) -> None:
     assert project.run(path).verdict is ScenarioVerdict.PASSED
 
 
-def test_an_exploration_that_did_not_happen_proves_nothing(play: Any) -> None:
+def test_illegal_transitions_without_an_exploration_are_inconclusive(play: Any) -> None:
     summary = play("await s.expect(planc.every_illegal_transition_is_refused())")
     assert summary.expectations[0].result.value == "inconclusive"
 
 
-def test_a_fault_under_load_without_an_operation_is_a_doubt(play: Any, project: Any) -> None:
+def test_a_fault_under_load_without_an_operation_is_inconclusive(play: Any, project: Any) -> None:
     path = project.scenario(
         """
         async with s.run(load, seconds=9.0) as run:
@@ -189,10 +189,10 @@ def test_a_fault_under_load_without_an_operation_is_a_doubt(play: Any, project: 
         (1.5, Concern.SAFETY, True),
     ],
 )
-def test_a_generator_that_fell_behind_is_a_doubt(
+def test_a_lagging_load_generator_is_inconclusive(
     late: float, concern: Concern, doubtful: bool
 ) -> None:
-    """Sooner where it is judged how well the system serves than where only guarantees are."""
+    """The tolerated lag is smaller for service levels than for safety properties."""
 
     class Bare:
         class summary:
@@ -213,7 +213,7 @@ def test_a_generator_that_fell_behind_is_a_doubt(
 
 
 def test_a_system_that_never_serves_again_is_waited_for_once(project: Any) -> None:
-    """Not once a key: here nothing can be written to find out beforehand."""
+    """It is not awaited once per key, although the client cannot make a probe write."""
     path = project.module(
         """
         appending = planc.client(

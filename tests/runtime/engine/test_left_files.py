@@ -1,4 +1,4 @@
-"""What Python of a plan leaves with the scenario, and how it says that it cannot run."""
+"""Tests of the files that user code saves, and of skips that it requests."""
 
 from __future__ import annotations
 
@@ -21,7 +21,9 @@ def draws():
 """
 
 
-def test_pictures_stand_in_the_report_and_other_files_beside_it(play: Any, project: Any) -> None:
+def test_pictures_are_embedded_in_the_report_and_other_files_are_linked(
+    play: Any, project: Any
+) -> None:
     (project.plans / "artist.py").write_text(LEAVES)
     assert play('await s.python("artist:draws")').verdict == "passed"
     plan = project.folder.parent.parent
@@ -32,7 +34,7 @@ def test_pictures_stand_in_the_report_and_other_files_beside_it(play: Any, proje
     assert {"a page.png", "notes.txt"} <= {link.text for link in scenario.links}
 
 
-def test_a_folder_that_nobody_used_is_gone(play: Any, project: Any) -> None:
+def test_an_unused_files_folder_is_removed(play: Any, project: Any) -> None:
     play("await s.wait(0.1)")
     assert not (project.folder / "files").exists()
 

@@ -1,4 +1,4 @@
-"""Loads on some of the nodes, and loads that share their keys."""
+"""Tests of loads that target some nodes, share keys, or run until a condition holds."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def project_module(project: Any, text: str) -> Any:
     return path
 
 
-def test_a_load_asks_the_nodes_that_it_names(project: Any) -> None:
+def test_a_load_uses_only_the_nodes_that_it_names(project: Any) -> None:
     loads = """
 some = planc.workload(
     "some", on=store, client=kv, clients=4, operations=60, nodes=planc.followers(store)
@@ -37,7 +37,7 @@ some = planc.workload(
     assert len(asked) == 2, asked
 
 
-def test_a_load_on_nobody_says_so(project: Any) -> None:
+def test_a_load_without_a_target_is_reported(project: Any) -> None:
     loads = """
 one = planc.cluster("one", planc.nodes(1, tiny))
 lost = planc.workload("lost", on=store, client=kv, operations=1, nodes=planc.node(one, "n1"))
@@ -50,7 +50,7 @@ lost = planc.workload("lost", on=store, client=kv, operations=1, nodes=planc.nod
     assert "the step has no target" in summary.because
 
 
-def test_loads_that_share_their_keys_are_judged_together(project: Any) -> None:
+def test_loads_that_share_their_keys_are_checked_together(project: Any) -> None:
     loads = """
 shared = planc.keys(2, name="accounts")
 writes = planc.workload(
@@ -72,7 +72,7 @@ reads = planc.workload(
     assert summary.expectations[0].measured.startswith("60 operations on 2 registers"), summary
 
 
-def test_what_is_down_for_good_outlasts_its_block(project: Any) -> None:
+def test_a_fault_for_good_outlasts_its_block(project: Any) -> None:
     body = """
     async with s.over(1.0) as run:
         run.do(planc.crash(planc.node(store, "n1"), seconds=planc.for_good()))
@@ -107,7 +107,7 @@ def test_a_load_goes_on_until_a_condition_holds(project: Any) -> None:
     assert 40 <= sum('"reads"' in line for line in lines) <= 80, len(lines)
 
 
-def test_a_load_whose_end_never_comes_fails_with_what_was_seen(project: Any) -> None:
+def test_a_load_whose_condition_never_holds_fails_with_the_observed_values(project: Any) -> None:
     body = """
     async with s.run(reads, until=planc.node(store, "n1")["name"] == "n9", seconds=2.0):
         pass

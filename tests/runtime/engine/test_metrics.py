@@ -1,4 +1,4 @@
-"""Metrics read while a scenario runs, and lines of logs: on the simulator, as plans say them."""
+"""Tests of scraped metrics and of expectations on logs, on the simulator."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ async with s.run(load, seconds=8.0) as run:
 WRITES = 'planc.of_metric("{stat}", "writes_total", {nodes}{more})'
 
 
-def told(play: Any, *expectations: str) -> dict[str, Any]:
+def expected(play: Any, *expectations: str) -> dict[str, Any]:
     body = RUN + "".join(f"await s.expect({text})\n" for text in expectations)
     return dict(zip(expectations, play(body).expectations, strict=True))
 
@@ -23,7 +23,7 @@ def writes(stat: str, nodes: str = 'planc.node(store, "n1")', more: str = "") ->
     return WRITES.format(stat=stat, nodes=nodes, more=more)
 
 
-def test_counters_are_followed_through_the_life_of_nodes(play: Any) -> None:
+def test_counters_are_followed_across_restarts(play: Any) -> None:
     misspelt = writes("increase", more=", labels={'name': 'a'}")
     wanted = {
         f"{writes('increase')} > 40": "passed",
@@ -42,7 +42,7 @@ def test_counters_are_followed_through_the_life_of_nodes(play: Any) -> None:
             "inconclusive"
         ),
     }
-    found = told(play, *wanted)
+    found = expected(play, *wanted)
     assert {text: verdict.result.value for text, verdict in found.items()} == wanted
     assert found[f"{misspelt} == 0"].measured.endswith("a label `name`; its labels are key")
     unknown = found['planc.of_metric("max", "heap_size", store) <= 1024']
@@ -59,7 +59,7 @@ def test_all_pages_are_kept_with_their_times(project: Any) -> None:
     assert "s no answer: it is crashed" in pages
 
 
-def test_nodes_without_metrics_are_said_to_have_none(project: Any) -> None:
+def test_nodes_without_metrics_are_reported(project: Any) -> None:
     head = HEAD.replace('"hello"', '"no metrics"')
     body = f"await s.expect({writes('increase')} > 0)"
     text = f"""
@@ -85,7 +85,7 @@ async def test_it_works(s: planc.Scenario) -> None:
     assert 20 <= pages.count("# read at ") <= 22
 
 
-def test_log_lines_of_all_nodes_and_of_every_life(play: Any) -> None:
+def test_log_lines_of_all_nodes_and_incarnations_count(play: Any) -> None:
     lines = "planc.no_log_line_matches"
     wanted = {
         f'{lines}("panic|DATA RACE")': "passed",
@@ -98,7 +98,7 @@ def test_log_lines_of_all_nodes_and_of_every_life(play: Any) -> None:
         f'{lines}("serves", excepting=[planc.before_faults(), planc.during_faults()])': "passed",
         f'{lines}("serves", excepting=[planc.between_marks("a", "b")])': "inconclusive",
     }
-    found = told(play, *wanted)
+    found = expected(play, *wanted)
     assert {text: verdict.result.value for text, verdict in found.items()} == wanted
     every = found[f'{lines}("SERVES", ignoring_case=True)']
     assert every.data["count"] == 4

@@ -1,4 +1,4 @@
-"""Mocks that answer with what they are asked, break connections, and can be cut off."""
+"""Tests of mocks: templated responses, broken connections and link faults."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def test_answers_and_broken_connections(project: Any) -> None:
     assert [each.result.value for each in summary.expectations] == ["passed"] * 4
 
 
-def test_faults_lie_on_the_way_to_a_mock(project: Any) -> None:
+def test_link_faults_apply_to_a_mock(project: Any) -> None:
     summary = run(
         project,
         f"""
@@ -72,11 +72,11 @@ def test_faults_lie_on_the_way_to_a_mock(project: Any) -> None:
 
 
 @pytest.mark.parametrize(
-    ("path", "said"),
+    ("path", "message"),
     [("/orders/a%20b", "a b"), ("/files/x", "^x$"), ("/echo", "shop cannot answer GET.*word")],
 )
-def test_answers_that_are_made_of_the_request(project: Any, path: str, said: str) -> None:
-    has = f'planc.matches(planc.var("text"), {said!r})'
+def test_responses_can_use_the_request(project: Any, path: str, message: str) -> None:
+    has = f'planc.matches(planc.var("text"), {message!r})'
     summary = run(project, f"await s.expect(planc.answers({asked(path)}, {has}))")
     assert summary.verdict.value == "passed", summary.expectations
 

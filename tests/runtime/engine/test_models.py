@@ -1,4 +1,4 @@
-"""Models of the plan's own author, and reads of each node by itself."""
+"""Tests of user-defined models, and of final reads from each node."""
 
 from __future__ import annotations
 
@@ -27,15 +27,15 @@ def verdict(project: Any, name: str) -> Any:
     return project.run(project.scenario(body)).expectations[0]
 
 
-def test_a_history_is_judged_by_a_model_of_the_plans_own(project: Any) -> None:
+def test_a_history_is_checked_with_a_user_defined_model(project: Any) -> None:
     assert verdict(project, "register").result == "passed"
     found = verdict(project, "nothing_is_ever_read")
     assert found.result == "failed"
     assert found.evidence
 
 
-def test_words_of_the_clients_own_are_judged_key_by_key(project: Any) -> None:
-    """The model knows one value; with all keys taken for one object no order would be found."""
+def test_custom_operations_are_checked_key_by_key(project: Any) -> None:
+    """The model holds one value, so no valid order would exist if all keys were one object."""
     (project.plans / "systems" / "models.py").write_text(
         "def one(state, operation):\n"
         "    if operation.f == 'book':\n"
@@ -50,14 +50,14 @@ def test_words_of_the_clients_own_are_judged_key_by_key(project: Any) -> None:
     assert found.result == "passed", found.measured
 
 
-def test_a_model_that_raises_decides_nothing_and_says_why(project: Any) -> None:
+def test_a_model_that_raises_is_inconclusive_with_the_reason(project: Any) -> None:
     found = verdict(project, "broken")
     assert found.result == "inconclusive"
     assert "KeyError: 'missing'" in found.measured
 
 
 def test_replicas_are_read_one_by_one(project: Any) -> None:
-    """Only n1 answers reads itself: whoever asks the others alone learns nothing."""
+    """Only n1 serves reads itself, so reading only the other nodes shows nothing."""
     body = f'{RUN}await s.expect(planc.history().is_("replicas-equal"))'
     found = project.run(project.scenario(body)).expectations[0]
     assert found.result == "inconclusive"

@@ -1,4 +1,4 @@
-"""Modules of the project are found alike on every backend, whatever started the run."""
+"""Tests that project modules are found in the same way on every backend."""
 
 from __future__ import annotations
 
@@ -92,7 +92,7 @@ def test_the_project_s_modules_are_found(
     assert summary.verdict is ScenarioVerdict.PASSED, summary.because
 
 
-def test_an_environment_inside_the_project_is_none_of_its_modules(
+def test_a_virtual_environment_inside_the_project_is_excluded(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     installed, own = tmp_path / ".venv" / "lib" / "site-packages", tmp_path / "src"
@@ -104,7 +104,7 @@ def test_an_environment_inside_the_project_is_none_of_its_modules(
 
 
 @pytest.mark.parametrize("backend", ["sim", "local"])
-def test_a_module_that_is_nowhere_is_told_with_the_places(project: Any, backend: str) -> None:
+def test_a_missing_module_is_reported_with_the_search_path(project: Any, backend: str) -> None:
     package(project.root)
     summary = project.run(project.module("", HEAD.replace("app.web", "absent")), backend=backend)
     assert "there is no module 'absent'" in summary.because

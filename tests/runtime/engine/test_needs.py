@@ -1,4 +1,4 @@
-"""Where a service's programs are looked for, and what is said when they are not there."""
+"""Tests of the lookup of a service's programs, and of the installation hints."""
 
 from __future__ import annotations
 
@@ -45,12 +45,12 @@ def missing(root: Path, **where: str) -> str:
     return caught.value.message
 
 
-def test_a_program_on_the_path_does_not_stand_in_for_that_of_a_wheel(root: Path) -> None:
+def test_a_program_on_the_path_does_not_replace_that_of_a_wheel(root: Path) -> None:
     assert program_of(service(wheel="planc-no-such-wheel"), "server", root) == "server"
     assert "pip install planc-no-such-wheel" in missing(root, wheel="planc-no-such-wheel")
 
 
-def test_nor_for_that_of_a_path(root: Path) -> None:
+def test_a_program_on_the_path_does_not_replace_that_of_a_project_path(root: Path) -> None:
     assert program_of(service(path="versions/server-1"), "server", root) == "server"
     place = f"{SYSTEMS}/versions/server-1"
     assert missing(root, path="versions/server-1").endswith(f"server is expected at {place}")
@@ -66,13 +66,13 @@ def test_a_wheel_that_is_installed_wins(root: Path, monkeypatch: pytest.MonkeyPa
 @pytest.mark.parametrize(
     "where",
     [{"package": "server"}, {"wheel": "planc-no-such-wheel", "package": "server"}, {}],
-    ids=["package", "wheel or package", "not said"],
+    ids=["package", "wheel or package", "no source"],
 )
 def test_a_package_of_the_system_is_on_the_path(root: Path, where: dict[str, str]) -> None:
     assert program_of(service(**where), "server", root) == str(root / "usr/bin/server")
 
 
-def test_of_package_and_path_one_is_enough(root: Path) -> None:
+def test_either_a_package_or_a_path_is_enough(root: Path) -> None:
     either = service(package="server", path="bin")
     assert program_of(either, "server", root) == str(root / "usr/bin/server")
     own = program(root / SYSTEMS / "bin/server")
@@ -80,7 +80,7 @@ def test_of_package_and_path_one_is_enough(root: Path) -> None:
 
 
 @pytest.mark.parametrize("folder", [SYSTEMS, "plans/record", "."])
-def test_the_command_that_brings_a_path_is_named(root: Path, folder: str) -> None:
+def test_the_install_script_for_a_path_is_suggested(root: Path, folder: str) -> None:
     program(root / folder / "install")
     name = f"{folder}/install".removeprefix("./")
     assert f"where `{name}` installs it" in missing(root, path="versions/server-1")
@@ -100,6 +100,6 @@ def test_all_that_is_missing_is_named_at_once_with_one_command(root: Path) -> No
     )
 
 
-def test_a_file_that_cannot_be_run_is_no_command(root: Path) -> None:
+def test_an_install_script_that_is_not_executable_is_not_suggested(root: Path) -> None:
     (root / SYSTEMS / "install").write_text("how to install it")
     assert "installs it" not in missing(root, path="versions/server-1")

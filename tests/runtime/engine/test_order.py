@@ -1,4 +1,4 @@
-"""Clusters start in the order in which their settings name each other."""
+"""Tests that clusters start in the order of the references in their settings."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ from urllib.parse import urlsplit
 
 
 async def main(node):
-    """A service that ends when one of those it is told of is not there at its start."""
-    told = node.params["needs"]
-    for address in [told] if isinstance(told, str) else told:
+    """A service that ends when one of those it is expected of is not there at its start."""
+    expected = node.params["needs"]
+    for address in [expected] if isinstance(expected, str) else expected:
         place = urlsplit(address)
         if place.port:
             _, writer = await asyncio.open_connection(place.hostname, place.port)
@@ -81,7 +81,7 @@ def test_urls_of_several_nodes_are_a_list_and_in_a_text_separated_by_commas(proj
 
 
 @pytest.mark.parametrize(
-    ("told", "first"),
+    ("expected", "first"),
     [
         ({"a": {"b"}, "b": set()}, ["b"]),
         ({"a": {"b"}, "b": {"a"}}, []),
@@ -90,6 +90,6 @@ def test_urls_of_several_nodes_are_a_list_and_in_a_text_separated_by_commas(proj
     ],
 )
 def test_those_that_name_each_other_start_together(
-    told: dict[str, set[str]], first: list[str]
+    expected: dict[str, set[str]], first: list[str]
 ) -> None:
-    assert prerequisites("a", told) == first
+    assert prerequisites("a", expected) == first

@@ -1,4 +1,4 @@
-"""Every load has its own time: it begins with its first operation and ends with it."""
+"""Tests that each load is measured from its first operation to its end."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ def test_a_load_is_measured_while_it_is_under_way(play: Any) -> None:
     assert rates(summary) == pytest.approx([50], rel=0.02)
 
 
-def test_a_window_is_cut_to_the_load_that_it_is_asked_of(play: Any) -> None:
+def test_a_window_is_restricted_to_its_load(play: Any) -> None:
     summary = play(
         """
         s.mark("begin")

@@ -1,4 +1,4 @@
-"""Expectations on a history say what they would have noticed; one that says nil proves nothing."""
+"""Tests of the power that history expectations report, and of checks without any power."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from planc_runtime.power import power_of
 RUN = "async with s.run(load, seconds=3.0) as run:\n    pass\n"
 
 
-def test_a_green_says_how_much_it_would_have_noticed(play: Any) -> None:
+def test_a_pass_reports_its_power(play: Any) -> None:
     body = f"""{RUN}
 await s.expect(planc.history().is_("linearizable"))
 await s.expect(planc.no_acknowledged_write_is_lost())
@@ -28,10 +28,9 @@ await s.expect(planc.history().is_("read-your-writes"), planc.before_faults())
 
 
 @pytest.mark.parametrize("holds", ["is_", "is_not"])
-def test_a_history_in_which_nothing_could_be_wrong_decides_nothing(play: Any, holds: str) -> None:
-    """Neither that all is well nor that a known weakness is gone.
-
-    Reads and writes of one key each can always have happened one after the other.
+def test_a_history_in_which_nothing_could_be_wrong_is_inconclusive(play: Any, holds: str) -> None:
+    """It shows neither that the property holds nor that a known weakness is gone. One read or write
+    per key can always be ordered.
     """
     summary = play(f'{RUN}await s.expect(planc.history().{holds}("serializable"))')
     assert summary.verdict == "inconclusive"
@@ -39,7 +38,7 @@ def test_a_history_in_which_nothing_could_be_wrong_decides_nothing(play: Any, ho
     assert "which is inconclusive: every older result of a read would also" in measured
 
 
-def test_a_weakness_that_does_not_show_although_it_would_have_is_a_failure(play: Any) -> None:
+def test_a_known_weakness_that_is_absent_despite_enough_power_fails(play: Any) -> None:
     summary = play(f'{RUN}await s.expect(planc.history().is_not("linearizable"))')
     assert summary.verdict == "failed"
     assert "would have been detected" in summary.expectations[0].measured

@@ -1,4 +1,4 @@
-"""Clients are ready before their load begins: what they need for that is not the system's time."""
+"""Tests that clients connect before their load starts, so that connecting is not measured."""
 
 from __future__ import annotations
 
@@ -28,9 +28,7 @@ await s.expect(planc.throughput() >= 49.0)
 
 
 @pytest.mark.parametrize("route", ["sticky", "any"])
-def test_a_driver_that_connects_slowly_is_not_the_system(
-    play: Any, project: Any, route: str
-) -> None:
+def test_a_slow_connection_does_not_count_as_latency(play: Any, project: Any, route: str) -> None:
     (project.plans / "systems" / "own.py").write_text(OWN)
     summary = play(CLIENT.format(route))
     assert [each.result.value for each in summary.expectations] == ["passed", "passed"], (

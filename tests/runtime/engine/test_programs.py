@@ -1,4 +1,4 @@
-"""Services that are programs, on real processes: commands, files, set-up, probes, exec, mocks."""
+"""Tests of services that are real programs: commands, files, setup, probes, exec and mocks."""
 
 from __future__ import annotations
 
@@ -94,18 +94,16 @@ def test_a_program_gets_what_its_service_says(project: Any) -> None:
     assert len(summary.expectations) == 12
 
 
-STAND_IN = """
+PYTHON_FORM = """
 async def main(node):
     print("a stand-in", flush=True)
     await asyncio.Event().wait()
 """
 
 
-@pytest.mark.parametrize(("backend", "said"), [("sim", "a stand-in"), ("local", "a program")])
-def test_python_stands_in_for_a_program_where_none_runs(
-    backend: str, said: str, project: Any
-) -> None:
-    (project.plans / "systems" / "stand_in.py").write_text("import asyncio\n" + STAND_IN)
+@pytest.mark.parametrize(("backend", "message"), [("sim", "a stand-in"), ("local", "a program")])
+def test_the_python_form_replaces_a_program_on_sim(backend: str, message: str, project: Any) -> None:
+    (project.plans / "systems" / "python_form.py").write_text("import asyncio\n" + PYTHON_FORM)
     path = project.module(
         """
 @planc.scenario(PLAN, "it", clusters=[store])  # tiny.plan:10
@@ -115,13 +113,13 @@ async def test_it_works(s: planc.Scenario) -> None:
         f"""
 import planc_runtime.api as planc
 
-SAID = {said!r}
+SAID = {message!r}
 PLAN = planc.plan("A stand-in", source="plans/demo/tiny.plan")  # tiny.plan:1
 web = planc.service(
     "web",
     folder="plans/demo/systems",
     command="sh -c 'echo a program; exec sleep 60'",
-    python="stand_in:main",
+    python="python_form:main",
     setup="touch made",
     ready=planc.ready(planc.log_line("^a "), within=10.0),
 )  # tiny.plan:2

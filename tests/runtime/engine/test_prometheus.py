@@ -1,4 +1,4 @@
-"""Figures from /metrics pages: which samples are chosen, and what is no page."""
+"""Tests of the selection of samples from Prometheus pages, and of malformed pages."""
 
 from __future__ import annotations
 
@@ -51,12 +51,12 @@ old_counter 7
         ('rpc_duration_seconds_bucket{le="5e-2"}', 24054),
     ],
 )
-def test_figures(wanted: str, value: float | None) -> None:
+def test_sample_sums(wanted: str, value: float | None) -> None:
     assert sample_sum(PAGE, wanted) == value
 
 
 @pytest.mark.parametrize("wanted", ["", "3", "rpc_bucket{le=}", "a b", 'a{b="c"', "a{b}c"])
-def test_what_is_no_name_of_a_metric_is_said_to_be_none(wanted: str) -> None:
+def test_an_invalid_metric_name_is_rejected(wanted: str) -> None:
     with pytest.raises(InvalidMetrics):
         sample_sum(PAGE, wanted)
 
@@ -81,7 +81,7 @@ def without_empty(labels: dict[str, str]) -> tuple[tuple[str, str], ...]:
 
 @given(st.lists(SERIES, min_size=1, max_size=5))
 @settings(deadline=None)
-def test_what_is_written_by_the_rules_is_read_as_it_was(
+def test_valid_samples_round_trip(
     written: list[tuple[str, dict[str, str], int]],
 ) -> None:
     def escaped(text: str) -> str:

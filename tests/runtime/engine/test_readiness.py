@@ -1,4 +1,4 @@
-"""A node that never became ready: the message says what it was asked, and what came of it."""
+"""Tests that the error for a node that never became ready gives the probe and its result."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import pytest
 
 from planc_runtime.results.summary import ScenarioVerdict
 
-from .conftest import HEAD
+from tests.runtime.engine.conftest import HEAD
 
 PROBE = 'planc.http("GET", "/health", port="http"), within=5.0'
 
@@ -22,7 +22,7 @@ def never(node):
 
 
 @pytest.mark.parametrize(
-    ("probe", "told"),
+    ("probe", "expected"),
     [
         ('planc.http("GET", "/nowhere", port="http")', "GET /nowhere on http answered 404, "),
         (
@@ -35,7 +35,7 @@ def never(node):
         ('planc.python("hesitant:never")', "raised RuntimeError: not today (hesitant.py:6)"),
     ],
 )
-def test_what_was_asked_and_answered(project: Any, probe: str, told: str) -> None:
+def test_the_error_quotes_the_probe_and_the_response(project: Any, probe: str, expected: str) -> None:
     (project.plans / "systems" / "hesitant.py").write_text(HESITANT)
     head = HEAD.replace(PROBE, f"{probe}, within=0.5").replace(
         'ports={"http": 8000}', 'ports={"http": 8000, "spare": 9000}'
@@ -46,7 +46,7 @@ def test_what_was_asked_and_answered(project: Any, probe: str, told: str) -> Non
     assert summary.verdict is ScenarioVerdict.ERROR
     first = summary.because.splitlines()[0]
     assert first.startswith("node n1 was not ready within 0.5 s: "), first
-    assert told in first
+    assert expected in first
 
 
 @pytest.mark.parametrize("probe", ['planc.tcp_open("http")', 'planc.log_line("serves")'])

@@ -1,4 +1,4 @@
-"""What planc itself was too slow for is never the system's fault."""
+"""Tests that delays caused by an overloaded planc are not attributed to the system."""
 
 from __future__ import annotations
 
@@ -16,17 +16,17 @@ from planc_runtime.history import Outcome, Timeline
 from planc_runtime.results.summary import ScenarioVerdict
 from support.histories import history, op
 
-BREATHLESS = (0.0, 1000.0)
+OVERLOADED = (0.0, 1000.0)
 
 
 @pytest.fixture
-def breathless(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Every scenario runs on a machine on which planc never has time to spare."""
+def overloaded(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Make planc overloaded throughout every scenario."""
 
     class Always(OverloadMonitor):
         def __init__(self, clock: Any) -> None:
             super().__init__(clock)
-            self.spans = [BREATHLESS]
+            self.spans = [OVERLOADED]
 
     monkeypatch.setattr(wiring, "OverloadMonitor", Always)
 
@@ -39,7 +39,7 @@ await s.expect({})
 
 
 @pytest.mark.parametrize(
-    ("expected", "alone", "out_of_breath"),
+    ("expected", "alone", "under_overload"),
     [
         ('planc.latency("p99") < 0.0001', "failed", "inconclusive"),
         ('planc.latency("p99") < 1.0', "passed", "passed"),
@@ -51,14 +51,14 @@ await s.expect({})
         ("planc.availability() >= 1.0", "passed", "passed"),
     ],
 )
-def test_only_what_planc_may_have_caused_is_left_open(
-    play: Any, request: pytest.FixtureRequest, expected: str, alone: str, out_of_breath: str
+def test_only_failures_that_overload_may_explain_are_inconclusive(
+    play: Any, request: pytest.FixtureRequest, expected: str, alone: str, under_overload: str
 ) -> None:
     assert play(ASKED.format(expected)).expectations[-1].result.value == alone
-    request.getfixturevalue("breathless")
+    request.getfixturevalue("overloaded")
     found = play(ASKED.format(expected)).expectations[-1]
-    assert found.result.value == out_of_breath, found.measured
-    if out_of_breath == "inconclusive":
+    assert found.result.value == under_overload, found.measured
+    if under_overload == "inconclusive":
         assert found.measured.startswith("inconclusive: ")
         assert "planc itself was overloaded for 100% of that time" in found.measured
 
@@ -66,8 +66,8 @@ def test_only_what_planc_may_have_caused_is_left_open(
 @pytest.mark.parametrize(
     ("pace", "result"), [("rate=50.0", "passed"), ("think=0.1", "inconclusive")]
 )
-def test_an_open_loop_would_not_have_sent_more(play, breathless, monkeypatch, pace, result):
-    monkeypatch.setitem(globals(), "BREATHLESS", (2.0, 3.2))
+def test_an_open_loop_would_not_have_sent_more(play, overloaded, monkeypatch, pace, result):
+    monkeypatch.setitem(globals(), "OVERLOADED", (2.0, 3.2))
     summary = play(
         f"""
         five = planc.workload("five", on=store, client=kv, clients=5, {pace}, mix={{"read": 1}})
@@ -78,9 +78,7 @@ def test_an_open_loop_would_not_have_sent_more(play, breathless, monkeypatch, pa
     assert summary.expectations[-1].result.value == result, summary.because
 
 
-def test_the_rate_that_was_reached_is_told_beside_the_one_asked_for(
-    play: Any, breathless: None
-) -> None:
+def test_the_achieved_and_the_requested_rate_are_reported(play: Any, overloaded: None) -> None:
     """One client, each of whose operations takes long, cannot send a hundred a second."""
     summary = play(
         """
@@ -96,7 +94,7 @@ def test_the_rate_that_was_reached_is_told_beside_the_one_asked_for(
     assert "lower the workload's `rate`" in summary.because
 
 
-def test_a_system_that_answers_with_errors_is_not_excused(play: Any, breathless: None) -> None:
+def test_a_system_that_answers_with_errors_is_not_excused(play: Any, overloaded: None) -> None:
     summary = play(
         """
         async with s.run(load, seconds=4.0) as run:
@@ -115,17 +113,17 @@ def test_a_system_that_answers_with_errors_is_not_excused(play: Any, breathless:
         "await s.wait(100.0)",
     ],
 )
-def test_what_does_not_come_about_may_not_have_been_seen(
+def test_a_missed_deadline_under_overload_is_inconclusive(
     play: Any, request: pytest.FixtureRequest, step: str
 ) -> None:
     assert play(step, timeout=20.0).verdict is ScenarioVerdict.FAILED
-    request.getfixturevalue("breathless")
+    request.getfixturevalue("overloaded")
     summary = play(step, timeout=20.0)
     assert summary.verdict is ScenarioVerdict.INCONCLUSIVE
     assert "but planc itself was overloaded for 100% of that time" in summary.because
 
 
-def test_time_without_breath_does_not_count() -> None:
+def test_overloaded_time_is_discounted() -> None:
     lens = OverloadCorrection([(2.0, 3.0), (5.0, 7.0)])
     slow = op(0, "read", "k", at=(1.0, 8.0), value=1)
     late = op(1, "read", "k", at=(4.0, 6.0), outcome=Outcome.UNKNOWN, error="timeout")
@@ -148,7 +146,7 @@ def test_time_without_breath_does_not_count() -> None:
         (4 * PERIOD, 0.0, [(PERIOD, 4 * PERIOD), (5 * PERIOD, 8 * PERIOD)]),
     ],
 )
-def test_a_loop_that_never_waits_or_comes_late_is_out_of_breath(
+def test_a_saturated_or_late_event_loop_is_overloaded(
     step: float, busy: float, spans: list[tuple[float, float]]
 ) -> None:
     found = asyncio.run(watched(step, busy))
@@ -156,7 +154,7 @@ def test_a_loop_that_never_waits_or_comes_late_is_out_of_breath(
 
 
 async def watched(step: float, busy: float) -> list[tuple[float, float]]:
-    """Return what is seen of a loop in two looks, `step` seconds apart and as long `busy`."""
+    """Return the spans after two checks that are `step` seconds apart and `busy` for that long."""
     times, used = (n * step for n in range(100)), (n * busy for n in range(100))
     looks, enough = itertools.count(), asyncio.Event()
 

@@ -1,4 +1,4 @@
-"""`route leader` goes where the service's own status says that a leader is."""
+"""Tests that `route leader` follows the leader that the service's status reports."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ await s.expect(planc.history().is_("linearizable"))
 
 @pytest.fixture
 def alone(project: Any) -> Any:
-    """Each node keeps what it is told and sends nobody elsewhere; n2 says that it leads."""
+    """Each node stores its own writes and never redirects. n2 reports that it is the leader."""
     tiny = project.plans / "systems" / "tiny.py"
     text = tiny.read_text().replace('case [_, "kv", key] if not self.leads', "case [None]")
     tiny.write_text(text.replace("node.index == 1", "node.index == 2"))
@@ -24,7 +24,7 @@ def alone(project: Any) -> Any:
 
 
 @pytest.mark.parametrize(("route", "result"), [("leader", "passed"), ("any", "failed")])
-def test_all_is_done_at_the_leader(alone: Any, route: str, result: str) -> None:
+def test_all_operations_go_to_the_leader(alone: Any, route: str, result: str) -> None:
     module = alone.scenario(LOAD)
     routed = module.read_text().replace("timeout=1.0", f'timeout=1.0, route="{route}"')
     module.write_text(routed)
@@ -34,7 +34,7 @@ def test_all_is_done_at_the_leader(alone: Any, route: str, result: str) -> None:
     assert (asked == {"n2"}) == (route == "leader")
 
 
-def test_a_service_that_knows_no_leader_is_asked_as_ever(alone: Any) -> None:
+def test_a_service_without_a_leader_is_routed_as_usual(alone: Any) -> None:
     module = alone.scenario(LOAD)
     routed = module.read_text().replace("timeout=1.0", 'timeout=1.0, route="leader"')
     assert ROLES in routed

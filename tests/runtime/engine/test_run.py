@@ -1,4 +1,4 @@
-"""A scenario from its first statement to its folder, on sim."""
+"""Tests of a whole scenario on `sim`, from its first statement to its output folder."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ await s.expect(planc.latency("p99", window=planc.outside_faults()) < 0.1)
 
 @pytest.fixture
 def project(tmp_path: Path) -> TalkingProject:
-    """Nodes that talk to each other: a partition of others is met by nobody."""
+    """Use nodes that exchange messages, because a partition of idle nodes has no effect."""
     return TalkingProject(tmp_path)
 
 
@@ -48,7 +48,7 @@ def test_a_healthy_system_passes_and_every_fault_has_its_proof(play: Any) -> Non
     assert summary.workloads[0].operations == 400
 
 
-def test_the_folder_tells_the_whole_story(play: Any, project: Any) -> None:
+def test_the_folder_has_all_files_of_the_run(play: Any, project: Any) -> None:
     summary = play(CRASH)
     written = ScenarioSummary.read(project.folder)
     assert summary == written.model_copy(update={"version": summary.version})
@@ -124,7 +124,7 @@ def test_a_scenario_out_of_time_fails(play: Any) -> None:
     assert [s.line for s in summary.not_reached] == ["tiny.plan:12"]
 
 
-def test_a_fault_without_a_target_leaves_the_verdict_open(play: Any) -> None:
+def test_a_fault_without_a_target_is_inconclusive(play: Any) -> None:
     summary = play(
         """
         async with s.run(load, seconds=9.0) as run:
@@ -136,7 +136,7 @@ def test_a_fault_without_a_target_leaves_the_verdict_open(play: Any) -> None:
     assert "` was skipped: store has no leader" in summary.because
 
 
-def test_load_that_never_reaches_the_system_proves_nothing(play: Any) -> None:
+def test_load_that_never_reaches_the_system_is_inconclusive(play: Any) -> None:
     summary = play(
         """
         await s.do(planc.crash(planc.all_of(store)))
@@ -156,10 +156,10 @@ def test_a_node_that_dies_at_start_is_named_with_its_log(project: Any) -> None:
     assert summary.verdict is ScenarioVerdict.ERROR
     assert "node n1 ended before it was ready, with exit status 1" in summary.because
     assert "cannot go on like this" in summary.because
-    assert "Traceback" not in summary.because, "it stands in the log"
+    assert "Traceback" not in summary.because, "it is in the log"
 
 
-def test_what_the_backend_cannot_do_is_a_skip_before_anything_starts(play: Any) -> None:
+def test_an_unsupported_fault_skips_the_scenario_before_anything_starts(play: Any) -> None:
     summary = play("await s.do(planc.limit_memory(store, 1000))")
     assert summary.verdict is ScenarioVerdict.SKIPPED
     assert summary.because == "backend 'sim' cannot limit memory"
@@ -178,7 +178,7 @@ def test_the_plan_chooses_its_backends(play: Any, fields: Any, because: str) -> 
     assert (summary.verdict, summary.because) == (ScenarioVerdict.SKIPPED, because)
 
 
-def test_a_node_that_ends_by_itself_stands_before_what_follows_from_it(play: Any) -> None:
+def test_an_unexpected_exit_is_reported_before_its_consequences(play: Any) -> None:
     summary = play(
         """
         await s.http("POST", planc.text(planc.url(planc.node(store, "n2")), "/die"))

@@ -1,4 +1,4 @@
-"""Schemas as tools write them: what is made of them and what they accept, by jsonschema's word."""
+"""Tests of value generation and validation for real-world schemas, compared with jsonschema."""
 
 from __future__ import annotations
 
@@ -98,7 +98,7 @@ def test_an_object_that_names_no_properties_has_some() -> None:
     assert any(some(like("object")))
 
 
-def test_every_format_is_made_and_known() -> None:
+def test_every_format_is_generated_and_validated() -> None:
     for name in sorted(TEXT_FORMATS):
         made = some(scalar_strategies.strings([{"format": name}]), 3)
         assert all(has_format(text, name) for text in made), name
@@ -144,7 +144,7 @@ def test_other_spellings(schema: Any, accepts: Any, refuses: Any) -> None:
 
 
 @pytest.mark.parametrize(
-    ("schema", "said"),
+    ("schema", "message"),
     [
         ({"type": "string", "minLenght": 1}, "unknown keywords: minLenght"),
         ({"name": "strng"}, "not 'strng'"),
@@ -156,8 +156,8 @@ def test_other_spellings(schema: Any, accepts: Any, refuses: Any) -> None:
     ],
     ids=str,
 )
-def test_what_is_not_understood_is_refused(schema: Any, said: str) -> None:
-    with pytest.raises(CannotRun, match=said):
+def test_unsupported_schemas_are_rejected(schema: Any, message: str) -> None:
+    with pytest.raises(CannotRun, match=message):
         list(mismatches(1, schema))
 
 

@@ -1,4 +1,4 @@
-"""`for ... find largest`: few values are tried, each is measured by itself, the answer is one."""
+"""Tests of `find largest`: binary search, separate measurement of trials, and one verdict."""
 
 from __future__ import annotations
 
@@ -36,15 +36,15 @@ def test_the_largest_that_holds_is_found_by_halving(play: Any, largest: int) -> 
     assert len(tried(summary)) <= 7
 
 
-def test_none_that_holds_fails_the_scenario(play: Any) -> None:
+def test_the_scenario_fails_if_no_value_passes(play: Any) -> None:
     summary = play(search("n > 100", "[4, 2, 8]"))
     assert summary.verdict == "failed"
     assert summary.expectations[0].measured == "none holds; at 2 n was 2"
     assert tried(summary) == {2: "failed", 4: "failed"}
 
 
-def test_what_cannot_be_told_of_a_value_is_no_answer(play: Any) -> None:
-    """A measure without any operation says nothing, and is not taken for a limit."""
+def test_an_inconclusive_trial_is_not_a_limit(play: Any) -> None:
+    """A measure without any operation is not evidence of a limit."""
     summary = play(search("planc.throughput() > 1", "[1, 2]"))
     assert summary.verdict == "inconclusive"
     assert summary.expectations[0].measured.startswith("inconclusive: at 1 ")
@@ -98,7 +98,7 @@ async for n in s.find_largest("n", [1, 2, 3]):
         (planc.throughput() < 70, False),
     ],
 )
-def test_guarantees_are_distinguished_from_thresholds(expectation: Any, expected: bool) -> None:
+def test_invariants_are_distinguished_from_thresholds(expectation: Any, expected: bool) -> None:
     assert is_invariant(expectation) is expected
 
 

@@ -1,4 +1,4 @@
-"""Calls, requests, functions of the plan's author, mocks, machines, clusters of one's own."""
+"""Tests of steps: calls, requests, user functions, mocks, state machines and local clusters."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def test_what_a_call_returns_can_be_expected_and_used(play: Any) -> None:
     assert summary.verdict is ScenarioVerdict.PASSED, summary.because
 
 
-def test_a_call_that_fails_is_a_failed_step_unless_its_result_is_looked_at(play: Any) -> None:
+def test_a_failed_call_fails_the_step_unless_its_result_is_used(play: Any) -> None:
     looked_at = """
         reply = await s.call(kv, "read", "a", on=planc.node(store, "n2"))
         await s.expect(reply["status"] == 421)
@@ -36,8 +36,8 @@ def test_a_call_that_fails_is_a_failed_step_unless_its_result_is_looked_at(play:
     assert "kv.read ended fail: 421 on n2" in summary.because
 
 
-def test_the_result_of_a_call_is_one_thing_however_it_ended(play: Any) -> None:
-    """Its value, with `outcome` and what came with the answer beside it."""
+def test_the_result_of_a_call_has_the_same_fields_for_every_outcome(play: Any) -> None:
+    """The result is the value, with `outcome` and the response's fields as attributes."""
     both = """
         await s.call(kv, "write", "a", "1")
         value = await s.call(kv, "read", "a", on=planc.node(store, "n1"))
@@ -71,7 +71,7 @@ def test_an_http_step_shows_status_headers_json_and_latency(play: Any) -> None:
     )
 
 
-def test_python_is_found_beside_the_plan_and_its_troubles_are_failed_steps(
+def test_python_is_found_next_to_the_plan_and_its_errors_fail_the_step(
     play: Any, project: Any
 ) -> None:
     (project.plans / "checks.py").write_text(
@@ -134,7 +134,7 @@ async def test_it_works(s: planc.Scenario) -> None:
 """
 
 
-def test_a_mock_answers_as_it_was_told_and_remembers(project: Any) -> None:
+def test_a_mock_responds_as_declared_and_records_requests(project: Any) -> None:
     summary = project.run(project.module(MOCKED))
     assert summary.verdict is ScenarioVerdict.PASSED, summary.because
     statuses = {e.measured for e in summary.expectations if e.line == "tiny.plan:15"}
@@ -162,7 +162,7 @@ async def test_it_works(s: planc.Scenario) -> None:
 """
 
 
-def test_a_machine_is_explored_by_legal_and_illegal_events(project: Any) -> None:
+def test_a_state_machine_is_explored_with_legal_and_illegal_events(project: Any) -> None:
     summary = project.run(project.module(EXPLORED.format("s.mark('begin')  # tiny.plan:11")))
     assert summary.verdict is ScenarioVerdict.PASSED, summary.because
     explored, refused = summary.expectations
@@ -177,7 +177,7 @@ def test_an_illegal_transition_that_is_accepted_is_found(project: Any) -> None:
     assert any("reset in state idle was accepted" in e for e in summary.expectations[1].evidence)
 
 
-def test_a_cluster_of_the_scenario_alone(play: Any) -> None:
+def test_a_scenario_can_start_its_own_cluster(play: Any) -> None:
     summary = play(
         """
         other = await s.cluster("other", planc.nodes(1, tiny, name="solo"), set={"greeting": "hi"})
@@ -211,8 +211,8 @@ def test_exec_is_a_skip_where_no_programs_run(play: Any) -> None:
     assert summary.because == "backend 'sim' cannot run programs"
 
 
-def test_a_value_that_a_step_wrote_is_none_that_nobody_wrote(play: Any) -> None:
-    """It belongs to the history of the load whose key it is; measures are of the load alone."""
+def test_a_write_by_a_step_is_part_of_the_loads_history(play: Any) -> None:
+    """The write belongs to the history of the key's load, but not to its measures."""
     body = """
         for key in range(5):
             await s.call(kv, "write", f"load-{key}", "early")

@@ -1,4 +1,4 @@
-"""Commands as words: what belongs together stays so, whatever the values hold."""
+"""Tests that splitting a command into arguments is unaffected by the substituted values."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ NAME = planc.var("name")
         (NAME, " ", ("a b c",)),
     ],
 )
-def test_options_for_each_node_are_words_of_their_own(
+def test_options_for_each_node_are_separate_arguments(
     each: object, between: str, wanted: tuple[str, ...]
 ) -> None:
     command = planc.text("run ", planc.peers(each, between), " now")

@@ -1,4 +1,4 @@
-"""Nodes that speak TLS: who is let in, who is trusted, and that no key is left behind."""
+"""Tests of TLS nodes: client authentication, server trust and the removal of keys."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import pytest
 
 from planc_runtime.engine.nodes import certificates
 
-SERVICE = (Path(__file__).parent / "secured.py").read_text(encoding="utf-8")
+SERVICE = (Path(__file__).parent / "tls_service.py").read_text(encoding="utf-8")
 HEAD = """
 import planc_runtime.api as planc
 
@@ -41,8 +41,8 @@ store = planc.cluster("store", planc.nodes(1, web))  # tiny.plan:3
 """
 
 
-def told(project: Any, part: str, tls: str, asks: str = "everybody", shows: str = "cert") -> str:
-    """Ask a node who it takes us for; return what a plan sees of its answer."""
+def expected(project: Any, part: str, tls: str, asks: str = "everybody", shows: str = "cert") -> str:
+    """Request the client's identity from a node, and return the response as a plan sees it."""
     (project.plans / "systems" / "secured.py").write_text(SERVICE)
     head = HEAD.replace("SHOWS", shows).replace("ASKS", asks).replace("TLS", tls)
     summary = project.run(
@@ -68,8 +68,10 @@ def told(project: Any, part: str, tls: str, asks: str = "everybody", shows: str 
         ("None", "nobody", "nobody"),
     ],
 )
-def test_a_server_sees_whom_the_plan_names(project: Any, tls: str, asks: str, name: str) -> None:
-    assert told(project, "", tls, asks) == f'x was "{name}"'
+def test_a_server_sees_the_client_name_from_the_plan(
+    project: Any, tls: str, asks: str, name: str
+) -> None:
+    assert expected(project, "", tls, asks) == f'x was "{name}"'
 
 
 @pytest.mark.parametrize(
@@ -82,9 +84,9 @@ def test_a_server_sees_whom_the_plan_names(project: Any, tls: str, asks: str, na
         ("planc.tls(version='1.1')", "the server does not speak this version of TLS"),
     ],
 )
-def test_who_is_turned_away_did_nothing_and_knows_why(project: Any, tls: str, reason: str) -> None:
-    assert told(project, '["outcome"]', tls) == 'x.outcome was "fail"'
-    assert reason in told(project, '["error"]', tls)
+def test_a_rejected_client_fails_with_the_reason(project: Any, tls: str, reason: str) -> None:
+    assert expected(project, '["outcome"]', tls) == 'x.outcome was "fail"'
+    assert reason in expected(project, '["error"]', tls)
 
 
 @pytest.mark.parametrize(
@@ -98,9 +100,9 @@ def test_who_is_turned_away_did_nothing_and_knows_why(project: Any, tls: str, re
 def test_a_server_that_cannot_be_trusted_is_never_ready(
     project: Any, shows: str, reason: str
 ) -> None:
-    said = told(project, "", "None", shows=shows)
-    assert reason in said
-    assert "systems/tiny.plan:1: start the server with {tls.cert}" in said
+    message = expected(project, "", "None", shows=shows)
+    assert reason in message
+    assert "systems/tiny.plan:1: start the server with {tls.cert}" in message
 
 
 @pytest.mark.parametrize(
@@ -110,7 +112,7 @@ def test_a_server_that_cannot_be_trusted_is_never_ready(
         'await s.http("GET", planc.text(planc.url(planc.nodes_of(store), "https"), "/"))',
     ],
 )
-def test_a_step_without_a_certificate_is_told_how_to_show_one(project: Any, step: str) -> None:
+def test_a_step_without_a_certificate_gets_a_hint(project: Any, step: str) -> None:
     head = HEAD.replace("SHOWS", "cert").replace("ASKS", "everybody").replace("TLS", "None")
     (project.plans / "systems" / "secured.py").write_text(SERVICE)
     summary = project.run(
@@ -130,20 +132,20 @@ def test_a_step_without_a_certificate_is_told_how_to_show_one(project: Any, step
 
 
 def test_no_key_is_left_in_the_reports(project: Any) -> None:
-    told(project, "", "planc.tls(shows='mutual')")
+    expected(project, "", "planc.tls(shows='mutual')")
     left = [path for path in project.folder.rglob("*") if path.is_file()]
     assert left
     assert not [path for path in left if b"PRIVATE KEY" in path.read_bytes()]
 
 
-def test_a_key_is_for_its_owner_alone(tmp_path: Path) -> None:
+def test_a_key_is_readable_only_by_its_owner(tmp_path: Path) -> None:
     certificates.write(tmp_path, {"key.pem": "secret"})
     assert (tmp_path / "key.pem").stat().st_mode & 0o777 == 0o600
 
 
 def test_the_same_seed_gives_the_same_run(project: Any) -> None:
     def events() -> list[str]:
-        told(project, "", "planc.tls(shows='mutual')")
+        expected(project, "", "planc.tls(shows='mutual')")
         return (project.folder / "events.jsonl").read_text().splitlines()
 
     assert events() == events()

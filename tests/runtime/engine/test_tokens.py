@@ -1,4 +1,4 @@
-"""Clients that send a token: obtained when it is needed, and anew when it is refused."""
+"""Tests of clients that obtain a token on demand, and again when it is rejected."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-SERVICE = (Path(__file__).parent / "guarded.py").read_text(encoding="utf-8")
+SERVICE = (Path(__file__).parent / "token_service.py").read_text(encoding="utf-8")
 HEAD = """
 import planc_runtime.api as planc
 
@@ -99,8 +99,8 @@ def test_each_client_of_a_load_has_a_token_before_it_begins(play: Any) -> None:
     assert summary.workloads[0].ok == 40
 
 
-def test_without_a_token_nothing_was_asked_and_the_answer_is_told(play: Any) -> None:
+def test_without_a_token_no_request_is_sent_and_the_login_response_is_reported(play: Any) -> None:
     summary = play('await s.call(kv, "read", "k")', password="guess")
-    said = summary.expectations[0].measured
-    assert 'kv.read ended fail: no token: session.enter ended fail: 403, {"error": "wrong' in said
+    message = summary.expectations[0].measured
+    assert 'kv.read ended fail: no token: session.enter ended fail: 403, {"error": "wrong' in message
     assert "auth call" in summary.expectations[0].evidence[0]

@@ -1,4 +1,4 @@
-"""Programs that refuse to be root, run by root."""
+"""Tests of running a service as another user when planc runs as root."""
 
 from __future__ import annotations
 
@@ -36,14 +36,12 @@ def test_a_user_gets_its_data_also_below_a_closed_folder(tmp_path: Path, mode: i
 
 
 @only_root
-def test_a_user_that_is_not_there_is_named(tmp_path: Path) -> None:
+def test_an_unknown_user_is_reported(tmp_path: Path) -> None:
     with pytest.raises(CannotRun, match="no user 'postgrse'"):
         as_user("postgrse", ("true",), tmp_path, files_in(tmp_path))
 
 
-def test_who_is_not_root_stays_who_they_are(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_non_root_user_is_not_changed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "geteuid", lambda: 1000)
     assert as_user("nobody", ("true",), tmp_path, files_in(tmp_path)) == ("true",)
 

@@ -1,4 +1,4 @@
-"""What is watched must have been seen: a condition proves nothing about nodes that said nothing."""
+"""Tests that a condition is inconclusive if it depends on nodes that reported no status."""
 
 from __future__ import annotations
 
@@ -41,13 +41,13 @@ Play = Callable[..., ScenarioSummary]
 
 
 def greeting(word: str) -> dict[str, str]:
-    """Let the service behave in another way."""
+    """Change the behaviour of the service."""
     return {'"greeting": "hello"': f'"greeting": "{word}"'}
 
 
 @pytest.fixture
 def play(project: Any) -> Play:
-    """Run a scenario over a service some of whose declarations are others."""
+    """Run a scenario with some declarations of the service replaced."""
     (project.plans / "systems" / "moody.py").write_text(MOODY)
 
     def run(body: str, declared: dict[str, str] | None = None) -> ScenarioSummary:
@@ -67,7 +67,7 @@ async def test_it_works(s: planc.Scenario) -> None:
 
 
 @pytest.mark.parametrize(
-    ("declared", "told"),
+    ("declared", "expected"),
     [
         (greeting("busy"), 'GET /status on http answered 429, {"error": "ask again later"}'),
         (greeting("prose"), "answered 200, all is well: that is not JSON"),
@@ -82,8 +82,8 @@ async def test_it_works(s: planc.Scenario) -> None:
     ],
     ids=["refused", "no JSON", "not found", "no such field", "no such part", "raises", "not asked"],
 )
-def test_roles_that_were_never_known_prove_nothing(
-    play: Play, project: Any, declared: dict[str, str], told: str
+def test_roles_that_were_never_known_are_inconclusive(
+    play: Play, project: Any, declared: dict[str, str], expected: str
 ) -> None:
     (project.plans / "asking.py").write_text("def status(node):\n    return 1 / 0\n")
     summary = play(
@@ -105,7 +105,7 @@ def test_roles_that_were_never_known_prove_nothing(
     assert summary.verdict is ScenarioVerdict.INCONCLUSIVE, summary.because
     for expectation in summary.expectations:
         assert expectation.result.value == "inconclusive", expectation
-        assert told in "\n".join([expectation.measured, *expectation.evidence]), expectation
+        assert expected in "\n".join([expectation.measured, *expectation.evidence]), expectation
 
 
 def test_one_silent_node_may_be_a_second_leader_but_no_third_of_two(play: Play) -> None:
@@ -125,7 +125,7 @@ def test_one_silent_node_may_be_a_second_leader_but_no_third_of_two(play: Play) 
     assert summary.expectations[1].data["known"] == {"n1": 1.0, "n2": 1.0, "n3": 0.0}
 
 
-def test_leaders_without_a_term_are_not_told_apart_by_it(play: Play) -> None:
+def test_leaders_without_a_term_cannot_be_grouped_by_it(play: Play) -> None:
     summary = play(
         """
         async with s.over(1.0) as run:
@@ -138,7 +138,7 @@ def test_leaders_without_a_term_are_not_told_apart_by_it(play: Play) -> None:
     assert "n1: its status has no 'epoch'" in "\n".join(expectation.evidence)
 
 
-def test_a_role_that_nobody_ever_had_proves_nothing(play: Play) -> None:
+def test_a_role_that_no_node_ever_had_is_inconclusive(play: Play) -> None:
     summary = play(
         f"""
         async with s.over(1.0) as run:
@@ -155,8 +155,8 @@ def test_a_role_that_nobody_ever_had_proves_nothing(play: Play) -> None:
     assert "no node of store was ever seen as leader" in summary.expectations[0].measured
 
 
-def test_a_field_that_is_called_role_is_no_role(play: Play) -> None:
-    """What nodes show of themselves is compared as it is: `other` is declared nowhere."""
+def test_a_status_field_named_role_is_not_a_role(play: Play) -> None:
+    """A status field is compared as it is, although no role `other` is declared."""
     role = 'planc.node(store, "n2")["status"]["role"]'
     summary = play(f'await s.eventually({role} == "other", within=1.0)')
     assert summary.expectations[0].result.value == "passed", summary.because
@@ -177,7 +177,7 @@ def test_a_node_that_the_plan_took_down_is_not_called_unknown(play: Play) -> Non
 
 
 def test_a_system_that_falls_silent_is_not_excused(play: Play) -> None:
-    """It answered, and then no more: that nothing comes about is its own doing."""
+    """The nodes responded and then stopped, so the missed deadline is their failure."""
     summary = play(
         f"""
         await s.http("POST", planc.text(planc.url(planc.node(store, "n1"), "http"), "/hush"))
@@ -189,7 +189,7 @@ def test_a_system_that_falls_silent_is_not_excused(play: Play) -> None:
     assert "answered 503" in "\n".join(summary.expectations[0].evidence)
 
 
-def test_a_status_field_that_is_not_there_proves_nothing(play: Play) -> None:
+def test_a_missing_status_field_is_inconclusive(play: Play) -> None:
     lag = 'planc.max_(planc.nodes_of(store)["status"]["lag"])'
     summary = play(
         f"""
@@ -205,7 +205,7 @@ def test_a_status_field_that_is_not_there_proves_nothing(play: Play) -> None:
     assert "there is no 'lag'; there is role, term" in summary.expectations[1].measured
 
 
-def test_waiting_for_what_is_never_shown_proves_nothing(play: Play) -> None:
+def test_waiting_for_an_unreported_state_is_inconclusive(play: Play) -> None:
     summary = play(f"await s.wait_until({LEADERS} == 1, within=1.0)", declared=greeting("busy"))
     assert summary.verdict is ScenarioVerdict.INCONCLUSIVE
     assert "answered 429" in summary.because

@@ -1,4 +1,6 @@
-"""Every way out of a scenario: nothing stays broken, nothing stays running, nothing is green."""
+"""Tests that every abnormal end of a scenario heals its faults, stops its nodes and does not
+pass.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +34,7 @@ async with s.run(load, seconds=3600.0) as run:
 
 
 def begin(project: Any, body: str, backend: str) -> subprocess.Popen[str]:
-    """Start a pytest of its own; return when the scenario's load is under way."""
+    """Start a separate pytest process, and return when the scenario's load is running."""
     project.scenario(body)
     process = subprocess.Popen(
         [sys.executable, "-m", "pytest", "-q", f"--planc-backend={backend}", "generated"],
@@ -78,7 +80,7 @@ async def swallows(node):
 """
 
 
-def test_ctrl_c_mends_and_ends_everything_and_is_not_green(project: Any) -> None:
+def test_ctrl_c_heals_and_stops_everything_and_does_not_pass(project: Any) -> None:
     process = begin(project, FOREVER, "local")
     assert len(processes_below(project.root)) > 3
     process.send_signal(signal.SIGINT)
@@ -92,7 +94,7 @@ def test_ctrl_c_mends_and_ends_everything_and_is_not_green(project: Any) -> None
     assert (project.root / "reports/index.html").exists()
 
 
-def test_a_killed_run_leaves_no_node_and_no_green_scenario(project: Any) -> None:
+def test_a_killed_run_leaves_no_node_and_no_passed_scenario(project: Any) -> None:
     process = begin(project, FOREVER, "local")
     process.kill()
     process.communicate(timeout=60)
@@ -132,7 +134,7 @@ def test_a_defect_of_planc_is_an_error_with_its_stack(play: Any, project: Any) -
 
 
 def test_a_clean_up_that_fails_fails_the_run(project: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    """All was well, all is judged, and then the world cannot be put away."""
+    """All expectations have passed when closing the world fails."""
 
     close = SimWorld.close
 
@@ -146,7 +148,7 @@ def test_a_clean_up_that_fails_fails_the_run(project: Any, monkeypatch: pytest.M
     assert summary.because == "n1 (pid 4711) could not be ended"
 
 
-def test_a_trouble_that_cannot_be_mended_fails_the_run(
+def test_a_fault_that_cannot_be_healed_fails_the_run(
     project: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     heal = SimFaultHandle.heal
@@ -162,7 +164,7 @@ def test_a_trouble_that_cannot_be_mended_fails_the_run(
     assert "could not heal" in summary.because
 
 
-def test_a_program_that_is_missing_is_named_with_what_brings_it(
+def test_a_missing_program_is_reported_with_an_installation_hint(
     project: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.delenv("PLANC_REQUIRE_SYSTEMS", raising=False)
@@ -193,9 +195,7 @@ store = planc.cluster("store", planc.nodes(1, tool))  # tiny.plan:3
 
 
 @pytest.mark.parametrize("manner", ["raises", "swallows"])
-def test_a_status_function_of_the_author_cannot_hold_up_a_scenario(
-    project: Any, manner: str
-) -> None:
+def test_a_status_function_cannot_block_a_scenario(project: Any, manner: str) -> None:
     (project.root / "plans/demo/systems").mkdir(parents=True, exist_ok=True)
     (project.root / "plans/demo/systems/telling.py").write_text(TELLING)
     head = f"""
@@ -216,7 +216,7 @@ store = planc.cluster("store", planc.nodes(1, tool))  # tiny.plan:3
     assert summary.verdict is ScenarioVerdict.PASSED, summary.because
 
 
-def test_real_nodes_are_troubled_like_simulated_ones(project: Any) -> None:
+def test_faults_are_injected_into_real_nodes_like_simulated_ones(project: Any) -> None:
     path = project.scenario(
         """
         async with s.run(steady, seconds=4.0) as run:
@@ -268,7 +268,7 @@ def end_the_warden():
 OPEN_FAULT = 'planc.partition(planc.node(store, "n2"), planc.others())'
 
 
-def test_time_that_runs_out_inside_a_block_mends_its_faults(play: Any) -> None:
+def test_a_timeout_inside_a_block_heals_its_faults(play: Any) -> None:
     summary = play(
         f"""
         async with s.run(load, seconds=100.0) as run:
@@ -286,7 +286,7 @@ def test_time_that_runs_out_inside_a_block_mends_its_faults(play: Any) -> None:
     assert summary.expectations[0].result.value == "passed"
 
 
-def test_a_step_that_fails_inside_a_block_ends_it_and_mends_its_faults(play: Any) -> None:
+def test_a_failed_step_inside_a_block_ends_it_and_heals_its_faults(play: Any) -> None:
     summary = play(
         f"""
         async with s.over(100.0) as run:
@@ -302,7 +302,7 @@ def test_a_step_that_fails_inside_a_block_ends_it_and_mends_its_faults(play: Any
 
 @pytest.mark.parametrize("again", [False, True])
 def test_a_step_that_fails_inside_a_block_is_blamed_on_its_own_line(play: Any, again: bool) -> None:
-    """Also one that repeats, in the background."""
+    """This includes a step that repeats in the background."""
     step = "planc.do_wait_until(planc.count(planc.leaders(store)) == 2, within=1.0)"
     summary = play(
         f"""
@@ -318,12 +318,12 @@ def test_a_step_that_fails_inside_a_block_is_blamed_on_its_own_line(play: Any, a
 
 
 @pytest.mark.parametrize("step", ["stop", "crash", "restart", "pause", "start", "isolate"])
-def test_a_fault_stands_on_its_own_line(play: Any, step: str) -> None:
+def test_a_fault_is_recorded_with_its_own_line(play: Any, step: str) -> None:
     summary = play(f"await s.wait(0.1)\nawait s.do(planc.{step}(planc.node(store, 'n1')))")
     assert [fault.line for fault in summary.faults] == ["tiny.plan:12"]
 
 
-def test_a_lack_met_on_the_way_is_a_skip_that_mends_what_was_begun(play: Any) -> None:
+def test_an_unsupported_step_skips_the_scenario_and_heals_its_faults(play: Any) -> None:
     summary = play(
         f"""
         async with s.over(100.0) as run:
@@ -336,7 +336,7 @@ def test_a_lack_met_on_the_way_is_a_skip_that_mends_what_was_begun(play: Any) ->
     assert summary.faults[0].healed
 
 
-def test_a_scenario_that_waits_for_ever_is_given_up(
+def test_a_scenario_that_waits_forever_times_out(
     play: Any, project: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("planc_runtime.engine.lifecycle.TIMEOUT", 5.0)
@@ -349,17 +349,17 @@ def test_a_scenario_that_waits_for_ever_is_given_up(
 
 
 @pytest.mark.parametrize("rung", ["the best there is", "redirect"])
-def test_a_warden_that_is_killed_is_no_failure_of_the_system(
+def test_a_killed_supervisor_is_not_a_failure_of_the_system(
     project: Any, monkeypatch: pytest.MonkeyPatch, rung: str
 ) -> None:
-    """All nodes are gone with it, and the scenario goes on to ask for them."""
+    """All nodes die with the supervisor, and the scenario then sends requests to them."""
     if rung == "redirect":
         monkeypatch.setenv(network_mode.VARIABLE, rung)
         try:
             network_mode.select()
         except CannotRun as refused:
             pytest.skip(refused.message)
-    # The scenario's own process ends it: Python that a plan names runs in the lab and cannot.
+    # The scenario's own process kills it, because user code runs in a worker and cannot.
     (project.plans / "killer.py").write_text(KILLER)
     monkeypatch.syspath_prepend(project.plans)
     path = project.scenario(

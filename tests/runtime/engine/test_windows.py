@@ -1,4 +1,4 @@
-"""A windowed expectation rests on what happened inside its window."""
+"""Tests that an expectation with a window uses only what happened inside that window."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What goes to a workshop and what comes back: data as data, everything else by its name."""
+"""Tests of serialization for worker processes: data by value, and other objects by reference."""
 
 from __future__ import annotations
 
@@ -25,15 +25,15 @@ Row = collections.namedtuple("Row", "name size")
 
 
 class Word(str):
-    """As a library may return one."""
+    """A type that a library might return."""
 
 
 class Colour(enum.Enum):
     RED = 1
 
 
-def there_and_back(thing: Any, shelf: ObjectStore) -> Any:
-    return serialization.unpack(serialization.pack(thing, shelf.reduce)[4:], {})
+def there_and_back(thing: Any, store: ObjectStore) -> Any:
+    return serialization.unpack(serialization.pack(thing, store.reduce)[4:], {})
 
 
 def test_members_of_enumerations_are_data_on_each_python(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -58,14 +58,14 @@ def test_data_comes_back_equal_and_of_plain_types(thing: Any) -> None:
     assert there_and_back(thing, ObjectStore()) == thing
 
 
-def test_what_is_no_data_stays_and_is_found_again() -> None:
-    shelf = ObjectStore()
-    red, other = there_and_back([Colour.RED, object], shelf)
+def test_other_objects_stay_in_the_worker_and_can_be_passed_back() -> None:
+    store = ObjectStore()
+    red, other = there_and_back([Colour.RED, object], store)
     assert (red.text, type(other)) == ("<Colour.RED: 1>", RemoteObject)
-    assert shelf.names["kept_again"](red.number) is Colour.RED
+    assert store.names["kept_again"](red.number) is Colour.RED
 
 
-def test_frames_come_whole_however_the_stream_is_cut() -> None:
+def test_frames_are_reassembled_from_any_chunks() -> None:
     frames, data = (
         serialization.Frames(),
         b"".join(serialization.pack(n, ObjectStore().reduce) for n in range(3)),
@@ -74,15 +74,15 @@ def test_frames_come_whole_however_the_stream_is_cut() -> None:
     assert [serialization.unpack(frame, {}) for frame in found] == [0, 1, 2]
 
 
-def test_a_history_is_told_once_and_what_ended_since() -> None:
-    history, shelf = History(), ObjectStore()
-    door = WorkerClient("tester", pathlib.Path("log"), history, lambda name: name)
+def test_the_history_is_sent_once_and_then_incrementally() -> None:
+    history, store = History(), ObjectStore()
+    worker = WorkerClient("tester", pathlib.Path("log"), history, lambda name: name)
 
     def seen(thing: Any) -> Any:
-        data = serialization.pack(thing, door._reduce)
-        news = serialization.pack(door._sync.changes(), door._reduce)
-        shelf.learn(serialization.unpack(news[4:], shelf.names))
-        return serialization.unpack(data[4:], shelf.names), len(news)
+        data = serialization.pack(thing, worker._reduce)
+        news = serialization.pack(worker._sync.changes(), worker._reduce)
+        store.learn(serialization.unpack(news[4:], store.names))
+        return serialization.unpack(data[4:], store.names), len(news)
 
     meaning = infer_from_names("write", ("k", "v"))
     for index in range(50):
@@ -98,6 +98,6 @@ def test_a_history_is_told_once_and_what_ended_since() -> None:
     assert copy[50].outcome is Outcome.OK
     assert second < first / 10
     assert (
-        serialization.unpack(serialization.pack(copy[3], shelf.reduce)[4:], door._names)
+        serialization.unpack(serialization.pack(copy[3], store.reduce)[4:], worker._names)
         is history[3]
     )

@@ -1,4 +1,4 @@
-"""A little store for tests: n1 leads and writes to its disk; the others send clients to it."""
+"""A small test store in which n1 leads and writes to its disk, and the others redirect to it."""
 
 import asyncio
 import contextlib
@@ -26,7 +26,7 @@ class Tiny:
     def store(self):
         if "forgets" in self.node.planted:
             return
-        # Written anew and renamed: a kill may come at any moment, and must not find it empty.
+        # The file is replaced atomically, because a kill may come at any moment.
         new = self.path.with_suffix(".new")
         with open(new, "w") as file:
             file.write(json.dumps(self.values))
@@ -83,7 +83,7 @@ class Tiny:
 
 
 async def talk(node):
-    """Give every fault something to meet: names, connections old and new, files that are synced."""
+    """Create activity for every fault to affect: lookups, old and new connections, and syncs."""
     others = [peer for peer in node.peers if peer.name != node.name]
     open_ones = {}
     while True:

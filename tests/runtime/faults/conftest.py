@@ -1,6 +1,6 @@
-"""The small project of the engine's tests serves those of faults as well, with nodes that talk.
+"""The engine's test project, with nodes that generate background activity.
 
-What nothing meets proves nothing: here every fault finds a link in use, a name looked up, a sync.
+A fault without an effect is inconclusive, so every fault needs a link, lookup or sync to affect.
 """
 
 from pathlib import Path
@@ -19,7 +19,7 @@ class TalkingProject(Project):
         return super().module(text, head.replace(QUIET, TALKING))
 
     def quiet(self, body: str) -> Any:
-        """Run a scenario whose nodes do nothing that they are not asked for."""
+        """Run a scenario whose nodes have no background activity."""
         path = self.scenario(body)
         path.write_text(path.read_text().replace(TALKING, QUIET))
         return self.run(path)

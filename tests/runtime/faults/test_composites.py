@@ -1,4 +1,4 @@
-"""Troubles made of troubles: in order, together, by weight, again and again."""
+"""Tests of composite faults: sequences, concurrency, weighted choice and repetition."""
 
 from __future__ import annotations
 
@@ -35,14 +35,14 @@ def test_chaos_goes_on_until_its_block_ends_and_depends_on_the_seed_alone(projec
     path = project.module(CHAOS)
     runs = [project.run(path, seed=seed) for seed in (1, 1, 2)]
     assert all(run.verdict is ScenarioVerdict.PASSED for run in runs), runs[0].because
-    told = [[(f.name, f.targets, f.start) for f in run.faults] for run in runs]
-    assert told[0] == told[1]
-    assert told[0] != told[2]
-    assert 10 <= len(told[0]) <= 25
-    assert len({name.split()[0] for name, _, _ in told[0]}) == 3
+    expected = [[(f.name, f.targets, f.start) for f in run.faults] for run in runs]
+    assert expected[0] == expected[1]
+    assert expected[0] != expected[2]
+    assert 10 <= len(expected[0]) <= 25
+    assert len({name.split()[0] for name, _, _ in expected[0]}) == 3
 
 
-def test_a_statement_more_does_not_shift_the_draws_of_the_others(play: Any) -> None:
+def test_an_extra_statement_does_not_change_the_draws_of_the_others(play: Any) -> None:
     one = "run.at(0.5, planc.crash(planc.any_of(1, store), seconds=0.1))"
     other = "run.at(1.5, planc.pause(planc.any_of(2, store), seconds=0.1))"
     block = "async with s.run(load, seconds=3.0) as run:\n    {}\n    {}"
@@ -110,7 +110,7 @@ def test_steps_among_actions_are_taken(play: Any, project: Any) -> None:
     assert '"name": "written"' in (project.folder / "events.jsonl").read_text()
 
 
-def test_nothing_is_begun_again_at_the_moment_its_block_ends(play: Any) -> None:
+def test_no_round_starts_at_the_moment_its_block_ends(play: Any) -> None:
     # Three times 0.3 is a little less than 0.9 where it is added up.
     every = "run.do(planc.repeat_every(0.3, planc.crash(planc.node(store, 'n2'), seconds=0.1)))"
     summary = play(f"async with s.run(load, seconds=0.9) as run:\n    {every}")

@@ -1,4 +1,4 @@
-"""A fault lasts as long as it is written, whatever time it takes to prove it."""
+"""Tests that a fault lasts for its stated duration, however long its verification takes."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ from planc_runtime.interfaces.fault_evidence import Evidence, installed
 
 N2 = 'planc.node(store, "n2")'
 PROOF, HEALED = 3.0, 0.2
-"""Seconds that each proof takes: that it holds over links that delay it, and that it is gone."""
+"""The seconds that each verification takes, of the injection and of the healing."""
 
 
 class SlowlyProved:
-    """A lease of links whose proofs lag behind."""
+    """A link fault handle with slow verification."""
 
     def __init__(self, lease: Any) -> None:
         self._lease = lease
@@ -54,7 +54,7 @@ def slowly(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.mark.usefixtures("slowly")
 @pytest.mark.parametrize(("seconds", "proof"), [(0.5, "laid"), (4.0, "seen to hold")])
-def test_neither_proof_is_part_of_it(play: Any, seconds: float, proof: str) -> None:
+def test_verification_is_not_part_of_the_duration(play: Any, seconds: float, proof: str) -> None:
     summary = play(
         f"""
         async with s.run(load, seconds=9.0) as run:
@@ -67,7 +67,7 @@ def test_neither_proof_is_part_of_it(play: Any, seconds: float, proof: str) -> N
 
 
 @pytest.mark.usefixtures("slowly")
-def test_each_node_in_turn_has_its_time(play: Any) -> None:
+def test_each_node_of_a_rolling_fault_gets_the_full_duration(play: Any) -> None:
     summary = play(
         """
         async with s.run(load, seconds=9.0) as run:

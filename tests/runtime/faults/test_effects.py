@@ -1,4 +1,4 @@
-"""A fault that nothing meets was there, and shows nothing: both are said."""
+"""Tests that a fault without an effect is recorded as applied, and is inconclusive."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ UNMET = {
 
 
 @pytest.mark.parametrize("action", UNMET)
-def test_what_meets_nobody_proves_nothing(project: Any, action: str) -> None:
+def test_a_fault_without_an_effect_is_inconclusive(project: Any, action: str) -> None:
     summary = project.quiet(f"await s.do({action})")
     assert summary.verdict is ScenarioVerdict.INCONCLUSIVE
     (fault,) = summary.faults
@@ -39,8 +39,8 @@ def test_what_meets_nobody_proves_nothing(project: Any, action: str) -> None:
     assert ScenarioSummary.read(project.folder).faults == [fault]
 
 
-def test_one_round_that_is_met_speaks_for_its_statement(project: Any) -> None:
-    """The first cut falls into silence, the second on a node that is asked."""
+def test_one_round_with_an_effect_is_enough_for_its_statement(project: Any) -> None:
+    """The first cut affects an idle node, and the second a node that receives requests."""
     path = project.scenario(
         f"""
         async with s.run(load, seconds=2.0) as run:
@@ -52,7 +52,7 @@ def test_one_round_that_is_met_speaks_for_its_statement(project: Any) -> None:
     assert sum(fault.met for fault in summary.faults) > 0
 
 
-def test_a_clock_that_is_never_read_misleads_nobody(project: Any) -> None:
+def test_a_clock_fault_needs_no_effect(project: Any) -> None:
     path = project.scenario(
         f"""
         await s.do(planc.skew({N2}, by=5.0, seconds=0.01))
@@ -69,6 +69,6 @@ def test_connections_that_are_not_there_cannot_be_cut(project: Any) -> None:
     assert "no connection was open on" in summary.because
 
 
-def test_summaries_of_before_have_no_effect() -> None:
+def test_older_summaries_have_no_effect_fields() -> None:
     old = FaultSummary.model_validate({"name": "crash n1", "start": 1.0, "hold": "installed"})
     assert old.met is None

@@ -1,4 +1,4 @@
-"""What is known of a trouble when it is over counts for what it was."""
+"""Tests that evidence from healing a fault updates its injection status."""
 
 import asyncio
 from types import SimpleNamespace
@@ -20,10 +20,10 @@ MET, UNMET, GONE = installed("3 met it"), indeterminate("none met it"), skipped(
 
 
 def lease(end: Evidence) -> CallbackHandle:
-    async def mend() -> Evidence:
+    async def heal() -> Evidence:
         return end
 
-    return CallbackHandle(installed("laid"), mend)
+    return CallbackHandle(installed("laid"), heal)
 
 
 @pytest.mark.parametrize(
@@ -37,15 +37,15 @@ def lease(end: Evidence) -> CallbackHandle:
         ([GONE, UNMET], InjectionStatus.INSTALLED),
     ],
 )
-def test_a_trouble_that_nobody_met_is_not_known_to_have_been(
+def test_a_fault_whose_healing_is_indeterminate_is_indeterminate(
     ends: list[Evidence], hold: InjectionStatus
 ) -> None:
     fault: Any = SimpleNamespace(kind="slow_disk", location=None, describe=lambda: "slow disk")
     topology: Any = SimpleNamespace(world=SimpleNamespace(now=lambda: 1.0))
     line: Any = lambda location: "a.plan:1"  # noqa: E731
-    ledger = ActiveFaults(topology, line, lambda kind, **fields: None)
-    trouble = ledger.enter(fault, [], [lease(end) for end in ends], 0.0)
-    asyncio.run(ledger.heal(trouble))
+    faults = ActiveFaults(topology, line, lambda kind, **fields: None)
+    fault = faults.enter(fault, [], [lease(end) for end in ends], 0.0)
+    asyncio.run(faults.heal(fault))
 
-    assert trouble.record.hold is hold
-    assert (trouble.record.proof == "none met it") is (hold is InjectionStatus.INDETERMINATE)
+    assert fault.record.hold is hold
+    assert (fault.record.proof == "none met it") is (hold is InjectionStatus.INDETERMINATE)

@@ -1,4 +1,4 @@
-"""Which links a trouble lies on, and the network that a plan calls normal."""
+"""Tests of the links that a fault affects, and of a cluster's baseline network."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ names = st.lists(st.sampled_from("abcdef"), unique=True)
 
 
 @given(names, names)
-def test_ways_between_machines(left: list[str], right: list[str]) -> None:
+def test_links_between_hosts(left: list[str], right: list[str]) -> None:
     there = one_way(left, right)
     assert there == {(a, b) for a in left for b in right} - {(a, a) for a in left}
     assert both_ways(left, right) == there | {(b, a) for a, b in there}
@@ -64,28 +64,26 @@ def test_a_cluster_has_the_links_that_its_plan_gives_it(
         ('planc.partition(planc.node(store, "n1"), planc.others())', True),
     ],
 )
-def test_clients_that_come_later_meet_what_is_wrong_with_a_nodes_links(
-    project: Any, trouble: str, reached: bool
-) -> None:
-    """n1 alone answers; a partition is between the nodes it names, and no client is one."""
+def test_link_faults_extend_to_later_clients(project: Any, fault: str, reached: bool) -> None:
+    """Only n1 responds. A partition separates the nodes that it names, and no clients."""
     path = project.scenario(
         f"""
-        await s.do({trouble})
+        await s.do({fault})
         async with s.run(load, seconds=3.0) as run:
             pass
         """
     )
     summary = project.run(path)
     events = (project.folder / "events.jsonl").read_text().splitlines()
-    told = [event for event in map(json.loads, events) if event["kind"] == "fault"]
-    assert [event["phase"] for event in told] == ["start", *([] if reached else ["reach"]), "end"]
+    fault_events = [event for event in map(json.loads, events) if event["kind"] == "fault"]
+    assert [event["phase"] for event in fault_events] == ["start", *([] if reached else ["reach"]), "end"]
     assert summary.faults[0].healed
     history = (project.folder / "history.jsonl").read_text()
     assert ('"ok"' in history) == reached
     assert ("; later: " in summary.faults[0].proof) != reached
 
 
-def test_a_step_from_outside_meets_what_was_wrong_before_it(project: Any) -> None:
+def test_link_faults_extend_to_the_host_of_steps(project: Any) -> None:
     path = project.scenario(
         """
         n1 = planc.node(store, "n1")
@@ -101,15 +99,15 @@ def test_a_step_from_outside_meets_what_was_wrong_before_it(project: Any) -> Non
     assert summary.verdict.value == "passed", summary.because
 
 
-def test_what_is_mended_while_it_reaches_somebody_is_mended_there_too() -> None:
+def test_a_fault_that_is_healed_during_its_extension_is_healed_there_too() -> None:
     laid, healed = [], []
 
     def lease(name: str) -> CallbackHandle:
-        async def mend() -> Evidence:
+        async def heal() -> Evidence:
             healed.append(name)
             return installed(f"{name} is free")
 
-        return CallbackHandle(installed(name), mend)
+        return CallbackHandle(installed(name), heal)
 
     async def lay(pairs: Any) -> CallbackHandle:
         laid.append(sorted(pairs))

@@ -1,4 +1,4 @@
-"""Every trouble of the language on sim: it takes hold, it is proven, it is mended."""
+"""Tests that every fault of the language is applied, verified and healed on `sim`."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ EVERY = {**NODES, **LINKS, **MACHINES}
 
 
 @pytest.mark.parametrize("action", EVERY.values(), ids=EVERY.keys())
-def test_it_takes_hold_under_load_and_is_mended(play: Any, action: str) -> None:
+def test_each_fault_is_applied_under_load_and_healed(play: Any, action: str) -> None:
     summary = play(
         f"""
         async with s.run(load, seconds=3.0) as run:
@@ -79,13 +79,13 @@ def test_it_takes_hold_under_load_and_is_mended(play: Any, action: str) -> None:
 
 
 @pytest.mark.parametrize("action", EVERY.values(), ids=EVERY.keys())
-def test_outside_a_block_it_takes_its_time(play: Any, action: str) -> None:
+def test_outside_a_block_a_fault_blocks_for_its_duration(play: Any, action: str) -> None:
     summary = play(f"await s.wait(0.1)\nawait s.do({action})\nawait s.wait(0.1)")
     assert summary.verdict is ScenarioVerdict.PASSED, summary.because
     assert all(fault.end is not None for fault in summary.faults)
 
 
-def test_what_lasts_is_mended_when_its_block_ends(play: Any) -> None:
+def test_an_active_fault_is_healed_when_its_block_ends(play: Any) -> None:
     summary = play(
         f"""
         async with s.run(load, seconds=2.0) as run:
@@ -127,7 +127,7 @@ def test_a_skew_shows_on_the_nodes_own_clock(play: Any) -> None:
     assert summary.verdict is ScenarioVerdict.PASSED, summary.because
 
 
-def test_spares_are_placed_and_start_when_they_are_told_to(project: Any) -> None:
+def test_spares_are_placed_and_start_on_request(project: Any) -> None:
     path = project.scenario(
         """
         await s.expect(planc.count(planc.running(store)) == 3)

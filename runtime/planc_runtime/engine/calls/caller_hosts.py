@@ -18,6 +18,8 @@ from planc_vocabulary.host_names import HOST_HELP, HOST_NAME
 
 @dataclass(frozen=True, slots=True)
 class CallerHosts:
+    """Registry of the hosts that steps send their requests from."""
+
     topology: Topology
     context: EvalContext
     faults: ActiveFaults
@@ -25,7 +27,8 @@ class CallerHosts:
     async def host_of(self, origin: Any) -> str:
         """Return the backend's name for the host of a `from` clause.
 
-        Raises CannotRun or NotSupported, never StepFailed, which `fails` would accept as a rejection.
+        Raises CannotRun or NotSupported, never StepFailed, which `fails` would accept as a
+        rejection.
         """
         world, message = self.topology.world, f"no call can come from {describe(origin)}"
         if "partition" not in world.capabilities:

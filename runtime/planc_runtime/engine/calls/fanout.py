@@ -25,6 +25,8 @@ T = TypeVar("T")
 
 @dataclass(frozen=True, slots=True)
 class Fanout:
+    """Splitter of a step into one step for each target node."""
+
     topology: Topology
     context: EvalContext
     recorder: Recorder
@@ -122,8 +124,8 @@ class Fanout:
                     return found
                 if late:
                     raise Inconclusive(
-                        f"no request was sent, because `{describe(target)}` was empty; wait until it "
-                        "has nodes, or name other nodes"
+                        f"no request was sent, because `{describe(target)}` was empty; "
+                        "wait until it has nodes, or name other nodes"
                     )
             await self.context.observed()
 

@@ -50,6 +50,8 @@ from planc_runtime.plan.status_codes import statuses_in
 
 @dataclass(frozen=True, slots=True)
 class ClientFactory:
+    """Factory of runnable clients and their endpoints."""
+
     topology: Topology
     context: EvalContext
     user_code: UserCode

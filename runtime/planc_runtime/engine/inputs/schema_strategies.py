@@ -300,8 +300,12 @@ def _names(variant: Shapes) -> list[str]:
     needs = [[name, *others] for table in keyword_values(variant, "dependentRequired")
              for name, others in table.items()]  # fmt: skip
     listing = [*keyword_values(variant, "properties", "required", "dependentSchemas"), *needs]
-    read_only = {name for table in keyword_values(variant, "properties") for name, inner in table.items()
-                 if inner.get(ONLY_IN) == "response"}  # fmt: skip
+    read_only = {
+        name
+        for table in keyword_values(variant, "properties")
+        for name, inner in table.items()
+        if inner.get(ONLY_IN) == "response"
+    }
     return list(dict.fromkeys(name for each in listing for name in each if name not in read_only))
 
 

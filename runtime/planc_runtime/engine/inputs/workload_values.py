@@ -34,6 +34,8 @@ _MAX_REMARKS = 5
 
 @dataclass(frozen=True, slots=True)
 class WorkloadValues:
+    """Generator of the values that a workload writes."""
+
     config: ScenarioConfig
     world: World
     context: EvalContext
@@ -43,7 +45,7 @@ class WorkloadValues:
     async def values_for(
         self, workload: Workload, seconds: float | None, rate: Any
     ) -> tuple[Any, ...]:
-        """Return distinct values, up to one per operation, or none if the workload has no schema."""
+        """Return up to one distinct value per operation, or none if there is no schema."""
         if workload.values is None or workload.values.described is None:
             return ()
         spec = load_spec(workload, self.context, rate)

@@ -39,6 +39,8 @@ def keeps_evidence(config: ScenarioConfig) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class ReservedKeys:
+    """Policy for the keys that a load reserves as evidence."""
+
     config: ScenarioConfig
     context: EvalContext
     oplog: OperationLog
@@ -76,7 +78,7 @@ class ReservedKeys:
         return int(10 ** len(str(max([_RANGE, *counts]) - 1)))
 
     def exclude_rejected(self, spec: LoadSpec) -> None:
-        """Keep rejected writes to reserved keys out of the measures: the plan did not ask for them."""
+        """Exclude rejected writes to reserved keys from measures, since planc added them."""
         rejected = spec.reservation.rejected if spec.reservation is not None else ()
         for operation in self.oplog.history if rejected else ():
             if operation.workload == spec.name and operation.key in rejected:

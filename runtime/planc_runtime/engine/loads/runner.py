@@ -34,6 +34,8 @@ from planc_vocabulary import limits
 
 @dataclass(frozen=True, slots=True)
 class LoadRunner:
+    """Runner of one workload at a time."""
+
     topology: Topology
     context: EvalContext
     recorder: Recorder

@@ -45,8 +45,8 @@ class Sample:
 
 
 _PLAIN = (
-    FilteredNodes, Binary, Both, Call, Cluster, CountBy, Either, Field, InRole, NamedValue, Negate, OneNode,
-    StatusOf, Leader,
+    FilteredNodes, Binary, Both, Call, Cluster, CountBy, Either, Field, InRole, NamedValue,
+    Negate, OneNode, StatusOf, Leader,
 )  # fmt: skip
 
 

@@ -31,6 +31,8 @@ _numbers = itertools.count(1)
 
 @dataclass(frozen=True, slots=True)
 class NodeCommands:
+    """Runner of programs on a node's host."""
+
     config: ScenarioConfig
     world: World
     context: EvalContext

@@ -45,6 +45,8 @@ class WaitState:
 
 @dataclass(frozen=True, slots=True)
 class Readiness:
+    """Prober that decides whether a node is ready."""
+
     config: ScenarioConfig
     world: World
     context: EvalContext
@@ -54,7 +56,8 @@ class Readiness:
     async def wait_ready(self, node: ClusterNode) -> None:
         """Probe a node until it is ready.
 
-        Raises CannotRun, with the last response and the end of the log, if the node exits or times out.
+        Raises CannotRun, with the last response and the end of the log, if the node exits or times
+        out.
         """
         ready = node.service.ready or _default(node)
         if ready is None:
@@ -71,7 +74,8 @@ class Readiness:
                 probing.result()
                 return
             if dies in done:
-                ended = f"node {node.name} ended before it was ready, with {_describe_exit(dies.result())}"
+                status = _describe_exit(dies.result())
+                ended = f"node {node.name} ended before it was ready, with {status}"
                 if raised := self._fatal_exception(node):
                     raise CannotRun(f"{ended}: {raised}", help=f"its log is {node.save_log()}")
                 raise CannotRun(ended, help=log_tail(node))
@@ -110,7 +114,7 @@ class Readiness:
         return found[-1] if found and found[-1].message == lines[-1] else None
 
     def _wrong_address(self, node: ClusterNode, request: object) -> str:
-        """Describe a mismatch between the probed address and the addresses that the node listens on."""
+        """Describe a mismatch between the probed address and the node's listening addresses."""
         world = self.world
         if not isinstance(request, Http | TcpOpen) or not isinstance(world, ReportsListeners):
             return ""

@@ -27,6 +27,8 @@ STATUS_TIMEOUT = 1.0
 
 @dataclass(frozen=True, slots=True)
 class StatusProbe:
+    """Prober that reads a node's status."""
+
     context: EvalContext
     user_code: UserCode
     commands: NodeCommands

@@ -23,6 +23,8 @@ AFTER_READY_TIMEOUT = 600.0
 
 @dataclass(frozen=True, slots=True)
 class ClusterStarter:
+    """Starter of one cluster, including its `after ready` steps."""
+
     topology: Topology
     observer: Observer
     injectors: InjectorFactory

@@ -25,6 +25,8 @@ from planc_runtime.plan.entities import Cluster
 
 @dataclass(frozen=True, slots=True)
 class ClusterLauncher:
+    """Launcher that takes clusters from their declarations to ready nodes."""
+
     topology: Topology
     context: EvalContext
     recorder: Recorder

@@ -33,6 +33,8 @@ from planc_runtime.plan.scope import Scope
 
 @dataclass(frozen=True, slots=True)
 class LaunchBuilder:
+    """Builder of the `Launch` of each node."""
+
     config: ScenarioConfig
     world: World
     context: EvalContext

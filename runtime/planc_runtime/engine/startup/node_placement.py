@@ -24,6 +24,8 @@ from planc_vocabulary import limits
 
 @dataclass(frozen=True, slots=True)
 class NodePlacer:
+    """Factory of a cluster's nodes."""
+
     topology: Topology
     context: EvalContext
     listener: NodeListener

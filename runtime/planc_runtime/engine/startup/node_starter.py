@@ -1,4 +1,4 @@
-"""Start of a cluster's nodes: the setup command, the first incarnation and the wait for readiness."""
+"""Node start-up: the setup command, the first incarnation and the wait for readiness."""
 
 from __future__ import annotations
 
@@ -21,6 +21,8 @@ from planc_runtime.errors import CannotRun, NotSupported, PlancError, StepFailed
 
 @dataclass(frozen=True, slots=True)
 class NodeStarter:
+    """Starter of nodes in dependency order."""
+
     config: ScenarioConfig
     topology: Topology
     context: EvalContext

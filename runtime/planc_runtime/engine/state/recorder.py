@@ -51,7 +51,7 @@ class Recorder:
         verdict: Verdict,
         concern: Concern = Concern.SAFETY,
     ) -> None:
-        """Record what became of an expectation."""
+        """Record the verdict on an expectation."""
         line = self._config.line(location)
         self.summary.expectations.append(
             ExpectationSummary(
@@ -76,7 +76,7 @@ class Recorder:
             self._debug_here(f"{line}: {line.text or text}: {verdict.measured}")
 
     def debug_error(self, error: BaseException) -> None:
-        """Let the author look at the scenario's body as it was when a step of it failed."""
+        """With `--pdb`, open a debugger in the scenario body at the step that failed."""
         if not self._config.options.debug:
             return
         stack = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
@@ -87,7 +87,7 @@ class Recorder:
         inspect_frame(where, f"planc: {self.summary.because}; c goes on, q ends the run")
 
     def _debug_here(self, message: str) -> None:
-        """Let the author look at the scenario's body where it is, or at us when it is over."""
+        """Open a debugger in the scenario body, or here if the body has already returned."""
         here = frame = sys._getframe()
         while (
             frame.f_code is not self._config.declaration.body.__code__ and frame.f_back is not None

@@ -16,14 +16,14 @@ from planc_runtime.workloads import LoadStats
 
 @dataclass(slots=True)
 class BlockRecord:
-    """A run block that is over: when it was, and what it drove."""
+    """A finished `run` or `over` block, with its time span and its loads."""
 
     start: float
     end: float
     loads: list[LoadStats]
     driven: bool = True
     lag_checked: bool = False
-    """Whether somebody has judged already if the load generator kept up."""
+    """True once `find largest` has checked that the load generator kept up."""
 
 
 @dataclass(slots=True)
@@ -43,7 +43,7 @@ class RunPhases:
 
     @property
     def measured_history(self) -> History:
-        """Return the operations that measures speak of: not those of steps."""
+        """The operations that measures are computed from, which excludes those of steps."""
         if self.since == -math.inf and not self._oplog.has_steps:
             return self._oplog.history
         return self._oplog.history.where(
@@ -51,7 +51,7 @@ class RunPhases:
         )
 
     def timeline(self) -> Timeline:
-        """Return when load ran, or all there was, with the faults and marks until now."""
+        """Return the span of the load, or of the whole run without one, with faults and marks."""
         driven = [block for block in self.measured_blocks if block.driven] or self.measured_blocks
         start = min((block.start for block in driven), default=max(0.0, self.since))
         end = max((block.end for block in driven), default=self.now())

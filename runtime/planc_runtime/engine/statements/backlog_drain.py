@@ -30,6 +30,8 @@ _UNANSWERED = ("timeout", "never sent", "no connection")
 
 @dataclass(frozen=True, slots=True)
 class BacklogDrain:
+    """Prober that waits until a service has recovered from a trial."""
+
     topology: Topology
     context: EvalContext
     oplog: OperationLog
@@ -57,12 +59,12 @@ class BacklogDrain:
         if not any(o.served for o in self._operations(0.0)):
             return ""  # A service that never served a request cannot have a backlog.
         return (
-            f"the service had not recovered from the previous trial after {limit:g} s; begin the block"
-            " with a `restart` of the cluster, or try smaller values"
+            f"the service had not recovered from the previous trial after {limit:g} s; "
+            "begin the block with a `restart` of the cluster, or try smaller values"
         )
 
     async def _probe(self, workloads: Sequence[Workload]) -> None:
-        """Send about two requests to each node. The probes are not load, so no block is recorded."""
+        """Send about two requests to each node, without recording a block of load."""
         nodes = max(len(self.topology.nodes_of(workload.on.name)) for workload in workloads)
         try:
             await self.blocks.execute(

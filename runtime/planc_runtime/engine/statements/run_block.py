@@ -93,6 +93,8 @@ class BlockTasks:
 
 
 class BlockRunner:
+    """Runner of `run` and `over` blocks."""
+
     def __init__(
         self,
         config: ScenarioConfig,

@@ -221,9 +221,9 @@ class UserCode:
         return worker
 
     def folders(self, first: str = "") -> Sequence[Path]:
-        """Return where the author's modules lie, of those of one name the first one's first.
+        """Return the search path for user modules.
 
-        In one folder, the plan's, its systems', the project's.
+        It consists of the folder `first`, the plan's folder, the services' folders and the project.
         """
         services = tuple(dict.fromkeys(node.service.folder for node in self._topology.nodes()))
         key = (first, services, *sys.path)
@@ -232,7 +232,7 @@ class UserCode:
         return self._folders[key]
 
     def _found_folders(self, first: str, services: Sequence[str]) -> list[Path]:
-        # Of a cluster that the scenario brings up itself nothing is known at its beginning.
+        # Clusters that the scenario starts itself are not in the topology at its beginning.
         services = [*services, *filter(None, folders_of(self._config.declaration.body.__globals__))]
         found = [self._config.root / first] if first else []
         found += [self._config.plan_folder, *(self._config.root / folder for folder in services)]

@@ -88,6 +88,8 @@ class Comparison:
 
 @dataclass(frozen=True, slots=True)
 class Baselines:
+    """Checker that compares a measure with its baseline."""
+
     config: ScenarioConfig
     world: World
     context: EvalContext
@@ -260,8 +262,8 @@ def _collect(comparison: Comparison, after: Part, store: BaselineStore, runs: Ru
     whole = comparison.whole(after)
     where = store.save(runs)
     reason = (
-        f"the baseline is incomplete: {comparison.measure.describe()} was {whole.text}; this run is "
-        f"{where} (run {len(runs.values)} of {runs.needed})"
+        f"the baseline is incomplete: {comparison.measure.describe()} was {whole.text}; "
+        f"this run is {where} (run {len(runs.values)} of {runs.needed})"
     )
     data = {"value": whole.value, "unit": whole.unit, "samples": whole.samples}
     return Verdict(Result.INCONCLUSIVE, reason, comparison.wanted, (), data)

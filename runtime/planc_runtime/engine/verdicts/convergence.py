@@ -34,6 +34,8 @@ async def retries(topology: Topology, seconds: float | None = None) -> AsyncIter
 
 @dataclass(frozen=True, slots=True)
 class Convergence:
+    """Checker wrapper that repeats failing final reads."""
+
     topology: Topology
     oplog: OperationLog
     final_reads: FinalReads

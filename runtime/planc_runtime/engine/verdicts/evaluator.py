@@ -38,6 +38,8 @@ from planc_runtime.plan.expr import Binary, Expr, describe
 
 @dataclass(frozen=True, slots=True)
 class ExpectationEvaluator:
+    """Dispatcher from each kind of expectation to its checker."""
+
     context: EvalContext
     oplog: OperationLog
     phases: RunPhases

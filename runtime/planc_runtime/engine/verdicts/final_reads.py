@@ -48,6 +48,8 @@ _Arguments = tuple[Any, ...]
 
 @dataclass(frozen=True, slots=True)
 class FinalReads:
+    """Reader of the data that loads and calls have written."""
+
     config: ScenarioConfig
     world: World
     oplog: OperationLog
@@ -57,7 +59,7 @@ class FinalReads:
     reserved_keys: ReservedKeys
 
     async def read_finals(self, *, each_node: bool = False) -> str | None:
-        """Read every written key, optionally from each node. Return why that was impossible, or None.
+        """Read every written key, optionally from each node. Return the obstacle, or None.
 
         Keys that could not be read are recorded as unread, and the checker leaves them undecided.
         """
@@ -137,7 +139,7 @@ class FinalReads:
         )
 
     def _of_calls_alone(self) -> Iterator[tuple[_Reader, list[_Arguments]]]:
-        """In a scenario without a load, yield a reader for each client and the keys that it changed."""
+        """Yield a reader for each client and the keys that it changed, if there was no load."""
         for cluster, called in () if self.phases.workloads else self.oplog.call_histories.items():
             written: dict[Client, dict[Hashable, _Arguments]] = {}
             for call, client in zip(
@@ -186,7 +188,7 @@ class FinalReads:
         return list({w.name: w for w in self.phases.workloads}.values())
 
     def _written(self, workload: Workload) -> list[_Arguments]:
-        """Return the arguments of one read for each key that was written, in order of first writing."""
+        """Return the read arguments for each written key, in the order of first writes."""
         client = self.reserved_keys.reader_of(workload)
         if client is None or _keyed_read(client) is None:
             return [()]
@@ -253,7 +255,7 @@ class FinalReads:
                         stream,
                     ).beginning_at(write.node)
                     await reader.read([(write.key,)], retry_for=deadline - self.phases.now())
-                    # A 404 shows a loss only if the read can find a key at all, which the probe tests.
+                    # A 404 shows a loss only if the read can find keys, which the probe tests.
                     unproven = (
                         history.operations[-1].error in NOT_FOUND and reader.client not in probed
                     )

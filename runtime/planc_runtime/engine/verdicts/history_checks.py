@@ -50,6 +50,8 @@ _SURVIVOR_TIMEOUT = 5.0
 
 @dataclass(frozen=True, slots=True)
 class HistoryChecks:
+    """Checker of history properties and of durability."""
+
     config: ScenarioConfig
     topology: Topology
     oplog: OperationLog
@@ -206,7 +208,7 @@ class HistoryChecks:
         return self._durable_in_each_cluster(verdict, histories)
 
     def _durable_in_each_cluster(self, verdict: Verdict, histories: list[History]) -> Verdict:
-        """Where clients write to a cluster directly, only its own data is evidence for its restarts."""
+        """Require evidence from each cluster's own data if clients write to several."""
         clusters = dict.fromkeys(
             [*(each.on.name for each in self.phases.workloads), *self.oplog.call_histories]
         )

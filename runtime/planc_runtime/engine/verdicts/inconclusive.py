@@ -43,6 +43,8 @@ _EXPECTING = frozenset(
 
 @dataclass(frozen=True, slots=True)
 class InconclusiveReasons:
+    """Collector of the reasons that concern the run as a whole."""
+
     config: ScenarioConfig
     recorder: Recorder
     oplog: OperationLog
@@ -141,7 +143,8 @@ class InconclusiveReasons:
             )
             if lag > MAX_LAG_FOR_SAFETY or (served and (lag > MAX_LAG or overloaded)):
                 yield (
-                    f"the load generator of {load.name} could not keep up: {', and '.join(details)}; "
+                    f"the load generator of {load.name} could not keep up: "
+                    f"{', and '.join(details)}; "
                     "lower the workload's `rate` or `clients`, run fewer scenarios at once (`-n`), "
                     "or use a less busy host"
                 )

@@ -25,6 +25,8 @@ from planc_runtime.plan.scope import Missing
 
 @dataclass(frozen=True, slots=True)
 class LogChecks:
+    """Checker of the expectations on logs."""
+
     config: ScenarioConfig
     topology: Topology
     context: EvalContext

@@ -40,6 +40,8 @@ _WORST_FIRST = (Result.FAILED, Result.INCONCLUSIVE, Result.PASSED)
 
 @dataclass(frozen=True, slots=True)
 class MeasureChecks:
+    """Checker of the expectations on measures and metrics."""
+
     topology: Topology
     context: EvalContext
     oplog: OperationLog
@@ -82,7 +84,7 @@ class MeasureChecks:
         return self.gauges.readings(wanted.target, what)
 
     def _of_metric(self, wanted: Measure, window: Window | None) -> Measurement:
-        """Compute a metric from the scraped pages. Raises Missing, or KeyError for an unset mark."""
+        """Compute a metric from scraped pages. Raises Missing, or KeyError for an unset mark."""
         scope = self.context.scope()
         labels = value_of(wanted.labels, scope) if wanted.labels is not None else {}
         plain = {str(name): str(value) for name, value in dict(labels).items()}
@@ -100,7 +102,7 @@ class MeasureChecks:
         return found
 
     def _unread(self, node: ClusterNode, spans: Intervals) -> str:
-        """Return why the end of a window is unknown, if a node without a fault stopped responding."""
+        """Return why the end of a window is unknown, if a healthy node stopped responding."""
         timeline = self.phases.timeline()
         excused = replace(timeline, faults=[f for f in timeline.faults if node.name in f.targets])
         failed = [
@@ -136,7 +138,10 @@ class MeasureChecks:
                 Binary(mirrored.get(wanted.symbol, wanted.symbol), left, right), window
             )
         if not isinstance(left, Measure) or wanted.symbol not in ("<", "<=", ">", ">=", "==", "!="):
-            words = f"`{wanted.describe()}` cannot be checked: a measure must be one side of a comparison"
+            words = (
+                f"`{wanted.describe()}` cannot be checked: "
+                "a measure must be one side of a comparison"
+            )
             return Verdict(Result.INCONCLUSIVE, words)
         try:
             await self._refresh_metrics(left)

@@ -195,6 +195,8 @@ def _body_spot(error: BaseException, declaration: ScenarioDeclaration) -> Source
 
 @dataclass(frozen=True, slots=True)
 class ScenarioOutcome:
+    """Builder of the verdict and the summary at the end of a run."""
+
     config: ScenarioConfig
     topology: Topology
     recorder: Recorder
@@ -206,7 +208,7 @@ class ScenarioOutcome:
     inconclusive: InconclusiveReasons
 
     def conclude(self) -> None:
-        """Determine the verdict. Failed takes precedence over inconclusive, and that over passed."""
+        """Determine the verdict. Failed outranks inconclusive, which outranks passed."""
         summary = self.recorder.summary
         interrupted = summary.verdict is ScenarioVerdict.INTERRUPTED and summary.because
         world = self.topology.world
@@ -215,7 +217,7 @@ class ScenarioOutcome:
             summary.verdict, summary.because = ScenarioVerdict.ERROR, lost
             return
         if isinstance(world, ReportsUnsupported) and world.refused and not interrupted:
-            # The backend refused a feature, so the nodes' behaviour afterwards is not representative.
+            # The backend refused a feature, so the nodes' later behaviour is not representative.
             _skip(summary, world.refused[0], _refusal(world.refused[0]))
             return
         self.observer.check_exits()

@@ -129,13 +129,13 @@ AS_RECORDED = OverloadCorrection()
 
 @dataclass(frozen=True, slots=True)
 class OverloadCheck:
+    """Checker of whether overload or CPU contention explains a verdict."""
+
     phases: RunPhases
     overload: OverloadMonitor
 
     def check_with_correction(self, check: Callable[[OverloadCorrection], Verdict]) -> Verdict:
-        """Return the verdict on a measure, or inconclusive if overload or CPU contention may explain
-        it.
-        """
+        """Return the verdict on a measure, unless overload or CPU contention may explain it."""
         verdict, waits = self._unless_overloaded(check), self.overload.nodes
         if verdict.result is not Result.FAILED or not waits.periods:
             return verdict
@@ -166,7 +166,7 @@ class OverloadCheck:
         return replace(first, result=Result.INCONCLUSIVE, measured=message)
 
     def _kept_their_schedule(self, correction: OverloadCorrection) -> bool:
-        """Return whether all loads sent every operation on time, so that overload cost no requests."""
+        """Return whether all loads sent every operation on time despite the overload."""
         loads = [load for block in self.phases.measured_blocks for load in block.loads]
         return (
             all(load.open_loop and not load.given_up and not rate_shortfall(load) for load in loads)
@@ -176,7 +176,8 @@ class OverloadCheck:
 
     def _describe_overload(self) -> str:
         """Describe for how much of the load planc was overloaded, and the rates that it reached."""
-        message = f"{self.overload.subject} was overloaded for {self.overloaded_share(None):.0%} of that time"
+        share = self.overloaded_share(None)
+        message = f"{self.overload.subject} was overloaded for {share:.0%} of that time"
         loads = [load for block in self.phases.measured_blocks for load in block.loads]
         return "; ".join(
             (message, *(f"{each.name} {rate}" for each in loads if (rate := rate_shortfall(each))))

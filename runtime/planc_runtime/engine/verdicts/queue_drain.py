@@ -41,6 +41,8 @@ class _Consumer:
 
 @dataclass(frozen=True, slots=True)
 class QueueDrain:
+    """Consumer that empties the queues after the load."""
+
     config: ScenarioConfig
     topology: Topology
     oplog: OperationLog
@@ -48,7 +50,7 @@ class QueueDrain:
     client_factory: ClientFactory
 
     async def drain(self) -> None:
-        """Dequeue until every queue is empty, and while messages are missing, for a bounded time."""
+        """Dequeue until every queue is empty and no message is missing, within a time limit."""
         deadline = self.phases.now() + _LONGEST
         for queue, consumer in self._queues():
             if queue.missing() or not queue.drained:
@@ -75,7 +77,7 @@ class QueueDrain:
         return found
 
     def _consumer(self, put: Recorded) -> _Consumer | None:
-        """Return a consumer for a message: its producer's client, or that of a load on its cluster."""
+        """Return a consumer for a message: its producer's client, or a load's on its cluster."""
         names = self.config.declaration.body.__globals__
         loads: list[Workload] = [*self.phases.workloads, *declared(names, Workload)]
         own = next((each for each in loads if each.name == put.workload), None)

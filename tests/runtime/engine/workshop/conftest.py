@@ -1,4 +1,4 @@
-"""Scenarios on real processes whose Python is written into the project's own modules."""
+"""Fixtures for scenarios on real processes that call user code in the project."""
 
 from __future__ import annotations
 
@@ -53,8 +53,8 @@ Play = Callable[..., ScenarioSummary]
 
 
 @pytest.fixture
-def author(project: Any) -> Play:
-    """Run the statements of a scenario with `own.py` as its author's module."""
+def user_code(project: Any) -> Play:
+    """Run the statements of a scenario with `own.py` as the user's module."""
 
     def run(
         module: str,
@@ -66,8 +66,8 @@ def author(project: Any) -> Play:
         **scenario: Any,
     ) -> ScenarioSummary:
         (project.plans / "systems" / "own.py").write_text(textwrap.dedent(module))
-        told = 'status=planc.status(planc.python("own:status")),' if status else ""
-        head = HEAD.replace("STATUS", told).replace("TIMEOUT", repr(patience))
+        expected = 'status=planc.status(planc.python("own:status")),' if status else ""
+        head = HEAD.replace("STATUS", expected).replace("TIMEOUT", repr(patience))
         given = "".join(f", {name}={value!r}" for name, value in scenario.items())
         lines = textwrap.dedent(body).strip().splitlines()
         inner = "\n".join(f"    {line}  # tiny.plan:{n}" for n, line in enumerate(lines, start=11))

@@ -1,4 +1,4 @@
-"""What an author's code does to itself costs one scenario, and is told with its place."""
+"""Tests that misbehaving user code costs one scenario and is reported with its location."""
 
 from __future__ import annotations
 
@@ -36,14 +36,14 @@ async def blocks_its_loop():
 
 
 @pytest.mark.parametrize("step", ["waits", "spins", "blocks_its_loop"])
-def test_a_step_that_never_returns_fails_at_the_timeout(author: Any, step: str) -> None:
-    summary = author(HANGING, f'await s.python("own:{step}")', timeout=1.0)
+def test_a_step_that_never_returns_fails_at_the_timeout(user_code: Any, step: str) -> None:
+    summary = user_code(HANGING, f'await s.python("own:{step}")', timeout=1.0)
     assert summary.verdict is ScenarioVerdict.FAILED
     assert "the scenario did not end within" in summary.because
 
 
-def test_a_client_that_keeps_the_interpreter_to_itself_costs_one_scenario(
-    author: Any, monkeypatch: pytest.MonkeyPatch
+def test_a_client_that_holds_the_interpreter_lock_costs_one_scenario(
+    user_code: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setitem(worker_client._TIMEOUTS, "drop", 1.0)
     module = """
@@ -54,13 +54,13 @@ def test_a_client_that_keeps_the_interpreter_to_itself_costs_one_scenario(
         def read(self, k): ctypes.PyDLL(None).sleep(3600)
         def write(self, k, v): pass
     """
-    summary = author(module, "async with s.run(load, seconds=1.0): pass", patience=0.2)
+    summary = user_code(module, "async with s.run(load, seconds=1.0): pass", patience=0.2)
     assert summary.verdict is ScenarioVerdict.ERROR
     assert "blocks its worker process" in summary.because
 
 
-def test_an_object_that_waits_while_it_is_closed_stops_nobody(
-    author: Any, monkeypatch: pytest.MonkeyPatch
+def test_a_slow_close_does_not_block_other_clients(
+    user_code: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setitem(worker_client._TIMEOUTS, "drop", 0.5)
     module = """
@@ -74,7 +74,7 @@ def test_an_object_that_waits_while_it_is_closed_stops_nobody(
             await asyncio.sleep(0 if self.asked < 5 else 3600)
         async def close(self): await asyncio.sleep(3600)
     """
-    summary = author(
+    summary = user_code(
         module,
         """
         async with s.run(load, seconds=2.0): pass
@@ -86,8 +86,8 @@ def test_an_object_that_waits_while_it_is_closed_stops_nobody(
 
 
 @pytest.mark.parametrize("backend", ["sim", "local"])
-def test_what_an_operation_raised_is_told_however_long_the_object_takes_to_close(
-    author: Any, backend: str
+def test_an_exception_is_reported_however_long_the_client_takes_to_close(
+    user_code: Any, backend: str
 ) -> None:
     module = """
     import asyncio
@@ -102,13 +102,15 @@ def test_what_an_operation_raised_is_told_however_long_the_object_takes_to_close
     reply = await s.call(own, "read", "a")
     await s.expect(planc.contains(reply["error"], "ValueError: broken"))
     """
-    summary = author(module, body, backend=backend)
+    summary = user_code(module, body, backend=backend)
     assert summary.verdict is ScenarioVerdict.PASSED, summary.because
 
 
-def test_an_import_that_never_ends_is_told(author: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_import_that_never_ends_is_reported(
+    user_code: Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setitem(worker_client._TIMEOUTS, "find", 1.0)
-    summary = author("import time\ntime.sleep(3600)", 'await s.call(own, "read", "a")')
+    summary = user_code("import time\ntime.sleep(3600)", 'await s.call(own, "read", "a")')
     assert summary.verdict is ScenarioVerdict.ERROR
     assert "the import of own:Client did not end within 1 s" in summary.because
 
@@ -121,7 +123,7 @@ def test_an_import_that_never_ends_is_told(author: Any, monkeypatch: pytest.Monk
         ("os.abort()", "signal 6"),
     ],
 )
-def test_a_crash_is_told_with_what_was_under_way(author: Any, end: str, how: str) -> None:
+def test_a_crash_is_reported_with_the_call_in_progress(user_code: Any, end: str, how: str) -> None:
     module = f"""
     import ctypes, os
 
@@ -130,7 +132,7 @@ def test_a_crash_is_told_with_what_was_under_way(author: Any, end: str, how: str
         def read(self, k): {end}
         async def write(self, k, v): {end}
     """
-    summary = author(module, "async with s.run(load, seconds=3.0): pass")
+    summary = user_code(module, "async with s.run(load, seconds=3.0): pass")
     assert summary.verdict is ScenarioVerdict.ERROR
     assert f"ended its process with {how} during own.read" in summary.because
     if how.startswith("signal"):
@@ -164,19 +166,19 @@ class Client:
 
 closed, together = [], []
 
-def told():
+def expected():
     return {"closed": len(closed) > 0, "together": len(together)}
 """
 
 
-def test_an_object_is_closed_when_its_method_has_returned(author: Any, project: Any) -> None:
-    summary = author(
+def test_an_object_is_closed_when_its_method_has_returned(user_code: Any, project: Any) -> None:
+    summary = user_code(
         ONE_AT_A_TIME,
         """
         async with s.run(load, seconds=1.5): pass
-        told = await s.python("own:told")
-        await s.expect(told["closed"] == True)
-        await s.expect(told["together"] == 0)
+        expected = await s.python("own:expected")
+        await s.expect(expected["closed"] == True)
+        await s.expect(expected["together"] == 0)
         """,
         patience=0.1,
     )
@@ -193,7 +195,7 @@ class Client:
         global attempts
         attempts += 1
         if attempts < 3:
-            raise ValueError("the door is still closed")
+            raise ValueError("the worker is still closed")
 
     async def read(self, k): return "here"
     async def write(self, k, v): pass
@@ -201,8 +203,8 @@ class Client:
 """
 
 
-def test_a_constructor_is_tried_anew_and_close_may_raise(author: Any, project: Any) -> None:
-    summary = author(
+def test_a_constructor_is_retried_and_close_may_raise(user_code: Any, project: Any) -> None:
+    summary = user_code(
         FLAKY,
         """
         first = await s.call(own, "read", "a")
@@ -235,36 +237,36 @@ MISTAKES = {
 
 @pytest.mark.parametrize("backend", ["sim", "local"])
 @pytest.mark.parametrize("mistake", MISTAKES)
-def test_a_module_that_is_wrong_is_told_before_anything_starts(
-    author: Any, project: Any, mistake: str, backend: str
+def test_a_broken_module_is_reported_before_anything_starts(
+    user_code: Any, project: Any, mistake: str, backend: str
 ) -> None:
-    module, said = MISTAKES[mistake]
-    summary = author(module, 'await s.call(own, "read", "a")', backend=backend)
+    module, message = MISTAKES[mistake]
+    summary = user_code(module, 'await s.call(own, "read", "a")', backend=backend)
     assert summary.verdict is ScenarioVerdict.ERROR
-    assert said in summary.because
+    assert message in summary.because
     assert not (project.folder / "logs" / "n1.log").exists()
 
 
-def test_a_status_function_that_raises_is_named_with_its_line(author: Any) -> None:
+def test_a_status_function_that_raises_is_named_with_its_line(user_code: Any) -> None:
     module = """
     async def status(node):
         raise ValueError("the reason")
     """
     body = 'await s.eventually(planc.node(store, "n1")["status"]["x"] == 1, within=0.5)'
-    summary = author(module, body, status=True)
+    summary = user_code(module, body, status=True)
     assert summary.verdict is ScenarioVerdict.INCONCLUSIVE
     assert "ValueError: the reason (own.py:3)" in json.dumps(summary.model_dump(mode="json"))
 
 
-def test_a_client_that_keeps_its_own_process_busy_accuses_nobody(author: Any) -> None:
-    """Each answer waits for the others' arithmetic, and not for the system."""
+def test_an_overloaded_worker_is_not_blamed_on_the_system(user_code: Any) -> None:
+    """Each response waits for the other clients' computation, not for the system."""
     module = """
     class Client:
         def __init__(self, endpoint): pass
         async def read(self, k): sum(range(8_000_000))
         async def write(self, k, v): pass
     """
-    summary = author(
+    summary = user_code(
         module,
         """
         async with s.run(load, seconds=2.0): pass

@@ -1,4 +1,4 @@
-"""Whatever Python a plan names reaches the nodes and nothing else, sockets made by C included."""
+"""Tests that user code reaches only the nodes, including through sockets that C code creates."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ await s.expect(mixed == ["open", "closed"])
 
 @pytest.fixture
 def outside() -> Iterator[int]:
-    """A port of this machine that anybody here can connect to."""
+    """Provide a port on this host that any local process can connect to."""
     with socket.create_server(("127.0.0.1", 0)) as listener:
         port = listener.getsockname()[1]
         socket.create_connection(("127.0.0.1", port), timeout=5).close()
@@ -70,8 +70,8 @@ def outside() -> Iterator[int]:
 
 
 @pytest.mark.skipif(network_mode.select().name not in (ROOT, USERNS), reason="there is no lab here")
-def test_nothing_that_a_plan_calls_leaves_the_lab(author: Any, outside: int) -> None:
-    summary = author(KNOCKING.replace("OUTSIDE", str(outside)), BODY, status=True)
+def test_user_code_cannot_leave_the_test_network(user_code: Any, outside: int) -> None:
+    summary = user_code(KNOCKING.replace("OUTSIDE", str(outside)), BODY, status=True)
     failed = [(e.line, e.measured) for e in summary.expectations if e.result.value != "passed"]
     assert (summary.verdict, failed) == (ScenarioVerdict.PASSED, []), summary.because
 
@@ -103,8 +103,8 @@ class Client:
 
 
 @pytest.mark.skipif(network_mode.select().name not in (ROOT, USERNS), reason="there is no lab here")
-def test_clients_have_addresses_of_their_own_and_steps_are_cut_off_like_them(author: Any) -> None:
-    summary = author(
+def test_clients_have_addresses_of_their_own_and_steps_are_cut_off_like_them(user_code: Any) -> None:
+    summary = user_code(
         CUT,
         """
         async with s.run(load, seconds=1.0): pass
