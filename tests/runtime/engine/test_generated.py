@@ -140,7 +140,7 @@ async for trial in s.generated("n", 100, like="integer"):
 """
     )
     [result] = summary.expectations
-    assert result.data["simplest"] == (1000 if function == "once" else message.data["first"])
+    assert result.data["simplest"] == (1000 if function == "once" else result.data["first"])
     assert "answers depend on what was sent before" in result.evidence[-1]
 
 

@@ -95,7 +95,8 @@ def test_all_that_is_missing_is_named_at_once_with_one_command(root: Path) -> No
     with pytest.raises(NotInstalled) as caught:
         check_needs([site, mail], config, world)
     assert caught.value.message == (
-        "services 'site' and 'mail' need 'no_such_web' and 'no_such_mail', which are not installed: "
+        "services 'site' and 'mail' need 'no_such_web' and 'no_such_mail', "
+        "which are not installed: "
         "`pip install no-such-web no_such_mail`"
     )
 

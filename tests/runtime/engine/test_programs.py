@@ -102,7 +102,9 @@ async def main(node):
 
 
 @pytest.mark.parametrize(("backend", "message"), [("sim", "a stand-in"), ("local", "a program")])
-def test_the_python_form_replaces_a_program_on_sim(backend: str, message: str, project: Any) -> None:
+def test_the_python_form_replaces_a_program_on_sim(
+    backend: str, message: str, project: Any
+) -> None:
     (project.plans / "systems" / "python_form.py").write_text("import asyncio\n" + PYTHON_FORM)
     path = project.module(
         """

@@ -5,10 +5,9 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
+from tests.runtime.engine.conftest import HEAD
 
 from planc_runtime.results.summary import ScenarioVerdict
-
-from tests.runtime.engine.conftest import HEAD
 
 PROBE = 'planc.http("GET", "/health", port="http"), within=5.0'
 
@@ -35,7 +34,9 @@ def never(node):
         ('planc.python("hesitant:never")', "raised RuntimeError: not today (hesitant.py:6)"),
     ],
 )
-def test_the_error_quotes_the_probe_and_the_response(project: Any, probe: str, expected: str) -> None:
+def test_the_error_quotes_the_probe_and_the_response(
+    project: Any, probe: str, expected: str
+) -> None:
     (project.plans / "systems" / "hesitant.py").write_text(HESITANT)
     head = HEAD.replace(PROBE, f"{probe}, within=0.5").replace(
         'ports={"http": 8000}', 'ports={"http": 8000, "spare": 9000}'

@@ -41,7 +41,9 @@ store = planc.cluster("store", planc.nodes(1, web))  # tiny.plan:3
 """
 
 
-def expected(project: Any, part: str, tls: str, asks: str = "everybody", shows: str = "cert") -> str:
+def expected(
+    project: Any, part: str, tls: str, asks: str = "everybody", shows: str = "cert"
+) -> str:
     """Request the client's identity from a node, and return the response as a plan sees it."""
     (project.plans / "systems" / "secured.py").write_text(SERVICE)
     head = HEAD.replace("SHOWS", shows).replace("ASKS", asks).replace("TLS", tls)

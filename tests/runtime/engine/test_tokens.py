@@ -102,5 +102,7 @@ def test_each_client_of_a_load_has_a_token_before_it_begins(play: Any) -> None:
 def test_without_a_token_no_request_is_sent_and_the_login_response_is_reported(play: Any) -> None:
     summary = play('await s.call(kv, "read", "k")', password="guess")
     message = summary.expectations[0].measured
-    assert 'kv.read ended fail: no token: session.enter ended fail: 403, {"error": "wrong' in message
+    assert (
+        'kv.read ended fail: no token: session.enter ended fail: 403, {"error": "wrong' in message
+    )
     assert "auth call" in summary.expectations[0].evidence[0]

@@ -257,11 +257,11 @@ def children(pid):
     tasks = pathlib.Path(f"/proc/{pid}/task").iterdir()
     return [int(child) for task in tasks for child in (task / "children").read_text().split()]
 
-def end_the_warden():
-    # It is the guard's only child, and the guard one of ours.
-    for guard in children(os.getpid()):
-        if b"warden" in pathlib.Path(f"/proc/{guard}/cmdline").read_bytes():
-            os.kill(children(guard)[0], signal.SIGKILL)
+def kill_the_supervisor():
+    # The supervisor is the only child of the reaper, which is a child of this process.
+    for reaper in children(os.getpid()):
+        if b"supervisor" in pathlib.Path(f"/proc/{reaper}/cmdline").read_bytes():
+            os.kill(children(reaper)[0], signal.SIGKILL)
 """
 
 
@@ -348,13 +348,13 @@ def test_a_scenario_that_waits_forever_times_out(
     assert summary.because == "tiny.plan:11: the scenario did not end within 5 s"
 
 
-@pytest.mark.parametrize("rung", ["the best there is", "redirect"])
+@pytest.mark.parametrize("mode", ["default", "redirect"])
 def test_a_killed_supervisor_is_not_a_failure_of_the_system(
-    project: Any, monkeypatch: pytest.MonkeyPatch, rung: str
+    project: Any, monkeypatch: pytest.MonkeyPatch, mode: str
 ) -> None:
     """All nodes die with the supervisor, and the scenario then sends requests to them."""
-    if rung == "redirect":
-        monkeypatch.setenv(network_mode.VARIABLE, rung)
+    if mode == "redirect":
+        monkeypatch.setenv(network_mode.VARIABLE, mode)
         try:
             network_mode.select()
         except CannotRun as refused:
@@ -364,7 +364,7 @@ def test_a_killed_supervisor_is_not_a_failure_of_the_system(
     monkeypatch.syspath_prepend(project.plans)
     path = project.scenario(
         """
-        __import__("killer").end_the_warden()
+        __import__("killer").kill_the_supervisor()
         await s.eventually(planc.count(planc.running(store)) == 0, within=20.0)
         await s.expect(planc.count(planc.running(store)) == 3)
         """

@@ -76,7 +76,11 @@ def test_link_faults_extend_to_later_clients(project: Any, fault: str, reached: 
     summary = project.run(path)
     events = (project.folder / "events.jsonl").read_text().splitlines()
     fault_events = [event for event in map(json.loads, events) if event["kind"] == "fault"]
-    assert [event["phase"] for event in fault_events] == ["start", *([] if reached else ["reach"]), "end"]
+    assert [event["phase"] for event in fault_events] == [
+        "start",
+        *([] if reached else ["reach"]),
+        "end",
+    ]
     assert summary.faults[0].healed
     history = (project.folder / "history.jsonl").read_text()
     assert ('"ok"' in history) == reached

@@ -42,13 +42,7 @@ class HostContexts:
     def of(self, host: str) -> HostContext:
         if self._netns is None or host in ("", self._own):
             return HostContext(host)
-<<<<<<< HEAD
         factory = socket_factory.NetnsSocketFactory(self._netns, host)
         place = HostContext(host, factory.redirect_thread)
         place.context.run(socket_factory.use_factory, factory)
-=======
-        seat = socket_factory.NetnsSocketFactory(self._line, host)
-        place = HostContext(host, seat.redirect_thread)
-        place.context.run(socket_factory.use_factory, seat)
->>>>>>> 7b3006e1 (Report one line per backend in planc doctor, and add PLANC_NETWORK_MODE)
         return place

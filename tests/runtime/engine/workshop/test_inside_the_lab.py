@@ -103,7 +103,9 @@ class Client:
 
 
 @pytest.mark.skipif(network_mode.select().name not in (ROOT, USERNS), reason="there is no lab here")
-def test_clients_have_addresses_of_their_own_and_steps_are_cut_off_like_them(user_code: Any) -> None:
+def test_clients_have_addresses_of_their_own_and_steps_are_cut_off_like_them(
+    user_code: Any,
+) -> None:
     summary = user_code(
         CUT,
         """
