@@ -371,4 +371,4 @@ def test_a_killed_supervisor_is_not_a_failure_of_the_system(
     )
     summary = project.run(path, backend="local")
     assert summary.verdict is ScenarioVerdict.ERROR
-    assert re.fullmatch(r"the warden .* was ended from outside", summary.because)
+    assert re.fullmatch(r"the supervisor .* was terminated externally", summary.because)
