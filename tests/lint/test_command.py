@@ -254,7 +254,7 @@ def test_a_rule_of_a_package_is_opt_in(project: Path, package: None, call: Call)
     ("name", "words"),
     [
         ("our", "did you mean `ours`?"),
-        ("bad", "is no lint rule"),
+        ("bad", "is not a lint rule"),
         ("gone", "cannot be loaded: ModuleNotFoundError"),
     ],
 )
