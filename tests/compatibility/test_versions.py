@@ -72,7 +72,7 @@ def test_a_module_of_a_later_release_says_so(tmp_path):
         [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "test_x.py"],
         cwd=tmp_path, capture_output=True, text=True, check=False,
     )  # fmt: skip
-    assert "the module of plans/x.plan was written by a newer planc: update this one" in done.stdout
+    assert "the module of plans/x.plan was written by a newer planc: update planc" in done.stdout
     assert "Traceback" not in done.stdout
 
 
