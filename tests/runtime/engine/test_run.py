@@ -43,7 +43,7 @@ def test_a_healthy_system_passes_and_every_fault_has_its_proof(play: Any) -> Non
     assert (crash.targets, crash.hold.value, crash.start) == (["n1"], "installed", crash.start)
     assert crash.end == pytest.approx(crash.start + 1.0)
     assert "SIGKILL" in crash.proof
-    assert "runs" in crash.healed
+    assert "started" in crash.healed
     assert (partition.line, partition.targets) == ("tiny.plan:13", ["n1"])
     assert summary.workloads[0].operations == 400
 

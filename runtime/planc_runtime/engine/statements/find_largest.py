@@ -64,7 +64,7 @@ class LargestSearch(AsyncIterator[Expr]):
         self._recorder = recorder
         self._phases = phases
         self._inconclusive = inconclusive
-        self._backlog = backlog
+        self._backlog_drain = backlog
         self._spot = location
         self._name = name
         self._unit = unit
@@ -94,7 +94,7 @@ class LargestSearch(AsyncIterator[Expr]):
             raise StopAsyncIteration
         if self._trying is not None:
             workloads = list(dict.fromkeys(self._phases.workloads[self._first_workload :]))
-            self._backlog = await self._backlog.drain_backlog(workloads, began)
+            self._backlog = await self._backlog_drain.drain_backlog(workloads, began)
         self._first_workload = len(self._phases.workloads)
         self._trying = (self._holds + self._beyond) // 2
         value = self._values[self._trying]

@@ -221,4 +221,4 @@ def test_values_of_unlike_types_are_neither_equal_nor_different(play: Play, symb
         """
     )
     assert [each.result.value for each in summary.expectations] == ["failed", "inconclusive"]
-    assert "compares a number, 1, with a text" in summary.expectations[0].measured
+    assert "compares a number, 1, with a string" in summary.expectations[0].measured

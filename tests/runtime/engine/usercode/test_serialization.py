@@ -62,7 +62,7 @@ def test_other_objects_stay_in_the_worker_and_can_be_passed_back() -> None:
     store = ObjectStore()
     red, other = there_and_back([Colour.RED, object], store)
     assert (red.text, type(other)) == ("<Colour.RED: 1>", RemoteObject)
-    assert store.names["kept_again"](red.number) is Colour.RED
+    assert store.names["object_ref"](red.number) is Colour.RED
 
 
 def test_frames_are_reassembled_from_any_chunks() -> None:
