@@ -1,7 +1,7 @@
 """Generator of malformed histories, such as careless clients may record.
 
-Operations have wrong arguments, and results have any shape. `python -m support.malformed_histories` prints
-every checker's result for a sample, to compare two versions.
+Operations have wrong arguments, and results have any shape. Running this module prints every
+checker's result for a sample, to compare two versions.
 """
 
 from __future__ import annotations
