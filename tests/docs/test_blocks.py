@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from support.documents.alone import RUNNERS
+from support.documents.block_runners import RUNNERS
 from support.documents.blocks import Block, pages
-from support.documents.story import Story, missing
+from support.documents.page_runner import PageRunner, missing
 
 MOST_NOT_RUN = 20
 """Limit on the blocks that no test runs. Each of them must give its reason."""
@@ -39,10 +39,10 @@ def test_story(page: str, tmp_path: Path) -> None:
     blocks = STORIES[page]
     if lacking := missing(blocks):
         pytest.skip(f"{page} needs {lacking}: pip install 'planc[test]'")
-    story = Story(tmp_path)
+    story = PageRunner(tmp_path)
 
     for block in blocks:
-        story.tell(block)
+        story.run_block(block)
 
 
 @pytest.mark.parametrize(

@@ -14,7 +14,7 @@ from typing import Any
 
 from planc_grammar.reference import Entry, read_pages
 from support.documents.blocks import ROOT, Block
-from support.documents.story import Story
+from support.documents.page_runner import PageRunner
 
 WORLD = """plan "Reference"
 
@@ -90,7 +90,7 @@ def test_every_statement_of_the_reference_is_executed(tmp_path: Path) -> None:
     ]
     story = _project(tmp_path, [_scenario(page, entry) for page, entry in entries])
 
-    story.tell(Block("reference", 0, "console", "", "$ planc run --on sim -n 2 || true\n"))
+    story.run_block(Block("reference", 0, "console", "", "$ planc run --on sim -n 2 || true\n"))
 
     found = {each["title"]: each for each in _summaries(tmp_path)}
     assert sorted(found) == sorted(entry.title for _, entry in entries)
@@ -109,14 +109,14 @@ def _scenario(page: str, entry: Entry) -> str:
     return f'scenario "{entry.title}" {{\n{body}\n}}\n'
 
 
-def _project(folder: Path, scenarios: list[str]) -> Story:
+def _project(folder: Path, scenarios: list[str]) -> PageRunner:
     systems = folder / "plans" / "systems"
     for suite in ("consensus", "machines"):
         shutil.copytree(ROOT / "plans" / suite / "systems", systems, dirs_exist_ok=True)
     (folder / "planc.yaml").write_text("backend: sim\n")
     (folder / "plans" / "reference.plan").write_text("\n".join([WORLD, *scenarios]))
     (folder / "plans" / "checks.py").write_text(CHECKS)
-    return Story(folder)
+    return PageRunner(folder)
 
 
 def _summaries(folder: Path) -> list[dict[str, Any]]:

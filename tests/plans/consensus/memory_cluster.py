@@ -18,7 +18,7 @@ from raft_kv.state import Role, Timing
 from raft_kv.storage import Storage
 
 
-class Town:
+class MemoryCluster:
     def __init__(
         self, folder: Path, names: str, planted: frozenset[str], rng: random.Random, **timing: Any
     ) -> None:
@@ -158,4 +158,4 @@ class Town:
         self.crash(*self.rafts)
 
 
-Build = Callable[..., Town]
+Build = Callable[..., MemoryCluster]

@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
-from support import scribbles
+from support import malformed_histories
 from support.histories import failed, history, op, unknown
 
 WORDS = (
@@ -64,7 +64,7 @@ def test_every_checker_returns_a_verdict_and_evidence_for_a_failure(
 @settings(max_examples=40, deadline=None)
 @given(seed=st.integers(0, 2**32))
 def test_every_checker_tolerates_malformed_operations(seed: int) -> None:
-    made = scribbles.scribbled_history(seed)
+    made = malformed_histories.scribbled_history(seed)
     for run_check in HISTORY_CHECKS.values():
         _check_answer(made, run_check(made, options={}, budget=Budget(10_000)))
 
@@ -85,7 +85,7 @@ def test_verdicts_are_the_same_in_every_process() -> None:
     """The iteration order of a set of strings differs between processes."""
     text = [
         subprocess.run(
-            [sys.executable, scribbles.__file__, "0", "40"],
+            [sys.executable, malformed_histories.__file__, "0", "40"],
             env={
                 **os.environ,
                 "PYTHONHASHSEED": hash_seed,

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from support.documents.blocks import ROOT, pages
-from support.documents.story import Story
+from support.documents.page_runner import PageRunner
 
 IMAGES = ROOT / "docs" / "images"
 BROWSERS = ("chromium", "chromium-browser", "google-chrome")
@@ -43,12 +43,12 @@ def main() -> None:
         sys.exit("no Chromium here: apt-get install chromium")
     for picture in PICTURES:
         with tempfile.TemporaryDirectory() as scratch:
-            story = Story(Path(scratch))
+            story = PageRunner(Path(scratch))
             for block in pages()[picture.page]:
                 if picture.until and picture.until in block.text:
                     break
                 if block.is_run:
-                    story.tell(block)
+                    story.run_block(block)
             report = story.folder / picture.report
             shoot(browser, report, IMAGES / f"{picture.name}.png", picture.size)
 

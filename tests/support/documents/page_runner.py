@@ -27,14 +27,14 @@ _TIME = re.compile(r"\b\d+(?:\.\d+)?\s?(?:us|ms|s|min)\b")
 
 
 @dataclass
-class Story:
+class PageRunner:
     root: Path
     folder: Path = field(init=False)
 
     def __post_init__(self) -> None:
         self.folder = self.root
 
-    def tell(self, block: Block) -> None:
+    def run_block(self, block: Block) -> None:
         """Write the block's file, or run its commands."""
         if brought := block.remarks.get("brings"):
             source, _, target = brought.partition(" as ")
