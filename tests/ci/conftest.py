@@ -1,4 +1,4 @@
-"""A project in a git repository of its own, and planc as it is installed beside these tests."""
+"""Fixtures: a project in its own git repository, and an environment with the planc under test."""
 
 from __future__ import annotations
 

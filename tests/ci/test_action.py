@@ -1,4 +1,4 @@
-"""action.yml: valid for GitHub, and each of its scripts does in a project what it says."""
+"""Tests of action.yml: it is valid for GitHub, and each of its scripts works in a project."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def test_github_accepts_it(schema: str, path: str) -> None:
     subprocess.run([*command, str(ROOT / path)], check=True)
 
 
-def test_the_example_uses_what_there_is() -> None:
+def test_the_example_uses_only_existing_inputs() -> None:
     text = (ROOT / "docs/ci/plans.github-workflow.yml").read_text()
     steps = yaml.safe_load(text)["jobs"]["plans"]["steps"]
     (used,) = [step for step in steps if step.get("id") == "planc"]
@@ -52,7 +52,7 @@ def test_the_example_uses_what_there_is() -> None:
 
 
 @pytest.mark.parametrize("name", RUNS)
-def test_no_script_holds_what_others_can_write(name: str) -> None:
+def test_no_script_interpolates_untrusted_input(name: str) -> None:
     assert "${{" not in RUNS[name]
 
 
@@ -76,7 +76,7 @@ def test_a_clean_project(action: Action) -> None:
     assert "comment" not in action.steps["diff"].outputs
 
 
-def test_mistakes_are_annotations(action: Action) -> None:
+def test_errors_become_annotations(action: Action) -> None:
     change(action.project, "wait 10ms", "wait 10")
     step = action.run("check")
     assert step.status == 1
@@ -97,7 +97,7 @@ def test_a_project_in_a_folder_is_annotated_there(action: Action) -> None:
     assert place["uri"] == "project/plans/small.plan"
 
 
-def test_what_has_drifted_is_told_of_all_kinds(action: Action) -> None:
+def test_every_kind_of_drift_is_reported(action: Action) -> None:
     change(action.project, "  wait 10ms", "      wait 20ms")
     step = action.run("drift")
     assert step.status == 1
@@ -132,7 +132,7 @@ def test_a_pull_request_gets_a_comment(action: Action) -> None:
     assert "::warning file=plans/small.plan,line=8," in step.out
 
 
-def test_a_comparison_can_fail_the_job_and_still_tells(action: Action) -> None:
+def test_a_comparison_that_fails_the_job_still_comments(action: Action) -> None:
     change(action.project, "\n  expect one == 1", "")
     action.inputs = {"against": "main", "fail-on": "weaker"}
     step = action.run("diff")
@@ -141,7 +141,7 @@ def test_a_comparison_can_fail_the_job_and_still_tells(action: Action) -> None:
     assert "comment" in step.outputs
 
 
-def test_a_base_that_is_not_there_is_said(action: Action) -> None:
+def test_a_missing_base_is_reported(action: Action) -> None:
     action.inputs = {"against": "nowhere"}
     step = action.run("diff")
     assert step.status == 2
@@ -165,7 +165,7 @@ def test_a_run_that_fails(action: Action) -> None:
     assert "this is so" in action.summary
 
 
-def test_what_others_write_is_not_executed(action: Action) -> None:
+def test_untrusted_input_is_not_executed(action: Action) -> None:
     action.inputs = {"paths": "$(touch owned) `touch owned` plans; touch owned"}
     for name in ("check", "drift", "run"):
         assert action.run(name).status != 0

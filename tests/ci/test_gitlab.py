@@ -1,4 +1,4 @@
-"""The GitLab template: valid for GitLab, and each job leaves the reports that it promises."""
+"""Tests of the GitLab template: it is valid, and each job writes the reports that it declares."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The hooks, run by pre-commit itself in a repository of a user."""
+"""Tests of the hooks, run by pre-commit in a user's repository."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def hooked(repository: Path, tmp_path: Path) -> Path:
 
 
 def try_commit(folder: Path) -> tuple[int, dict[str, str], str]:
-    """Commit everything; return the status, what became of each hook, and what they said."""
+    """Commit everything. Return the status, the result of each hook, and their output."""
     git(folder, "add", "-A")
     done = subprocess.run(
         ["git", "commit", "-q", "-m", "a change"],
@@ -63,7 +63,7 @@ def try_commit(folder: Path) -> tuple[int, dict[str, str], str]:
     return done.returncode, dict(results), said
 
 
-def test_the_manifest_is_one(tmp_path: Path) -> None:
+def test_the_manifest_is_valid(tmp_path: Path) -> None:
     done = pre_commit(tmp_path, tmp_path, "validate-manifest", str(HOOKS))
     assert done.returncode == 0, done.stdout
     assert IDS == ["planc-fmt", "planc-check", "planc-lint", "planc-compile"]
@@ -79,14 +79,14 @@ def test_a_good_change_is_committed(hooked: Path) -> None:
     assert len(results) == len(IDS)
 
 
-def test_what_has_nothing_to_do_with_plans_costs_nothing(hooked: Path) -> None:
+def test_unrelated_files_run_no_hook(hooked: Path) -> None:
     (hooked / "README.md").write_text("hello\n")
     status, results, said = try_commit(hooked)
     assert status == 0, said
     assert set(results.values()) == {"Skipped"}
 
 
-def test_space_is_put_right_and_staged_anew(hooked: Path) -> None:
+def test_formatting_is_fixed_and_can_be_staged_again(hooked: Path) -> None:
     plan = hooked / "plans/small.plan"
     wanted = plan.read_text()
     plan.write_text(wanted.replace("  wait", "      wait"))
@@ -96,7 +96,7 @@ def test_space_is_put_right_and_staged_anew(hooked: Path) -> None:
     assert plan.read_text() == wanted
 
 
-def test_a_mistake_is_not_committed(hooked: Path) -> None:
+def test_an_error_is_not_committed(hooked: Path) -> None:
     plan = hooked / "plans/small.plan"
     plan.write_text(plan.read_text().replace("wait 10ms", "wait 10"))
     status, results, said = try_commit(hooked)

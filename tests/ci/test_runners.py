@@ -1,9 +1,9 @@
-"""The action and the template from the outside: run by runners of GitHub's and of GitLab's formats.
+"""End-to-end tests of the action and the template, on local runners for GitHub and GitLab.
 
-`act` runs the workflow of docs/ci as it stands, and in it the whole action, which installs planc
-and works in a clone. What GitHub's own actions and its `gh` do is done by stand-ins of a few lines
-(tests/ci/runners). `gitlab-ci-local` runs the jobs of the template. They take a minute or two,
-so only who has run tests/ci/runners/install waits for it.
+`act` runs the workflow in docs/ci unchanged, including the whole action, which installs planc and
+works in a clone. Short stubs in tests/ci/runners replace GitHub's own actions and `gh`.
+`gitlab-ci-local` runs the jobs of the template. The tests take a minute or two, so they run only
+after tests/ci/runners/install.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ PULL_REQUEST = '{"number": 7, "pull_request": {"number": 7, "base": {"ref": "mai
 
 @pytest.fixture(scope="module")
 def source(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """What pip and `uses: planc/planc@main` find: the sources as they are, and nothing else."""
+    """A repository with only the sources, for pip and the `uses:` line of the workflow."""
     folder = tmp_path_factory.mktemp("sources")
     for name in ("compiler", "grammar", "runtime"):
         shutil.copytree(ROOT / name, folder / name, ignore=shutil.ignore_patterns("node_modules"))
@@ -45,7 +45,7 @@ def source(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture(scope="module")
 def programs(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A Python without planc; what planc depends on is borrowed from ours."""
+    """A Python environment without planc that borrows planc's dependencies from this one."""
     folder = tmp_path_factory.mktemp("python") / "env"
     subprocess.run([sys.executable, "-m", "venv", str(folder)], check=True)
     version = f"python{sys.version_info.major}.{sys.version_info.minor}"
@@ -137,15 +137,15 @@ def test_a_pull_request_that_may_be_merged(
     assert "## planc: 2 passed" in job.log
     assert "::set-output:: status=passed" in job.log
     assert "::error" not in job.log
-    # A build server keeps every frame of what moves.
+    # A CI server logs every frame of a live display.
     assert "\x1b[2K" not in job.log
 
 
 @needs_act
-def test_a_pull_request_that_may_not(
+def test_a_pull_request_that_must_not_be_merged(
     repository: Path, tmp_path: Path, source: Path, programs: Path
 ) -> None:
-    """Weaker, unformatted, with a finding and a scenario that fails: each is told."""
+    """The plan is weaker and unformatted, has a lint finding and fails. Each is reported."""
     change(repository, "  covers small-truth\n  let one = 1\n  expect one == 1", "  expect 2 == 1")
     job = act(repository, tmp_path, source, programs)
     assert job.status == 1, job.log
@@ -208,7 +208,7 @@ def gitlab(
     reason="needs gitlab-ci-local and rsync: tests/ci/runners/install",
 )
 def test_a_pipeline(repository: Path, tmp_path: Path, source: Path, programs: Path) -> None:
-    """Check, lint and run, each in an isolated copy of the project, with planc installed anew."""
+    """Run check, lint and run, each in an isolated copy of the project with a fresh planc."""
     shutil.copy(TEMPLATE, repository)
     settings = {
         "include": [{"local": TEMPLATE.name}],
@@ -222,7 +222,7 @@ def test_a_pipeline(repository: Path, tmp_path: Path, source: Path, programs: Pa
     artifacts = repository / ".gitlab-ci-local/artifacts"
     (junit,) = artifacts.glob("*run/reports/small/junit.xml")
     assert len(etree.parse(junit).findall(".//testcase")) == 2
-    # What GitLab itself takes from the folder of a job, this runner leaves there.
+    # This runner leaves the artifacts in the folder of the job.
     folders = repository / ".gitlab-ci-local/builds"
     reports = list(folders.glob("*/gl-code-quality-report.json"))
     assert [require_gitlab(each.read_text()) for each in reports] == [[], []]

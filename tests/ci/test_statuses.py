@@ -25,7 +25,7 @@ GATE = "--fail-on-unavailable"
 
 
 def stub(folder: Path, ending: str) -> dict[str, str]:
-    """Return an environment whose `planc` records its arguments, one a line, and ends so."""
+    """Return an environment whose `planc` records its arguments and exits with this status."""
     program = folder / "planc"
     program.write_text(f'#!/bin/sh\nprintf "%s\\n" "$@" >"{folder}/arguments"\n{ending}\n')
     program.chmod(0o755)
@@ -42,9 +42,7 @@ def as_shell(status: int) -> int:
 
 
 @pytest.mark.parametrize("inconclusive", ["fail", "pass"])
-def test_the_action_excuses_only_runs_that_proved_nothing(
-    tmp_path: Path, inconclusive: str
-) -> None:
+def test_the_action_excuses_only_inconclusive_runs(tmp_path: Path, inconclusive: str) -> None:
     for ending, status in ENDINGS.items():
         action = Action(tmp_path, tmp_path, {"inconclusive": inconclusive}, stub(tmp_path, ending))
         step = action.run("run")

@@ -1,4 +1,4 @@
-"""Small projects, and planc called as a user calls it."""
+"""Fixtures: a small project, and planc called as from the command line."""
 
 from __future__ import annotations
 
@@ -49,13 +49,15 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 @pytest.fixture
 def planc(capfd: pytest.CaptureFixture[str]) -> Planc:
-    """Run a command line in this process. A traceback is never what a user should see."""
+    """Run a command line in this process, and check that it shows no traceback or internal
+    error.
+    """
 
     def call(*arguments: str) -> Done:
         status = main(list(arguments))
         out, err = capfd.readouterr()
         assert "Traceback" not in out + err
-        assert "defect" not in err, err
+        assert "internal error" not in err, err
         return Done(status, out, err)
 
     return call

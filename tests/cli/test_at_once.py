@@ -1,4 +1,4 @@
-"""Two runs at once in one project: each has its reports, and the later one's stay."""
+"""Tests of concurrent runs in one project: each has its own reports, and the later one's stay."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
+from planc_runtime.results.merge import add_finished_runs
 from planc_vocabulary.report_dir import ReportDir
 
 from .conftest import Planc
@@ -32,7 +33,7 @@ def test_a_run_leaves_the_reports_of_another_alone(project: Path, planc: Planc) 
         assert f"report: reports/{aside.name}/index.html" in done.out
         assert seeds(reports) == {1}
         assert seeds(aside) == {2}
-    # A mistake in a plan says nothing of a run that goes on, either.
+    # A compile error must not overwrite the reports of an active run either.
     with ReportDir.take(reports):
         (project / "plans/small.plan").write_text("scenario {")
         assert planc("run").status == 1
@@ -43,7 +44,7 @@ def test_a_run_leaves_the_reports_of_another_alone(project: Path, planc: Planc) 
 def test_the_reports_of_the_run_that_ends_last_stay(project: Path, planc: Planc) -> None:
     reports = project / "reports"
     first = ReportDir.take(reports)
-    # Who holds the folder ends when the other run is at its end.
+    # The process that holds the lock exits just before the other run finishes.
     holder = subprocess.Popen([sys.executable, "-c", "input()"], stdin=subprocess.PIPE,
                               pass_fds=[first.lock or 0])  # fmt: skip
     first.leave()
@@ -66,28 +67,27 @@ def test_the_reports_of_the_run_that_ends_last_stay(project: Path, planc: Planc)
     )
 
 
-def test_what_ended_meanwhile_is_added(project: Path, planc: Planc) -> None:
+def test_runs_that_ended_meanwhile_are_merged(project: Path, planc: Planc) -> None:
     reports = project / "reports"
     (project / "plans/other.plan").write_text((project / "plans/small.plan").read_text())
     with ReportDir.take(reports):
         assert planc("run", "plans/other.plan", "--seed", "2").status == 0
-    # As the run would do that had the folder.
+    # The run that held the directory does this when it ends.
     (aside,) = others(reports)
     summary = json.loads((aside / "summary.json").read_text())
     assert [plan["plan"] for plan in summary["plans"]] == ["other"]
-    command = [sys.executable, "-m", "planc_runtime.report", str(reports), "--add-others"]
-    subprocess.run(command, check=True)
+    add_finished_runs(reports)
     assert (reports / "other/junit.xml").is_file()
 
 
-def test_bugs_are_not_looked_for_twice_at_once(project: Path, planc: Planc) -> None:
+def test_mutate_does_not_run_twice_at_once(project: Path, planc: Planc) -> None:
     with ReportDir.take(project / "reports/mutate"):
         done = planc("mutate")
     assert done.status == 2
     assert "another run is writing to reports/mutate" in done.err
 
 
-def test_plain_pytest_keeps_to_itself_as_well(project: Path, planc: Planc) -> None:
+def test_plain_pytest_also_uses_a_side_directory(project: Path, planc: Planc) -> None:
     reports = project / "reports"
     assert planc("run", "--seed", "1").status == 0
     command = [sys.executable, "-m", "pytest", "generated", "--planc-seed", "2"]

@@ -1,4 +1,4 @@
-"""check, compile, list: what they print, what they write, how they end."""
+"""Tests of `planc check`, `compile` and `list`: their output, files and exit statuses."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def test_a_clean_project(project: Path, planc: Planc) -> None:
         assert (done.status, done.out) == (0, "1 file checked: nothing to report\n")
 
 
-def test_all_mistakes_of_a_run_are_shown(project: Path, planc: Planc) -> None:
+def test_all_errors_are_shown(project: Path, planc: Planc) -> None:
     spoil(project)
     (project / "plans/other.plan").write_text('plan "other"\nuse "nothing.plan"\n')
     done = planc("check")
@@ -38,7 +38,7 @@ def test_all_mistakes_of_a_run_are_shown(project: Path, planc: Planc) -> None:
     assert "did you mean `wait`?" in done.out
 
 
-def test_machines_read_the_same(project: Path, planc: Planc) -> None:
+def test_machine_readable_formats_have_the_same_diagnostics(project: Path, planc: Planc) -> None:
     spoil(project)
     found = json.loads(planc("check", "--output-format", "json").out)["diagnostics"]
     assert {each["path"] for each in found} == {"plans/small.plan"}

@@ -1,4 +1,4 @@
-"""A debugger at the terminal of `planc run`: `breakpoint()` in a simulated node, and `--pdb`."""
+"""Tests of the debugger under `planc run`: `breakpoint()` in a simulated node, and `--pdb`."""
 
 from __future__ import annotations
 
@@ -51,11 +51,11 @@ fcntl.ioctl(0, termios.TIOCSCTTY, 0)
 os.execv(sys.executable, [sys.executable, "-m", "planc", *sys.argv[1:]])
 """
 _PATIENCE = 120.0
-"""Seconds until a terminal that says nothing more is given up."""
+"""Seconds to wait for output on the terminal."""
 
 
 class Terminal:
-    """What somebody sees and types who runs planc in a terminal."""
+    """A pseudo-terminal in which planc runs."""
 
     def __init__(self, folder: Path, *arguments: str) -> None:
         self._master, slave = pty.openpty()
@@ -130,7 +130,7 @@ def test_a_node_stops_and_virtual_time_with_it(svc: Path, sit: Callable[..., Ter
     assert log.read_text() == "waited 0.0\n"
 
 
-def test_who_quits_the_debugger_ends_the_run(sit: Callable[..., Terminal]) -> None:
+def test_quitting_the_debugger_ends_the_run(sit: Callable[..., Terminal]) -> None:
     terminal = sit("run")
     terminal.until("(Pdb) ")
     terminal.type("q")
@@ -169,7 +169,7 @@ def test_pdb_stops_where_a_step_failed_on_real_processes_too(
     assert "1 failed" in terminal.seen
 
 
-def test_without_a_terminal_the_node_goes_on_and_it_is_said(svc: Path) -> None:
+def test_without_a_terminal_the_node_continues_with_a_note(svc: Path) -> None:
     command = [sys.executable, "-m", "planc", "run"]
     done = subprocess.run(command, cwd=svc, capture_output=True, text=True, check=False,
                           start_new_session=True, stdin=subprocess.DEVNULL)  # fmt: skip

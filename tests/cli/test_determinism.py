@@ -1,4 +1,4 @@
-"""`planc run --check-determinism`: where a service does not do the same twice."""
+"""Tests of `planc run --check-determinism`."""
 
 from __future__ import annotations
 
@@ -52,16 +52,16 @@ def test_the_first_difference_is_named_with_the_line_it_came_from(
     twice.write_text(SERVICE.replace("LETTERS", 'dict.fromkeys("abcdefgh").keys() - {"a"}'))
     done = planc("run", "--check-determinism")
     assert done.status == 1, done.out + done.err
-    assert "not deterministic: the runs part at 0." in done.out
-    assert "asked for at plans/talker.py:8" in done.out
+    assert "not deterministic: the runs diverge at 0." in done.out
+    assert "scheduled at plans/talker.py:8" in done.out
     assert not list((twice.parent.parent / "reports").rglob("trace.txt"))
 
 
-def test_what_is_the_same_twice_is_called_so(twice: Path, planc: Planc) -> None:
+def test_identical_runs_are_reported_as_deterministic(twice: Path, planc: Planc) -> None:
     twice.write_text(SERVICE.replace("LETTERS", 'set("abcdefgh")'))
     done = planc("run", "--check-determinism")
     assert done.status == 0, done.out + done.err
-    assert "deterministic: 1 scenario ran the same twice" in done.out
+    assert "deterministic: 1 scenario ran identically" in done.out
 
 
 def test_real_processes_are_not_compared(twice: Path, planc: Planc) -> None:

@@ -1,4 +1,6 @@
-"""planc compile --check: what is not as the plans say, each with the command that mends it."""
+"""Tests of `planc compile --check`: each kind of drift is reported with the command that fixes
+it.
+"""
 
 from __future__ import annotations
 
@@ -15,7 +17,7 @@ from .conftest import PLAN, Planc
 MODULE = Path("generated/test_small.py")
 
 
-def told(planc: Planc, *arguments: str) -> list[tuple[str, str]]:
+def reported(planc: Planc, *arguments: str) -> list[tuple[str, str]]:
     """Return the names of the findings, and where each is shown."""
     done = planc("compile", "--check", "--output-format", "json", *arguments)
     rows = json.loads(done.out)["diagnostics"]
@@ -23,7 +25,7 @@ def told(planc: Planc, *arguments: str) -> list[tuple[str, str]]:
     return [(row["name"], row["path"]) for row in rows]
 
 
-def mend(planc: Planc, *arguments: str) -> None:
+def run_fixes(planc: Planc, *arguments: str) -> None:
     """Run the command that each finding proposes."""
     done = planc("compile", "--check", "--output-format", "json", *arguments)
     for row in json.loads(done.out)["diagnostics"]:
@@ -32,43 +34,43 @@ def mend(planc: Planc, *arguments: str) -> None:
         assert planc(*command[1:]).status == 0
 
 
-def test_what_is_up_to_date(project: Path, planc: Planc) -> None:
+def test_current_modules_pass(project: Path, planc: Planc) -> None:
     planc("compile")
     done = planc("compile", "--check")
     assert (done.status, done.out) == (0, "1 module up to date\n")
 
 
 def test_a_module_that_is_missing(project: Path, planc: Planc) -> None:
-    assert told(planc) == [("missing-module", "plans/small.plan")]
+    assert reported(planc) == [("missing-module", "plans/small.plan")]
     assert not MODULE.exists()
     done = planc("compile", "--check")
     assert "`generated/test_small.py` is missing" in done.out
     assert "`planc compile plans/small.plan` writes it" in done.out
-    mend(planc)
-    assert told(planc) == []
+    run_fixes(planc)
+    assert reported(planc) == []
 
 
 def test_a_module_that_is_stale(project: Path, planc: Planc) -> None:
     planc("compile")
     MODULE.write_text(MODULE.read_text() + "# touched\n")
-    assert told(planc) == [("stale-module", str(MODULE))]
+    assert reported(planc) == [("stale-module", str(MODULE))]
     done = planc("compile", "--diff")
     assert done.status == 1
     assert "-# touched\n" in done.out
-    mend(planc)
-    assert told(planc) == []
+    run_fixes(planc)
+    assert reported(planc) == []
 
 
 def test_a_module_whose_plan_is_gone(project: Path, planc: Planc) -> None:
     planc("compile")
     (project / "plans/small.plan").rename(project / "plans/tiny.plan")
-    assert told(planc) == [
+    assert reported(planc) == [
         ("orphaned-module", str(MODULE)),
         ("missing-module", "plans/tiny.plan"),
     ]
     assert "`plans/small.plan` no longer exists" in planc("compile", "--check").out
-    mend(planc)
-    assert told(planc) == []
+    run_fixes(planc)
+    assert reported(planc) == []
     assert not MODULE.exists()
 
 
@@ -76,20 +78,20 @@ def test_a_module_whose_plan_has_become_a_library(project: Path, planc: Planc) -
     planc("compile")
     (project / "plans/small.plan").write_text('library "small"\n\nlet a = 1\n')
     library = ("missing-module", "plans/small.plan")
-    assert sorted(told(planc)) == [library, ("orphaned-module", str(MODULE))]
+    assert sorted(reported(planc)) == [library, ("orphaned-module", str(MODULE))]
     assert "no longer compiles to it" in planc("compile", "--check").out
-    mend(planc)
-    assert told(planc) == []
+    run_fixes(planc)
+    assert reported(planc) == []
 
 
-def test_a_file_of_somebody_else(project: Path, planc: Planc) -> None:
+def test_a_file_that_planc_did_not_generate(project: Path, planc: Planc) -> None:
     MODULE.parent.mkdir()
     MODULE.write_text("mine\n")
-    assert told(planc) == [("module-not-generated", str(MODULE))]
+    assert reported(planc) == [("module-not-generated", str(MODULE))]
     assert "move or delete it" in planc("compile", "--check").out
 
 
-def test_a_library_that_changes_makes_its_module_stale_and_who_took_a_value(
+def test_a_changed_library_makes_its_module_and_its_users_stale(
     project: Path, planc: Planc
 ) -> None:
     (project / "plans/wait.plan").write_text('library "waits"\n\nlet pause = 10ms\n')
@@ -99,13 +101,13 @@ def test_a_library_that_changes_makes_its_module_stale_and_who_took_a_value(
     ))  # fmt: skip
     (project / "plans/other.plan").write_text('plan "other"\n\nscenario "s" {\n  wait 1ms\n}\n')
     planc("compile")
-    assert told(planc) == []
+    assert reported(planc) == []
     (project / "plans/wait.plan").write_text('library "waits"\n\nlet pause = 20ms\n')
     stale = [("stale-module", str(MODULE)), ("stale-module", "generated/wait.py")]
-    assert sorted(told(planc)) == stale
+    assert sorted(reported(planc)) == stale
 
 
-def test_the_command_works_from_where_one_stands(
+def test_the_command_works_from_the_working_directory(
     project: Path, planc: Planc, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
     planc("compile")
@@ -113,18 +115,18 @@ def test_the_command_works_from_where_one_stands(
     (project / "plans/small.plan").unlink()
     os.chdir(tmp_path_factory.mktemp("elsewhere"))
     plans = os.path.relpath(project / "plans")
-    mend(planc, plans)
-    assert told(planc, plans) == []
+    run_fixes(planc, plans)
+    assert reported(planc, plans) == []
     assert (project / "generated/test_my_small.py").exists()
 
 
-def test_plans_with_mistakes_are_told_instead(project: Path, planc: Planc) -> None:
+def test_errors_are_reported_instead_of_drift(project: Path, planc: Planc) -> None:
     plan = project / "plans/small.plan"
     plan.write_text(plan.read_text().replace("wait 10ms", "wiat 10ms"))
-    assert [path for _, path in told(planc)] == ["plans/small.plan"]
+    assert [path for _, path in reported(planc)] == ["plans/small.plan"]
 
 
-def test_forges_read_it(project: Path, planc: Planc) -> None:
+def test_ci_formats_report_drift(project: Path, planc: Planc) -> None:
     arguments = ("compile", "--check", "--output-format")
     (run,) = require_sarif(planc(*arguments, "sarif").out)["runs"]
     assert [each["ruleId"] for each in run["results"]] == ["PLC0705"]
@@ -134,7 +136,9 @@ def test_forges_read_it(project: Path, planc: Planc) -> None:
 
 
 @pytest.mark.parametrize("output_format", ["json", "sarif", "gitlab"])
-def test_a_document_is_all_that_comes_out(project: Path, planc: Planc, output_format: str) -> None:
+def test_a_document_format_prints_nothing_else(
+    project: Path, planc: Planc, output_format: str
+) -> None:
     done = planc("compile", "--output-format", output_format)
     assert done.status == 0
     json.loads(done.out)

@@ -85,14 +85,14 @@ def test_compiling_leaves_it_alone(started: Path, planc: Planc) -> None:
     ("arguments", "message"),
     [
         (["reads se the latest write"], f"did you mean `{TITLE}`?"),
-        ([TITLE, "--to", "generated/test_mine.py"], "among the generated modules"),
+        ([TITLE, "--to", "generated/test_mine.py"], "in the folder of generated modules"),
         ([TITLE, "--to", "../test_mine.py"], "outside the project"),
         ([TITLE, "--to", "mine.py"], "pytest would not find"),
         ([TITLE, "--to", "plans/first.plan/test_mine.py"], "cannot write"),
         ([], "the following arguments are required"),
     ],
 )
-def test_what_cannot_be_is_said(
+def test_invalid_arguments_are_reported(
     started: Path, planc: Planc, arguments: list[str], message: str
 ) -> None:
     def files() -> list[Path]:

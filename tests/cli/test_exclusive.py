@@ -1,4 +1,4 @@
-"""`tags exclusive`: nothing else runs meanwhile, and all others still run side by side."""
+"""Tests of `tags exclusive`: such a scenario runs alone, and all others still run in parallel."""
 
 import pytest
 
@@ -41,7 +41,7 @@ def test_others_do_not_wait_for_each_other(tmp_path):
 
 
 @pytest.mark.parametrize(("given", "taken"), [((), 1), (("--maxschedchunk=5",), 5)])
-def test_workers_on_real_processes_get_no_piles(given, taken, tmp_path):
+def test_workers_on_real_processes_get_one_test_at_a_time(given, taken, tmp_path):
     seen = []
 
     class Looking:

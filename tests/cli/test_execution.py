@@ -1,4 +1,6 @@
-"""Nothing is dropped silently: a statement is executed, or the scenario does not pass."""
+"""Tests that nothing is dropped silently: a statement is executed, or the scenario does not
+pass.
+"""
 
 from __future__ import annotations
 
@@ -77,7 +79,7 @@ workload load on store {
 
 
 def check(project: Path, cases: dict[str, str], on: str = "sim") -> list[ScenarioSummary]:
-    """Run each body as a scenario. Its value is the verdict, then words of the reason."""
+    """Run each body as a scenario. Its value is the expected verdict, then words of the reason."""
     (project / "plans/execution_app.py").write_text(SERVICE)
     bodies = [body.replace("; ", "\n") for body in cases]
     text = "".join(f'scenario "case {n}" {{\n{body}\n}}\n' for n, body in enumerate(bodies))
@@ -98,7 +100,7 @@ DIFFERENT = (
 SEEN = 'expect log(n1) contains "PUT" and log(n2) contains "PUT" and log(n3) contains "PUT"'
 
 
-def test_every_named_node_is_asked(project: Path) -> None:
+def test_every_named_node_gets_the_request(project: Path) -> None:
     cases = {}
     for target in ("all of store", "each of store", "n1, n2, n3", "any 3 of nodes(store)"):
         cases[f'call kv.write("a", 1) on {target}; {SEEN}'] = "passed"
@@ -199,7 +201,7 @@ def test_the_end_of_a_block_drops_nothing_silently(project: Path) -> None:
     assert [each.text for each in first.not_executed] == ["crash n2"]
 
 
-def test_empty_loops_targets_and_branches_prove_nothing(project: Path) -> None:
+def test_empty_loops_targets_and_branches_are_inconclusive(project: Path) -> None:
     loop, empty = "for r in billing.requests { expect r.json.key != none }", "loop was empty"
     cases = {
         loop: f"inconclusive: {empty}",

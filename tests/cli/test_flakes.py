@@ -33,7 +33,7 @@ def test_the_interval_holds_the_rate_and_stays_in_bounds(case: tuple[int, int]) 
     assert hits / trials - 1e-12 <= high <= 1
 
 
-def test_nothing_tried_says_nothing() -> None:
+def test_no_trials_give_the_whole_interval() -> None:
     assert wilson(0, 0) == (0.0, 1.0)
 
 

@@ -1,4 +1,4 @@
-"""planc fmt: files, folders and standard input; what it prints, what it writes, how it ends."""
+"""Tests of `planc fmt` on files, folders and standard input."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def test_the_difference_is_one_that_patch_understands(project: Path, planc: Plan
     assert plan.read_text() == wanted
 
 
-def test_all_files_are_looked_at_whatever_is_wrong(project: Path, planc: Planc) -> None:
+def test_all_files_are_formatted_despite_errors_in_some(project: Path, planc: Planc) -> None:
     (project / "plans/bad.plan").write_text("plan {")
     (project / "plans/latin.plan").write_bytes('plan "grün"\n'.encode("latin-1"))
     (project / "plans/deep").mkdir()
@@ -74,7 +74,7 @@ def test_a_link_stays_a_link(project: Path, planc: Planc) -> None:
 
 
 @pytest.mark.parametrize("output_format", ["json", "sarif", "gitlab", "github"])
-def test_machines_read_what_is_not_formatted(
+def test_machine_readable_formats_report_unformatted_files(
     project: Path, planc: Planc, output_format: str
 ) -> None:
     (project / "plans/ugly.plan").write_text(UGLY)
@@ -94,7 +94,9 @@ def test_machines_read_what_is_not_formatted(
 
 
 @pytest.mark.parametrize("output_format", ["json", "sarif", "gitlab"])
-def test_a_document_is_all_that_comes_out(project: Path, planc: Planc, output_format: str) -> None:
+def test_a_document_format_prints_nothing_else(
+    project: Path, planc: Planc, output_format: str
+) -> None:
     (project / "plans/ugly.plan").write_text(UGLY)
     done = planc("fmt", "--output-format", output_format)
     assert done.status == 0
@@ -102,7 +104,7 @@ def test_a_document_is_all_that_comes_out(project: Path, planc: Planc, output_fo
     assert (project / "plans/ugly.plan").read_text() == WANTED
 
 
-def test_a_difference_is_in_no_other_format(project: Path, planc: Planc) -> None:
+def test_diff_cannot_be_combined_with_another_format(project: Path, planc: Planc) -> None:
     done = planc("fmt", "--diff", "--output-format", "json")
     assert done.status == 2
     assert "planc fmt --check --output-format json" in done.err
@@ -148,8 +150,8 @@ def test_standard_input_in_another_locale() -> None:
     assert done.stdout == text
 
 
-def test_what_cannot_be_meant(project: Path, planc: Planc) -> None:
-    assert "`-` stands alone" in planc("fmt", "-", "plans").err
+def test_invalid_arguments_are_reported(project: Path, planc: Planc) -> None:
+    assert "`-` cannot be combined with other paths" in planc("fmt", "-", "plans").err
     done = planc("fmt", "--stdin-filename", "x.plan")
     assert done.status == 2
     assert "planc fmt - --stdin-filename x.plan < x.plan" in done.err

@@ -1,4 +1,4 @@
-"""What 404, 202, 304 and a client's `absent` and `ok on` mean, in whole plans on the simulator."""
+"""Tests of 404, 202, 304 and a client's `absent` and `ok on`, in whole plans on the simulator."""
 
 from __future__ import annotations
 

@@ -27,7 +27,7 @@ def test_nothing_is_overwritten(tmp_path: Path, capsys: pytest.CaptureFixture[st
     (tmp_path / "plans/systems").mkdir(parents=True)
     (tmp_path / "plans/systems/register.py").write_text("mine")
     assert main(["init", str(tmp_path)]) == 2
-    assert "register.py` is there already" in capsys.readouterr().err
+    assert "register.py` already exists" in capsys.readouterr().err
     assert [path.name for path in tmp_path.rglob("*") if path.is_file()] == ["register.py"]
 
 

@@ -1,4 +1,6 @@
-"""What this machine does not allow is said before anything starts; who brings backends is known."""
+"""Tests of backend availability: missing capabilities are reported early, and plug-ins are
+found.
+"""
 
 from __future__ import annotations
 
@@ -39,7 +41,7 @@ def lossy(project: Path) -> None:
     (project / "plans/lossy.plan").write_text(PLAN)
 
 
-def test_what_a_rung_lacks_is_named_with_what_would_lift_it(
+def test_a_capability_that_the_network_mode_lacks_is_named_with_its_fix(
     planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("PLANC_LOCAL_RUNG", "redirect")
@@ -53,7 +55,9 @@ def test_what_a_rung_lacks_is_named_with_what_would_lift_it(
     assert "leave PLANC_LOCAL_RUNG unset" in done.out
 
 
-def test_other_backends_ask_no_machine(planc: Planc, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_other_backends_do_not_probe_the_host(
+    planc: Planc, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(host_capabilities, "MODULE", "no_such_module")
 
     on_sim = planc("check", "--on", "sim")
@@ -62,7 +66,7 @@ def test_other_backends_ask_no_machine(planc: Planc, monkeypatch: pytest.MonkeyP
     assert planc("check").status == 0
 
 
-def test_a_machine_that_refuses_is_quoted(project: Path) -> None:
+def test_the_error_of_a_failed_probe_is_quoted(project: Path) -> None:
     here = [sys.executable, denied.__file__, "unshare", sys.executable, "-m", "planc"]
     done = subprocess.run(
         [*here, "check", "--on", "local"], cwd=project, capture_output=True, text=True, check=False
@@ -73,7 +77,7 @@ def test_a_machine_that_refuses_is_quoted(project: Path) -> None:
     assert "docker run --cap-add SYS_ADMIN" in done.stdout
 
 
-def test_good_news_are_remembered_and_bad_ones_never(
+def test_available_capabilities_are_cached_and_missing_ones_are_not(
     project: Path, planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     asked = []
@@ -106,7 +110,7 @@ def test_good_news_are_remembered_and_bad_ones_never(
         ["local"],
     ],
 )
-def test_an_answer_of_another_shape_counts_as_absent(
+def test_a_cache_of_another_shape_is_ignored(
     project: Path, planc: Planc, monkeypatch: pytest.MonkeyPatch, kept: object
 ) -> None:
     answer = {"backends": {"local": {"rung": "root", "missing": {}, "remedies": []}}}
@@ -124,7 +128,7 @@ def test_an_answer_of_another_shape_counts_as_absent(
     assert json.loads(file.read_text()) == fresh
 
 
-def test_a_rung_that_does_not_exist_is_a_mistake_of_the_user(
+def test_an_unknown_network_mode_is_a_usage_error(
     planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("PLANC_LOCAL_RUNG", "ladder")
@@ -132,16 +136,16 @@ def test_a_rung_that_does_not_exist_is_a_mistake_of_the_user(
     done = planc("check", "--on", "local")
 
     assert done.status == 2
-    assert "there is no rung 'ladder'" in done.err
+    assert "there is no network mode 'ladder'" in done.err
     assert "root, userns, redirect, loopback" in done.err
 
 
-# --- backends of others -------------------------------------------------------------------------
+# --- plug-in backends
 
 
 @pytest.fixture
 def brought(tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """An installed package with a backend whose module breaks whoever imports it."""
+    """An installed package with a backend whose module raises on import."""
     folder = tmp_path_factory.mktemp("installed")
     (folder / "lunar.py").write_text("raise ImportError('no moon today')")
     info = folder / "lunar-1.0.dist-info"
@@ -153,7 +157,7 @@ def brought(tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.Monkey
 
 
 @pytest.mark.usefixtures("brought")
-def test_a_backend_of_somebody_else_is_known_by_name(planc: Planc) -> None:
+def test_a_plugin_backend_is_known_by_name(planc: Planc) -> None:
     assert planc("check", "--on", "moon").status == 0
 
 
@@ -171,7 +175,7 @@ scenario "here" {
 
 
 @pytest.mark.usefixtures("brought")
-def test_scenarios_may_be_meant_for_a_backend_of_somebody_else(planc: Planc, project: Path) -> None:
+def test_scenarios_may_name_a_plugin_backend(planc: Planc, project: Path) -> None:
     small = project / "plans" / "small.plan"
     small.write_text(small.read_text() + ELSEWHERE)
 
@@ -182,9 +186,7 @@ def test_scenarios_may_be_meant_for_a_backend_of_somebody_else(planc: Planc, pro
     assert "skipped      small.plan" in done.out
 
 
-def test_a_backend_that_nobody_brings_is_no_name_for_a_scenario(
-    planc: Planc, project: Path
-) -> None:
+def test_a_scenario_cannot_name_an_unknown_backend(planc: Planc, project: Path) -> None:
     small = project / "plans" / "small.plan"
     small.write_text(small.read_text() + ELSEWHERE)
     done = planc("check")
@@ -194,7 +196,7 @@ def test_a_backend_that_nobody_brings_is_no_name_for_a_scenario(
 
 
 @pytest.mark.usefixtures("brought")
-def test_a_backend_that_nobody_brings_is_likened_to_all_there_are(planc: Planc) -> None:
+def test_suggestions_for_an_unknown_backend_include_plugins(planc: Planc) -> None:
     done = planc("check", "--on", "moom")
 
     assert done.status == 2
@@ -202,10 +204,8 @@ def test_a_backend_that_nobody_brings_is_likened_to_all_there_are(planc: Planc) 
     assert "did you mean `moon`?" in done.err
 
 
-def test_a_run_hands_the_backend_of_somebody_else_to_the_runtime(
-    project: Path, brought: Path
-) -> None:
-    """The module is imported where it is needed: by the run, which says that it broke."""
+def test_a_run_passes_a_plugin_backend_to_the_runtime(project: Path, brought: Path) -> None:
+    """Only the run imports the module, and it reports the exception."""
     env = {**os.environ, "PYTHONPATH": str(brought)}
     command = [sys.executable, "-m", "planc", "run", "plans/small.plan", "--on", "moon"]
     done = subprocess.run(
@@ -216,7 +216,7 @@ def test_a_run_hands_the_backend_of_somebody_else_to_the_runtime(
     assert "the backend 'moon' of lunar 1.0 cannot be loaded: no moon today" in done.stdout
 
 
-def test_a_machine_without_an_engine_is_told_what_brings_one(
+def test_a_missing_container_engine_is_reported_with_a_fix(
     planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("DOCKER_HOST", "unix:///nowhere/docker.sock")
@@ -231,7 +231,7 @@ def test_a_machine_without_an_engine_is_told_what_brings_one(
 @pytest.mark.parametrize(
     "words", ["doctor", "check --on local", "run --on local", "mutate --on docker"]
 )
-def test_elsewhere_one_sentence_says_what_needs_linux(
+def test_other_systems_get_one_sentence_about_linux(
     project: Path, planc: Planc, monkeypatch: pytest.MonkeyPatch, words: str
 ) -> None:
     monkeypatch.setattr("sys.platform", "darwin")

@@ -1,7 +1,8 @@
-"""The outermost layer: exit codes, did-you-mean, and no traceback whatever happens."""
+"""Tests of the entry point: exit statuses, suggestions, help, and the absence of tracebacks."""
 
 from __future__ import annotations
 
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -24,7 +25,7 @@ def test_help_names_every_verb(capsys: pytest.CaptureFixture[str]) -> None:
     assert all(verb in printed for verb in VERBS)
 
 
-def test_no_verb_is_a_question(capsys: pytest.CaptureFixture[str]) -> None:
+def test_no_verb_prints_the_usage(capsys: pytest.CaptureFixture[str]) -> None:
     assert main([]) == 2
     assert "usage: planc VERB" in capsys.readouterr().out
 
@@ -32,7 +33,10 @@ def test_no_verb_is_a_question(capsys: pytest.CaptureFixture[str]) -> None:
 @pytest.mark.parametrize("verb", VERBS)
 def test_every_verb_has_help(verb: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert main([verb, "--help"]) == 0
-    assert f"planc {verb}" in capsys.readouterr().out
+    printed = capsys.readouterr().out
+    assert printed.startswith(f"usage: planc {verb} [options]")
+    assert re.search(rf"\nexamples?:\n  planc {verb}\b", printed)
+    assert "\nexit status:\n  0  " in printed
 
 
 @pytest.mark.parametrize(
@@ -47,7 +51,7 @@ def test_every_verb_has_help(verb: str, capsys: pytest.CaptureFixture[str]) -> N
         (["explain", "empty-fil"], "`empty-fil`", "did you mean `empty-file`?"),
     ],
 )
-def test_a_mistyped_word_is_answered_with_the_nearest(
+def test_a_mistyped_word_gets_a_suggestion(
     arguments: list[str], wrong: str, meant: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert main(arguments) == 2
@@ -57,7 +61,9 @@ def test_a_mistyped_word_is_answered_with_the_nearest(
 
 
 @pytest.mark.parametrize("arguments", [["run", "--seed", "x"], ["run", "--repeat", "0"]])
-def test_a_number_must_be_one(arguments: list[str], capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_numeric_option_rejects_other_text(
+    arguments: list[str], capsys: pytest.CaptureFixture[str]
+) -> None:
     assert main(arguments) == 2
     assert capsys.readouterr().err.startswith("error: ")
 
@@ -67,7 +73,7 @@ def test_an_option_is_never_abbreviated(capsys: pytest.CaptureFixture[str]) -> N
     assert "`--se`" in capsys.readouterr().err
 
 
-def test_a_defect_of_planc_goes_to_a_file(
+def test_an_internal_error_is_written_to_a_file(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     def broken(_: object) -> int:
@@ -84,7 +90,7 @@ def test_a_defect_of_planc_goes_to_a_file(
     assert str(file.relative_to(tmp_path)) in printed.err
 
 
-def test_what_the_file_system_refuses_is_no_defect(
+def test_a_file_system_error_is_not_an_internal_error(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     def refused(_: object) -> int:

@@ -1,4 +1,4 @@
-"""The mutation matrix: only `failed` is a catch, and silence about a bug is a finding."""
+"""Tests of the planted-bug matrix: only `failed` is a catch, and a missed bug is a finding."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from io import StringIO
 from pathlib import Path
 
 import pytest
+from tests.runtime.report.conftest import summary
 
 from planc.cli.console import rich_console
 from planc.cli.output.bug_matrix import show
@@ -56,14 +57,16 @@ def test_what_counts_as_a_catch(verdicts: list[str], cell: Cell) -> None:
 
 
 @pytest.mark.parametrize("verdict", ["failed", "error", "inconclusive", "interrupted"])
-def test_a_healthy_run_must_be_green(verdict: str) -> None:
+def test_a_healthy_run_must_pass(verdict: str) -> None:
     [finding] = matrix_of([outcome("failed")], healthy=verdict).findings
-    assert "not green on the healthy system" in finding
+    assert "does not pass on the healthy system" in finding
 
 
 def test_a_scenario_that_did_not_run_healthy_is_a_finding() -> None:
     matrix = build(compiled(("bug",)), {HEALTHY: [], "bug": [outcome("failed")]})
-    assert matrix.findings == ["b.plan:3  `scenario 0` is not green on the healthy system: not run"]
+    assert matrix.findings == [
+        "b.plan:3  `scenario 0` does not pass on the healthy system: not run"
+    ]
 
 
 def test_a_scenario_the_backend_skips_is_no_finding() -> None:
@@ -83,7 +86,7 @@ def test_a_catch_by_another_scenario_does_not_count() -> None:
     assert matrix.rows[1].cell("bug") is Cell.NOT_CLAIMED
 
 
-def test_the_files_say_the_same(tmp_path: Path) -> None:
+def test_the_files_agree(tmp_path: Path) -> None:
     matrix = matrix_of([outcome("passed")])
     report.write(matrix, tmp_path)
     data = json.loads((tmp_path / "matrix.json").read_text())
@@ -110,21 +113,21 @@ def caught_by(*catches: Violation, verdict: str = "failed") -> Matrix:
     return build(compiled(("bug",)), runs, lambda bug, outcome: catches)
 
 
-def test_guarantees_come_first_among_what_caught_a_bug() -> None:
+def test_safety_properties_are_listed_first() -> None:
     assert caught_by(SLOW, LOST, SLOW).rows[0].caught_by("bug") == [LOST, SLOW]
     assert caught_by(SLOW, LOST).remarks == []
 
 
-def test_a_bug_that_no_guarantee_caught_is_shown_to_the_reviewer_and_is_no_finding() -> None:
+def test_a_bug_that_no_safety_property_caught_is_a_note_and_not_a_finding() -> None:
     matrix = caught_by(SLOW)
     assert matrix.findings == []
     assert matrix.remarks == [
-        "no guarantee catches `bug`, only how well it served"
-        " (b.plan:8  `expect availability >= 90%`): is that what it breaks?"
+        "no safety property catches `bug`, only a service level"
+        " (b.plan:8  `expect availability >= 90%`); check that this is intended"
     ]
 
 
-def test_a_bug_that_a_guarantee_catches_elsewhere_is_no_question() -> None:
+def test_a_bug_that_a_safety_property_catches_elsewhere_gets_no_note() -> None:
     runs = {HEALTHY: [outcome("passed")], "bug": [outcome("failed"), outcome("failed", 1)]}
     matrix = build(
         compiled(("bug",), ("bug",)), runs, lambda bug, o: [LOST if "_1" in o.id else SLOW]
@@ -133,13 +136,13 @@ def test_a_bug_that_a_guarantee_catches_elsewhere_is_no_question() -> None:
     assert matrix.remarks == []
 
 
-def test_what_did_not_hold_in_a_run_that_proves_nothing_caught_nothing() -> None:
+def test_violations_of_an_inconclusive_run_do_not_count() -> None:
     matrix = caught_by(LOST, verdict="inconclusive")
     assert matrix.rows[0].caught_by("bug") == []
     assert "proves nothing" in matrix.findings[0]
 
 
-def test_the_healthy_run_is_not_asked_for_evidence() -> None:
+def test_the_healthy_run_is_not_read_for_violations() -> None:
     runs = {HEALTHY: [outcome("failed")], "bug": [outcome("failed")]}
     asked: list[str] = []
 
@@ -151,7 +154,7 @@ def test_the_healthy_run_is_not_asked_for_evidence() -> None:
     assert asked == ["bug"]
 
 
-def test_every_file_tells_what_caught_a_bug(tmp_path: Path) -> None:
+def test_every_file_names_what_caught_a_bug(tmp_path: Path) -> None:
     report.write(caught_by(STUCK, LOST), tmp_path)
     [row] = json.loads((tmp_path / "matrix.json").read_text())["scenarios"]
     assert [(each["line"], each["concern"]) for each in row["caught_by"]["bug"]] == [
@@ -168,7 +171,7 @@ def test_every_file_tells_what_caught_a_bug(tmp_path: Path) -> None:
     assert r"b\.plan:9: expect no acknowledged write is lost<br>" in page[3]
 
 
-def test_markdown_is_read_by_a_parser_as_it_was_meant(tmp_path: Path) -> None:
+def test_markdown_escapes_the_plans_text(tmp_path: Path) -> None:
     from markdown_it import MarkdownIt
 
     page = report.as_markdown(caught_by(STUCK, verdict="failed"))
@@ -181,8 +184,9 @@ def test_markdown_is_read_by_a_parser_as_it_was_meant(tmp_path: Path) -> None:
 def test_a_summary_is_read_for_what_failed_in_it(tmp_path: Path) -> None:
     held = {"line": "b.plan:1", "text": "expect a", "result": "passed"}
     broken = {"line": "b.plan:2", "text": "expect  b", "result": "failed", "concern": "liveness"}
-    summary = {"test": "test_0[case]", "expectations": [held, broken | {"measured": "no\nmore"}]}
-    (tmp_path / "summary.json").write_text(json.dumps(summary))
+    summary(test="test_0[case]", expectations=[held, broken | {"measured": "no\nmore"}]).write(
+        tmp_path
+    )
     assert read_violations(tmp_path) == (
         Violation("b.plan:2", "expect b", "no", "liveness", "test_0[case]"),
     )
@@ -200,7 +204,7 @@ def on_a_terminal(matrix: Matrix) -> str:
     return stream.getvalue()
 
 
-def test_the_terminal_tells_line_and_words() -> None:
+def test_the_terminal_shows_line_and_text() -> None:
     text = on_a_terminal(caught_by(SLOW, LOST))
     assert " b.plan:3  safety  :9 expect no acknowledged write is lost  (+1)\n" in text
 
@@ -213,12 +217,12 @@ def shown(bugs: int) -> str:
     )
 
 
-def test_few_bugs_stand_in_words() -> None:
+def test_few_bugs_are_shown_by_name() -> None:
     assert "a_bug_number_1" in shown(2).splitlines()[1]
     assert shown(2).count("caught") == 3
 
 
-def test_many_bugs_stand_by_number_with_a_legend() -> None:
+def test_many_bugs_are_numbered_with_a_legend() -> None:
     text = shown(30)
     assert max(map(len, text.splitlines())) <= 160
     assert text.splitlines()[2].count("✓") == 30
@@ -233,7 +237,7 @@ def printed(matrix):
     return console.file.getvalue()
 
 
-def test_a_row_bites_where_a_scenario_passes_healthy_and_fails_with_a_bug():
+def test_a_row_counts_if_a_scenario_passes_healthy_and_fails_with_a_bug():
     ends = [("passed", "failed"), ("failed", "failed"), ("passed", "passed"), ("skipped",) * 2]
     runs = {
         bug: [outcome(end[i], n) for n, end in enumerate(ends)]

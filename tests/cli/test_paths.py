@@ -1,4 +1,4 @@
-"""Paths as users type them."""
+"""Tests of the resolution of path arguments."""
 
 from __future__ import annotations
 
@@ -63,7 +63,7 @@ def test_a_path_that_is_not_there(argument: str, help: str) -> None:
 
 
 @pytest.mark.parametrize("argument", ["empty", "plans/notes.txt"])
-def test_what_is_no_plan(argument: str) -> None:
+def test_a_file_that_is_not_a_plan(argument: str) -> None:
     with pytest.raises(UsageError, match=r"plan") as caught:
         plan_files([argument])
     assert "*.plan" in caught.value.help

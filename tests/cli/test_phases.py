@@ -1,4 +1,4 @@
-"""Phases of a run: an order between groups of scenarios, and an end after one that failed."""
+"""Tests of `--phases`: groups of scenarios run in order, and a failure ends the run."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from planc.runner import phases as phased
 from planc.runner.phases import check_phases, expressions
 from planc.runner.request import RunRequest
 from planc.runner.result import RunProgress, RunResult
+from planc_runtime.results.gates import GateVerdict
 from planc_runtime.results.progress import ScenarioResult
 
 Planc = Callable[..., Any]
@@ -68,7 +69,7 @@ def test_nothing_begins_after_a_phase_that_failed(run: Callable[..., Any], proje
     summary = json.loads((project / "reports/summary.json").read_text())
     assert [each["because"] for each in summary["did_not_run"]] == ["the phase `quick` failed", ""]
     assert [each["verdict"] for each in summary["phases"]] == ["failed", *["did not run"] * 2]
-    assert {each["verdict"] for each in summary["gates"]} == {"can't tell"}
+    assert {each["verdict"] for each in summary["gates"]} == {GateVerdict.INCONCLUSIVE.value}
 
 
 @pytest.mark.parametrize(
@@ -80,7 +81,7 @@ def test_nothing_begins_after_a_phase_that_failed(run: Callable[..., Any], proje
         ("passed", 1, [], 1),
     ],
 )
-def test_what_ends_a_run_besides_a_failure(
+def test_results_other_than_failures_that_end_a_run(
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
     verdict: str,
@@ -88,25 +89,26 @@ def test_what_ends_a_run_besides_a_failure(
     extra: list[str],
     begun: int,
 ) -> None:
-    monkeypatch.setattr(phased, "assemble", lambda *_: "")
-    monkeypatch.setattr(phased, "not_reached", lambda _: [{}])
+    monkeypatch.setattr(phased, "_remaining", lambda _: 1)
     outcome = ScenarioResult("m.py::test_a", "p", "t", "p.plan:1", verdict, "", 0.1, "f", "")
     phase = RunResult(
         status, RunProgress(1, outcomes=[outcome], finished=True), 0.1, interrupted=False
     )
-    settings = RunRequest((), tmp_path, "sim", tmp_path, extra=extra)
-    assert len(phased.in_phases(settings, ["a", "b"], lambda _: phase).outcomes) == begun
+    request = RunRequest(root=tmp_path, reports=tmp_path, pytest_args=extra)
+    assert len(phased.run_phases(request, ["a", "b"], lambda _: phase, print).outcomes) == begun
 
 
 @pytest.mark.parametrize(
-    ("phases", "said"),
+    ("phases", "message"),
     [("smal", "did you mean `small`?")]
-    + [(each, "is no expression") for each in ("small and", "(small", "small,", "small&x")],
+    + [(each, "is not an expression") for each in ("small and", "(small", "small,", "small&x")],
 )
-def test_a_wrong_phase_is_told(project: Path, planc: Planc, phases: str, said: str) -> None:
+def test_an_invalid_phase_is_reported(
+    project: Path, planc: Planc, phases: str, message: str
+) -> None:
     done = planc("run", "--phases", phases)
     assert done.status == 2
-    assert said in done.err
+    assert message in done.err
 
 
 def test_a_phase_may_name_a_tag_of_a_plan_that_is_left_out(project: Path) -> None:

@@ -47,7 +47,7 @@ def test_a_scenario_takes_the_first_backend_that_runs_it(project, planc):
     assert {each.name for each in on_local} == {"test_on_processes", "test_on_processes+plant-mute"}
 
 
-def test_changes_of_the_source_are_tried_on_one(planc, project):
+def test_source_mutants_run_on_one_backend(planc, project):
     done = planc("mutate", "--source", "--on", "sim,local")
 
     assert done.status == 2

@@ -83,7 +83,7 @@ def test_processes_share_keys_and_counts_and_repeat_no_value(run):
     assert len({each.value for each in history.of_operation("whose")} - {os.getpid()}) == 2
 
 
-def test_a_load_that_is_broken_off_leaves_its_operations(run):
+def test_an_aborted_load_keeps_its_operations(run):
     steps = """run many for 1min {
       at 0s { wait until call kv.read("shared-0") has json.value != none within 30s
               wait until 1 == 2 within 1ms }
@@ -94,7 +94,7 @@ def test_a_load_that_is_broken_off_leaves_its_operations(run):
     assert any(each.workload == "many" for each in history)
 
 
-def test_merged_ordinals_say_what_the_clock_says():
+def test_merged_ordinals_follow_the_clock():
     chance, sides = random.Random(1), [History() for _ in range(3)]
     for process, side in enumerate(sides):
         now = 0
@@ -118,7 +118,7 @@ def test_merged_ordinals_say_what_the_clock_says():
                 assert a.ended < b.began
 
 
-def test_no_number_is_drawn_twice_however_they_are_lent():
+def test_no_number_is_drawn_twice_across_processes():
     chance, own, lent, drawn = random.Random(1), UniqueCounter(), [], []
     for _ in range(3000):
         if chance.random() < 0.02:

@@ -1,4 +1,4 @@
-"""A client protocol that another package brings, by its entry point alone."""
+"""Tests of a client protocol that another package provides through an entry point."""
 
 from __future__ import annotations
 

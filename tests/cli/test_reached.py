@@ -1,4 +1,4 @@
-"""`expect reached "name"`: a service says by a line of its log that it came to a rare state."""
+"""Tests of `expect reached "name"`: a service logs a line when it reaches a rare state."""
 
 from __future__ import annotations
 

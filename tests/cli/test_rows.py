@@ -1,4 +1,4 @@
-"""The table of rows says on which system each bug is caught."""
+"""Tests of the catalogue table, which names the system on which each bug is caught."""
 
 PLAN = """plan "Two stores"
 service ours {

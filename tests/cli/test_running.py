@@ -1,4 +1,4 @@
-"""planc run and planc mutate from the outside: verdicts, files, exit codes, interruptions."""
+"""End-to-end tests of `planc run` and `planc mutate`: verdicts, files, statuses and interrupts."""
 
 from __future__ import annotations
 
@@ -19,7 +19,6 @@ import pytest
 
 from planc.cli.output.run_summary import status_of
 from planc.errors import UsageError
-from planc.runner.request import RunRequest
 from planc.runner.result import RunningScenario, RunProgress, RunResult
 
 Planc = Callable[..., Any]
@@ -56,7 +55,7 @@ def summary(project: Path, test: str) -> dict[str, Any]:
     return data
 
 
-def test_a_green_run(project: Path, planc: Planc) -> None:
+def test_a_passing_run(project: Path, planc: Planc) -> None:
     done = planc("run", "--seed", "7")
     assert done.status == 0, done
     assert "2 passed" in done.out
@@ -99,7 +98,7 @@ scenario "<n> is odd or even" {
 
 
 def test_a_failure_is_replayed_by_itself(project: Path, planc: Planc) -> None:
-    """One scenario though another's name begins alike, and one row of its table."""
+    """The replay selects one row of one scenario, although another name has the same prefix."""
     add(project, ROWS)
     done = planc("run")
     assert "3 failed, 3 passed" in done.out
@@ -165,7 +164,7 @@ def test_a_library_is_not_run_by_itself(project: Path, planc: Planc, verb: str) 
     (project / "test_of_somebody_else.py").write_text("raise SystemExit('this must not be run')\n")
     done = planc(verb, "plans/parts.plan")
     assert done.status == 2
-    assert "no scenario stands in what was named" in done.err
+    assert "these files contain no scenario" in done.err
     assert not (project / "reports").exists()
 
 
@@ -197,20 +196,20 @@ def test_reports_that_cannot_be_written(project: Path, planc: Planc) -> None:
     (project / "reports").write_text("a file")
     done = planc("run")
     assert done.status == 2
-    assert "the reports can't be written" in done.err
+    assert "the reports cannot be written" in done.err
     assert "--reports DIR" in done.err
 
 
 @pytest.mark.parametrize("folder", ["/proc/none/x", "/dev/null/x"])
-def test_a_place_where_nothing_can_be(project: Path, planc: Planc, folder: str) -> None:
+def test_a_report_directory_that_cannot_exist(project: Path, planc: Planc, folder: str) -> None:
     for verb in ("run", "mutate"):
         done = planc(verb, "--reports", folder)
         assert done.status == 2
-        assert "the reports can't be written" in done.err
+        assert "the reports cannot be written" in done.err
 
 
 def test_a_report_that_becomes_unwritable_while_it_runs(project: Path, planc: Planc) -> None:
-    """A folder in the place of a file is what even root can't write over."""
+    """Even root cannot overwrite a folder with a file."""
     planc("run", "-k", "moment")
     (project / "reports/index.html").unlink()
     (project / "reports/index.html/x").mkdir(parents=True)
@@ -261,10 +260,12 @@ def test_when_planc_is_killed_its_run_ends(project: Path) -> None:
         process.stdout.read()
     assert process.returncode == -signal.SIGKILL
     assert gone(int((project / "pid").read_text()), within=30)
+    # The session renders the reports that planc would have rendered.
+    assert 'type="interrupted"' in (project / "reports/small/junit.xml").read_text()
 
 
 def gone(pid: int, within: float) -> bool:
-    """Wait for the end of a process that is not a child of ours."""
+    """Wait until a process that is not a child of this one has exited."""
     try:
         watched = os.pidfd_open(pid)
     except ProcessLookupError:
@@ -317,17 +318,16 @@ def test_an_unknown_bug(project: Path, planc: Planc) -> None:
     assert "no scenario of these plans catches `bug`" in done.err
 
 
-def test_a_trouble_is_told_before_the_interruption_it_led_to() -> None:
-    progress = RunProgress(trouble="the disk is full", help="free some space")
+def test_an_error_takes_precedence_over_the_interrupt_that_it_caused() -> None:
+    progress = RunProgress(error="the disk is full", help="free some space")
     progress.running["id"] = RunningScenario("id", "t", "small.plan:6", 0.0)
     ended = RunResult(status=2, progress=progress, wall=1.0, interrupted=False)
-    settings = RunRequest([], Path("reports"), "sim", Path())
     with pytest.raises(UsageError, match="the disk is full"):
-        status_of(ended, settings)
+        status_of(ended, Path("reports"))
 
 
 SLEEPING = "import asyncio\n\n\nasync def main(node):\n    await asyncio.Event().wait()\n"
-MISSED = """plan "Nothing is proved" {
+MISSED = """plan "An inconclusive run" {
   owner "us"
   tags  small
 }
@@ -348,10 +348,8 @@ scenario "a fault that hits nobody" {
 """
 
 
-def test_what_proved_nothing_has_a_status_and_a_junit_type_of_its_own(
-    project: Path, planc: Planc
-) -> None:
-    """The second fault finds its node down: it was skipped, and nothing was shown by it."""
+def test_an_inconclusive_run_has_its_own_status_and_junit_type(project: Path, planc: Planc) -> None:
+    """The second fault is skipped because its node is down, so the run is inconclusive."""
     (project / "plans/small.plan").write_text(MISSED)
     (project / "plans/sleeping.py").write_text(SLEEPING)
     done = planc("run")
@@ -366,17 +364,17 @@ def test_what_proved_nothing_has_a_status_and_a_junit_type_of_its_own(
     assert planc("run").status == 1
 
 
-def test_a_run_that_cannot_begin_leaves_no_green_report(project: Path, planc: Planc) -> None:
+def test_a_run_that_cannot_start_leaves_no_passing_report(project: Path, planc: Planc) -> None:
     planc("run", "-k", "moment")
-    told = (project / "reports/summary.md").read_text()
-    assert told.startswith("## planc: 1 passed, 1 did not run\n")
-    assert "this is so" in told
+    text = (project / "reports/summary.md").read_text()
+    assert text.startswith("## planc: 1 passed, 1 did not run\n")
+    assert "this is so" in text
 
     plan = (project / "plans/small.plan").read_text()
     (project / "plans/typo.plan").write_text(plan.replace("expect", "expct"))
     assert planc("run").status == 1
-    told = (project / "reports/summary.md").read_text()
-    assert told.startswith("## planc: did not run\n\nplans/typo\\.plan cannot be compiled")
+    text = (project / "reports/summary.md").read_text()
+    assert text.startswith("## planc: did not run\n\nplans/typo\\.plan cannot be compiled")
     assert not (project / "reports/small/junit.xml").exists()
 
 
@@ -391,7 +389,7 @@ def test_a_plan_that_is_gone_has_no_result(project: Path, planc: Planc) -> None:
     assert not (project / "reports/old/junit.xml").exists()
 
 
-def test_a_planted_bug_that_is_not_caught_is_told(project: Path, planc: Planc) -> None:
+def test_a_planted_bug_that_is_not_caught_is_reported(project: Path, planc: Planc) -> None:
     head, tail = MISSED.split("scenario ", 1)
     plan = head.replace('main"', 'main"\n  plant slow "sleeps"') + "scenario " + tail
     plan = plan.partition("  pause store")[0] + "  expect 1 == 1\n}\n"
@@ -400,11 +398,11 @@ def test_a_planted_bug_that_is_not_caught_is_told(project: Path, planc: Planc) -
     (project / "plans/sleeping.py").write_text(SLEEPING)
 
     done = planc("run", "--plant", "slow")
-    assert "`a fault that hits nobody` says that it catches `slow`," in done.out
+    assert "`a fault that hits nobody` claims to catch `slow`," in done.out
     assert "and passes although it is planted" in done.out
 
 
-def test_words_without_an_operator_are_told_before_anything_runs(
+def test_words_without_an_operator_are_rejected_before_anything_runs(
     project: Path, planc: Planc
 ) -> None:
     for option in ("-k", "-m", "--phases"):

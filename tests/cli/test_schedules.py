@@ -48,11 +48,11 @@ scenario "what is known happens" {
   play packers over sessions showing ["lost update"]
 }
 
-scenario "what is not wanted is told step by step" {
+scenario "what is not wanted is output step by step" {
   play packers over sessions
 }
 
-scenario "a query that makes no sense proves nothing" {
+scenario "a query that makes no sense is inconclusive" {
   play nonsense over sessions
 }
 

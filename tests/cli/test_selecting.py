@@ -1,4 +1,4 @@
-"""What of the plans is run: by severity, and by what has changed since a commit."""
+"""Tests of the selection of scenarios by severity and by `--changed-since`."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def chosen(out: str) -> set[str]:
     return {title for title in ("a moment", "this is so", "all is lost") if f"  {title}" in table}
 
 
-def test_the_severe_ones_alone(committed: Path, planc: Planc) -> None:
+def test_only_severe_scenarios_run(committed: Path, planc: Planc) -> None:
     done = planc("run", "--severity", "high")
     assert done.status == 0
     assert chosen(done.out) == {"all is lost"}
@@ -71,7 +71,7 @@ def test_nothing_has_changed(committed: Path, planc: Planc) -> None:
     assert [each["spared"][:19] for each in summary["did_not_run"]] == ["nothing has changed"] * 3
 
 
-def test_a_plan_that_is_gone_is_held_to_the_gate(committed: Path, planc: Planc) -> None:
+def test_a_deleted_plan_is_checked_by_the_weakening_gate(committed: Path, planc: Planc) -> None:
     (committed / "planc.yaml").write_text("gates: {weakening: main}\n")
     (committed / "plans/other.plan").write_text('plan "x"\nscenario "y" { wait 1s }\n')
     git("add", ".")
@@ -97,7 +97,7 @@ async def main(node):
 """
 
 
-def test_lines_of_a_service_that_lies_apart_from_its_plan(committed: Path, planc: Planc) -> None:
+def test_line_coverage_of_a_service_outside_its_plans_folder(committed: Path, planc: Planc) -> None:
     (committed / "plans/shop.plan").write_text(SHOP)
     (committed / "shop.py").write_text(NODE)
     git("add", ".")
@@ -148,7 +148,7 @@ def test_what_was_named_is_narrowed() -> None:
         ("crash and not leader", None, False),
     ],
 )
-def test_filters_that_mean_what_was_left_out(
+def test_filters_that_match_only_unaffected_scenarios(
     names: str | None, tags: str | None, meant: bool
 ) -> None:
     scenario = CompiledScenario("", "test_a_leader_crashes", 1, tags=("quick",))

@@ -1,4 +1,4 @@
-"""The child process of a run: its lines, its end, and how it is stopped."""
+"""Tests of the pytest process of a run: its request, its progress lines and how it is stopped."""
 
 from __future__ import annotations
 
@@ -6,37 +6,45 @@ import os
 import signal
 import sys
 import threading
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
 from pathlib import Path
+from typing import Any
 
 import pytest
+from _pytest.config import _prepareconfig
 
 from planc.runner.request import RunRequest
 from planc.runner.result import RunProgress, RunResult
 from planc.runner.session import PytestSession, SilentObserver, on_stop_signal
+from planc_runtime.request import SessionRequest
 from planc_runtime.results.progress import ScenarioResult
 
+HEAD = """import json, os, signal, sys, time
+out = open(json.load(open(sys.argv[1]))['progress'], 'w', buffering=1)
+def say(**event): print(json.dumps(event), file=out)
+"""
 
-@dataclass
+
+@dataclass(frozen=True, kw_only=True)
 class Script(RunRequest):
-    """A child that runs these lines of Python; `say(...)` writes a progress line."""
+    """A request whose process runs this Python source. `say(...)` writes a progress line."""
 
-    source: str = ""
+    source: str
 
-    def command(self, progress: str, lifeline: int) -> list[str]:
-        head = (
-            "import json, os, signal, sys, time\n"
-            f"out = open({progress!r}, 'w', buffering=1)\n"
-            "def say(**event): print(json.dumps(event), file=out)\n"
-        )
-        return [sys.executable, "-c", head + self.source]
+    def arguments(self, request_file: Path) -> list[str]:
+        return ["-c", HEAD + self.source, str(request_file)]
+
+
+@pytest.fixture(autouse=True)
+def python_instead_of_pytest(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("planc.runner.session.PYTEST", (sys.executable,))
 
 
 END = "say(kind='end', id='a', plan='p', title='t', line='p.plan:1', verdict='passed', wall=1)\n"
 
 
 class Waiting(SilentObserver):
-    """Tells when the child has begun."""
+    """Signals when the child has started a scenario."""
 
     def __init__(self) -> None:
         self.begun = threading.Event()
@@ -46,9 +54,8 @@ class Waiting(SilentObserver):
             self.begun.set()
 
 
-def session(tmp_path: Path, source: str, watcher: SilentObserver | None = None) -> PytestSession:
-    script = Script([], tmp_path / "reports", "sim", tmp_path, source=source)
-    return PytestSession(script, watcher or SilentObserver(), (tmp_path / "log").open("wb"))
+def session(tmp_path: Path, source: str, observer: SilentObserver | None = None) -> PytestSession:
+    return PytestSession(Script(root=tmp_path, reports=tmp_path, source=source), observer)
 
 
 def test_lines_become_outcomes(tmp_path: Path) -> None:
@@ -61,12 +68,12 @@ def test_lines_become_outcomes(tmp_path: Path) -> None:
     assert [outcome.title for outcome in ended.outcomes] == ["t"]
 
 
-def test_a_line_that_is_no_event_is_ignored(tmp_path: Path) -> None:
+def test_a_malformed_line_is_ignored(tmp_path: Path) -> None:
     source = "print('nonsense', file=out); print('[]', file=out); out.write('{\"kind')\n"
     assert session(tmp_path, END + source).run().outcomes[0].verdict == "passed"
 
 
-def test_the_watcher_hears_of_each_end_at_once(tmp_path: Path) -> None:
+def test_the_observer_receives_each_result(tmp_path: Path) -> None:
     heard: list[str] = []
 
     class Listener(SilentObserver):
@@ -79,12 +86,12 @@ def test_the_watcher_hears_of_each_end_at_once(tmp_path: Path) -> None:
 
 def test_output_goes_to_the_log(tmp_path: Path) -> None:
     session(tmp_path, "print('hello'); print('there', file=sys.stderr)").run()
-    assert (tmp_path / "log").read_text().split() == ["hello", "there"]
+    assert (tmp_path / "pytest.log").read_text().split() == ["hello", "there"]
 
 
 def test_hashing_is_fixed_in_the_child(tmp_path: Path) -> None:
     session(tmp_path, "print(os.environ['PYTHONHASHSEED'])").run()
-    assert (tmp_path / "log").read_text() == "0\n"
+    assert (tmp_path / "pytest.log").read_text() == "0\n"
 
 
 WAIT_AND_TIDY = (
@@ -104,22 +111,22 @@ def in_thread(started: PytestSession) -> tuple[threading.Thread, list[RunResult]
 
 
 def test_an_interrupt_is_passed_on_and_waited_for(tmp_path: Path) -> None:
-    watcher = Waiting()
-    started = session(tmp_path, WAIT_AND_TIDY, watcher)
+    observer = Waiting()
+    started = session(tmp_path, WAIT_AND_TIDY, observer)
     thread, result = in_thread(started)
-    assert watcher.begun.wait(30)
+    assert observer.begun.wait(30)
     started.stop()
     thread.join(30)
     assert (result[0].status, result[0].interrupted) == (2, True)
-    assert (tmp_path / "log").read_text() == "tidied\n"
+    assert (tmp_path / "pytest.log").read_text() == "tidied\n"
 
 
-def test_a_child_that_does_not_listen_is_killed_at_the_third_time(tmp_path: Path) -> None:
-    watcher = Waiting()
+def test_a_child_that_ignores_interrupts_is_killed_by_the_third(tmp_path: Path) -> None:
+    observer = Waiting()
     deaf = "signal.signal(signal.SIGINT, signal.SIG_IGN)\n" + WAIT_AND_TIDY
-    started = session(tmp_path, deaf, watcher)
+    started = session(tmp_path, deaf, observer)
     thread, result = in_thread(started)
-    assert watcher.begun.wait(30)
+    assert observer.begun.wait(30)
     for _ in range(3):
         started.stop()
     thread.join(30)
@@ -153,10 +160,10 @@ def test_a_pipe_held_open_by_a_stray_process_does_not_hang(tmp_path: Path) -> No
     try:
         assert session(tmp_path, END + source).run().status == 0
     finally:
-        os.kill(int((tmp_path / "log").read_text()), signal.SIGKILL)
+        os.kill(int((tmp_path / "pytest.log").read_text()), signal.SIGKILL)
 
 
-def test_a_broken_watcher_leaves_no_child(tmp_path: Path) -> None:
+def test_an_exception_in_the_observer_leaves_no_child(tmp_path: Path) -> None:
     class Broken(SilentObserver):
         def tick(self, progress: RunProgress) -> None:
             if progress.running:
@@ -170,30 +177,31 @@ def test_a_broken_watcher_leaves_no_child(tmp_path: Path) -> None:
         os.kill(int(str(caught.value)), 0)
 
 
-def test_options_reach_the_plug_in() -> None:
-    settings = RunRequest(
-        modules=[Path("generated/test_a.py")],
-        reports=Path("r"),
-        backend="local",
-        root=Path(),
-        seed=7,
-        plant="bug",
-        repeat=3,
-        coverage=True,
-        extra=["-x"],
-    )
-    assert settings.command("-", 9)[3:] == [
-        "-p",
-        "planc_runtime.parent_watchdog",
-        "--planc-lifeline=9",
-        "--planc-backend=local",
-        "--planc-reports=r",
-        "--planc-progress=-",
-        "--assert=plain",
-        "--planc-seed=7",
-        "--planc-plant=bug",
-        "--planc-repeat=3",
-        "--planc-coverage",
-        "generated/test_a.py",
-        "-x",
-    ]
+def parsed(tmp_path: Path, request: RunRequest, addopts: str = "") -> SessionRequest:
+    """Return the request that the plug-in reads from the command line of a session."""
+    request.write(tmp_path / "request.json")
+    (tmp_path / "pytest.ini").write_text(f"[pytest]\naddopts = {addopts}\n")
+    arguments = ["-c", str(tmp_path / "pytest.ini"), *request.arguments(tmp_path / "request.json")]
+    config = _prepareconfig(arguments)
+    try:
+        return SessionRequest.from_options(config.option)
+    finally:
+        config._ensure_unconfigure()
+
+
+def test_every_field_reaches_the_plug_in(tmp_path: Path) -> None:
+    values: dict[str, Any] = {
+        "backend": "local", "reports": tmp_path, "only": ["a.plan::test_a"], "seed": 0,
+        "simulator": 1, "plant": "bug", "control": "x", "control_of": ["a.plan::test_a=y"],
+        "repeat": 3, "stretch": 1.5, "coverage": True, "new_baseline": True, "phase": 2,
+        "phase_tags": "slow", "render_reports": False, "direct": True, "progress": "-",
+        "watchdog_fd": 9, "lock_fd": 8,
+    }  # fmt: skip
+    assert set(values) == {field.name for field in fields(SessionRequest)}
+    assert parsed(tmp_path, RunRequest(root=tmp_path, **values)) == SessionRequest(**values)
+
+
+def test_the_request_overrides_addopts_and_later_arguments_override_it(tmp_path: Path) -> None:
+    request = RunRequest(root=tmp_path, seed=1, pytest_args=["--planc-seed=2"])
+    seen = parsed(tmp_path, request, addopts="--planc-backend=local --planc-repeat=4")
+    assert (seen.backend, seen.repeat, seen.seed) == ("sim", 4, 2)

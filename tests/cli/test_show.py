@@ -33,7 +33,7 @@ def test_one_scenario_is_drawn(project: Path, planc: Planc) -> None:
         (["explain", "PLC01001"], "there is no diagnostic"),
     ],
 )
-def test_what_cannot_be_is_said(
+def test_invalid_arguments_are_reported(
     project: Path, planc: Planc, arguments: list[str], message: str
 ) -> None:
     done = planc(*arguments)
@@ -43,7 +43,7 @@ def test_what_cannot_be_is_said(
 
 
 @pytest.mark.parametrize("verb", ["show", "explain"])
-def test_a_broken_plan_is_said_to_be(project: Path, planc: Planc, verb: str) -> None:
+def test_errors_in_the_plan_are_shown(project: Path, planc: Planc, verb: str) -> None:
     path = project / "plans/small.plan"
     path.write_text(path.read_text().replace("wait 10ms", "wait 10"))
 
@@ -52,7 +52,7 @@ def test_a_broken_plan_is_said_to_be(project: Path, planc: Planc, verb: str) -> 
     assert "error[PLC0301]" in done.err
 
 
-def test_a_plan_is_told(project: Path, planc: Planc) -> None:
+def test_a_plan_is_explained(project: Path, planc: Planc) -> None:
     done = planc("explain", "plans/small.plan")
 
     assert done.status == 0
@@ -60,7 +60,7 @@ def test_a_plan_is_told(project: Path, planc: Planc) -> None:
     assert "Wait 10ms. This covers con-lifecycle." in done.out
 
 
-def test_a_library_is_not_told(project: Path, planc: Planc) -> None:
+def test_a_library_is_not_explained(project: Path, planc: Planc) -> None:
     (project / "plans/lib.plan").write_text('library "lib"\n\nlet a = 1\n')
 
     assert "is a library" in planc("explain", "plans/lib.plan").err

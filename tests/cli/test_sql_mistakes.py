@@ -1,4 +1,4 @@
-"""What a database, or its driver, refuses: the line of the plan, the answer, and a way out."""
+"""Tests of database and driver errors: each names the plan's line, the response and a fix."""
 
 from __future__ import annotations
 
@@ -76,7 +76,7 @@ def connect(password="", port=0):
 """
 
 
-def test_each_names_its_line_the_answer_and_a_way_out(project: Path, planc: Planc) -> None:
+def test_each_names_its_line_the_response_and_a_fix(project: Path, planc: Planc) -> None:
     (project / "plans/small.plan").write_text(PLAN)
     (project / "plans/guarded.py").write_text(DRIVER)
     done = planc("run", "--on", "local")
@@ -84,16 +84,16 @@ def test_each_names_its_line_the_answer_and_a_way_out(project: Path, planc: Plan
     refused = "'locked' cannot connect to n1: FATAL: password authentication failed for user"
     assert f"small.plan:42: client {refused}" in said, done.out + done.err
     assert f"small.plan:44: client {refused}" in said
-    assert "mend `connect` of the client, which gives password" in said
+    assert "fix `connect` of the client, which gives password" in said
     assert "small.plan:47: deaf.read ended fail: connection refused: port 1: Connection" in said
     assert "the log of n1 says whether it listens there" in said
     assert "small.plan:48: client 'lax' cannot connect to n1: isolation:" in said
-    assert "mend `isolation` of the client" in said
+    assert "fix `isolation` of the client" in said
     assert 'near "selct": syntax error, in: selct ?' in said
     assert "1 passed" in said
 
 
-def test_a_driver_that_is_missing_is_named_with_what_brings_it(project: Path, planc: Planc) -> None:
+def test_a_missing_driver_is_named_with_its_package(project: Path, planc: Planc) -> None:
     text = PLAN.partition("scenario")[0]
     (project / "plans/small.plan").write_text(f'{text}scenario "a" {{ call strange.read("a") }}\n')
     (project / "plans/guarded.py").write_text(DRIVER)

@@ -1,4 +1,4 @@
-"""What calls of a plan do: after `ready`, from other machines, and to the verdicts on a run."""
+"""Tests of the calls in a plan: after `ready`, from other hosts, and their effect on verdicts."""
 
 from __future__ import annotations
 
@@ -179,7 +179,7 @@ def test_a_call_from_a_simulated_node_has_its_address_and_its_links(project: Pat
         ('write(k, v) line "write {k} {v}"', 'write("b", 1)', "inconclusive"),
     ],
 )
-def test_orders_of_an_operator_are_no_writes(project, operation, call, verdict):
+def test_administrative_commands_are_not_writes(project, operation, call, verdict):
     text = f"""client admin over tcp on port line {{
       {operation}
     }}
@@ -210,7 +210,7 @@ NEVER = 'eventually within 9s call kv.read("a") has value == "never"'
         ("for 2500ms", "repeat every 1s { stays for 900ms n1.running }", None),
     ],
 )
-def test_what_a_block_ends_too_soon_for_is_not_green(project, head, body, left):
+def test_a_statement_that_its_block_cuts_off_does_not_pass(project, head, body, left):
     text = f"""scenario "short" {{
       run load {head} {{
         {body}
@@ -223,7 +223,7 @@ def test_what_a_block_ends_too_soon_for_is_not_green(project, head, body, left):
     assert not left or f"too soon for `{left}" in said
 
 
-def test_a_stays_that_ends_with_its_block_is_judged(project):
+def test_a_stays_that_ends_with_its_block_is_checked(project):
     text = 'scenario "close" { run load for 2s { at 1010ms stays for 1s n1.running } }'
     (project / "plans/store.py").write_text(STORE)
     [summary] = ran(project, HEAD + text)

@@ -1,4 +1,4 @@
-"""One real run, told five ways: terminal, JSON, Markdown, JUnit and page say the same of it."""
+"""Test that the terminal, JSON, Markdown, JUnit and HTML outputs of one real run agree."""
 
 from __future__ import annotations
 
@@ -30,16 +30,16 @@ scenario "this runs elsewhere" {
 TITLES = ["this is so", "this | is *not* <so>", "this runs elsewhere"]
 
 
-def test_five_tellings_of_one_run(project: Path, planc: Planc) -> None:
+def test_five_outputs_of_one_run_agree(project: Path, planc: Planc) -> None:
     (project / "plans/small.plan").write_text(PLAN)
     done = planc("run")
     reports = project / "reports"
-    told = of_json(reports)
-    assert told == dict(zip(TITLES, ["passed", "failed", "skipped"], strict=True))
-    assert of_terminal(done.out) == told
-    assert of_markdown(reports) == told
-    assert of_junit(reports) == told
-    assert of_page(reports) == told
+    output = of_json(reports)
+    assert output == dict(zip(TITLES, ["passed", "failed", "skipped"], strict=True))
+    assert of_terminal(done.out) == output
+    assert of_markdown(reports) == output
+    assert of_junit(reports) == output
+    assert of_page(reports) == output
     for name in ("summary.md", "small/junit.xml", "small/index.html"):
         text = (reports / name).read_text()
         assert text.count("one was 1") >= 2, name

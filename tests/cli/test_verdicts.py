@@ -1,8 +1,7 @@
-"""What stands on the screen during a run and at its end."""
+"""Tests of the terminal output during a run and at its end."""
 
 from __future__ import annotations
 
-import json
 import re
 from io import StringIO
 from pathlib import Path
@@ -10,12 +9,15 @@ from pathlib import Path
 import pytest
 from rich.console import Console
 from rich.live import Live
+from tests.runtime.report.conftest import summary
 
 from planc.cli.console import rich_console, text_width
 from planc.cli.output import verdicts
 from planc.cli.output.progress import LineDisplay, LiveDisplay
-from planc.runner.result import RunProgress
+from planc.runner.reporting import RunReports
+from planc.runner.result import RunProgress, RunResult, totals
 from planc_runtime.results.progress import ScenarioResult
+from planc_vocabulary.report_dir import ReportDir
 
 
 def outcome(verdict: str = "passed", seed: int = 0, **fields: str) -> ScenarioResult:
@@ -69,15 +71,14 @@ def test_nothing_but_a_command_is_wider_than_the_screen(
         "line": "first.plan:34", "text": long, "result": "failed", "measured": long,
         "wanted": long, "evidence": [long],
     }  # fmt: skip
-    text = json.dumps({"expectations": [expectation], "not_reached": [expectation]})
-    (folder / "summary.json").write_text(text)
+    summary(expectations=[expectation], not_reached=[expectation]).write(folder)
     verdicts.show_failures(console, [failed], tmp_path)
     verdicts.show_table(console, [failed])
     commands = [line for line in printed(console).splitlines() if len(line) > width]
     assert [line.strip() for line in commands] == [f"replay: {failed.replay}".strip()]
 
 
-def test_a_reason_is_said_once(console: Console, tmp_path: Path) -> None:
+def test_a_reason_is_printed_once(console: Console, tmp_path: Path) -> None:
     because = "a.plan:3: expect x: it was y (and 1 more)\nnode n1 died"
     failed = outcome("failed", because=because)
     folder = tmp_path / failed.folder
@@ -88,13 +89,13 @@ def test_a_reason_is_said_once(console: Console, tmp_path: Path) -> None:
         "result": "failed",
         "measured": "it was y",
     }
-    (folder / "summary.json").write_text(json.dumps({"expectations": [expectation]}))
+    summary(expectations=[expectation]).write(folder)
     verdicts.show_failures(console, [failed], tmp_path)
     assert printed(console).count("it was y") == 1
     assert "failed: node n1 died" in printed(console)
 
 
-def test_what_a_plan_says_is_never_markup(console: Console) -> None:
+def test_text_of_a_plan_is_never_markup(console: Console) -> None:
     evil = "[bold]x[/nothing] :smile:"
     verdicts.show_table(console, [outcome("failed", title=evil, because=evil)])
     verdicts.show_failures(console, [outcome("failed", title=evil, because=evil)], Path("none"))
@@ -119,8 +120,7 @@ def test_a_failure_shows_line_measured_wanted_evidence_and_replay(
         },
     ]
     reached = [{"line": "first.plan:40", "text": "expect recovery < 3s"}]
-    text = json.dumps({"expectations": expectations, "not_reached": reached})
-    (folder / "summary.json").write_text(text)
+    summary(expectations=expectations, not_reached=reached).write(folder)
     verdicts.show_failures(console, [outcome(), failed], tmp_path)
     lines = [line.strip() for line in printed(console).splitlines() if line.strip()]
     assert lines[:5] == [
@@ -143,7 +143,7 @@ def test_flake_rates_have_an_interval(console: Console) -> None:
 
 
 def test_totals_count_each_verdict() -> None:
-    assert verdicts.totals([outcome(), outcome("failed"), outcome()]) == "1 failed, 2 passed"
+    assert totals([outcome(), outcome("failed"), outcome()]) == "1 failed, 2 passed"
 
 
 @pytest.mark.parametrize(
@@ -154,22 +154,12 @@ def test_the_seed_is_always_named(numbers: list[int], text: str) -> None:
 
 
 def test_a_killed_runs_verdicts_come_from_its_reports(tmp_path: Path) -> None:
-    row = {
-        "folder": "a/scenarios/t",
-        "title": "t",
-        "test": "test_t",
-        "line": "a.plan:3",
-        "verdict": "interrupted",
-        "because": "the run ended",
-        "wall": 0.0,
-        "replay": "",
-        "seed": 7,
-    }
-    plans = [{"plan": "a", "scenarios": [row]}, {"plan": "other", "scenarios": [row]}]
-    (tmp_path / "summary.json").write_text(json.dumps({"plans": plans}))
-    [left] = verdicts.left_behind(tmp_path, ["a"])
-    assert (left.plan, left.verdict) == ("a", "interrupted")
-    assert verdicts.left_behind(tmp_path / "none", ["a"]) == []
+    for plan in ("a", "other"):
+        summary(plan=plan, verdict="interrupted").write(tmp_path / plan / "scenarios/t")
+    killed = RunResult(-9, RunProgress(expected=1), 1.0, interrupted=False)
+    with ReportDir.take(tmp_path) as directory:
+        RunReports(directory, tmp_path).analyze(killed, ["a"])
+    assert [(each.plan, each.verdict) for each in killed.outcomes] == [("a", "interrupted")]
 
 
 def test_lines_for_files_are_numbered(capsys: pytest.CaptureFixture[str]) -> None:
@@ -181,12 +171,12 @@ def test_lines_for_files_are_numbered(capsys: pytest.CaptureFixture[str]) -> Non
     )
 
 
-def test_the_moving_display_shows_what_runs_and_how_far_it_is() -> None:
+def test_the_live_display_shows_running_scenarios_and_totals() -> None:
     console = Console(file=StringIO(), width=120, force_terminal=True, markup=False)
     progress = RunProgress()
-    progress.take('{"kind": "session", "scenarios": 3, "backend": "sim", "seed": 7}', 0.0)
-    progress.take('{"kind": "begin", "id": "x", "title": "a [b]write[/b] is kept"}', 0.0)
-    progress.take('{"kind": "phase", "id": "x", "phase": "drive", "text": "crash n1"}', 0.0)
+    progress.apply('{"kind": "session", "scenarios": 3, "backend": "sim", "seed": 7}', 0.0)
+    progress.apply('{"kind": "begin", "id": "x", "title": "a [b]write[/b] is kept"}', 0.0)
+    progress.apply('{"kind": "phase", "id": "x", "phase": "drive", "text": "crash n1"}', 0.0)
     with Live(console=console, auto_refresh=False) as live:
         moving = LiveDisplay(console, live)
         moving.tick(progress)
@@ -199,7 +189,7 @@ def test_the_moving_display_shows_what_runs_and_how_far_it_is() -> None:
     assert "failed       a write is kept  1.2 s" in text
 
 
-def test_a_failure_in_a_crowd_is_told_of_the_crowd() -> None:
+def test_a_failure_on_an_oversubscribed_host_gets_a_note() -> None:
     some = [outcome("failed"), outcome(), outcome()]
     assert "3 scenarios at a time shared 2 cores" in verdicts.crowding(some, 6, 2)
     assert verdicts.crowding(some, 2, 2) == ""

@@ -64,7 +64,7 @@ def diff(capfd: pytest.CaptureFixture[str], *arguments: str) -> tuple[int, str, 
     status = main(["diff", *arguments])
     out, err = capfd.readouterr()
     assert "Traceback" not in out + err
-    assert "defect" not in err, err
+    assert "internal error" not in err, err
     return status, out, err
 
 

@@ -1,4 +1,4 @@
-"""What is read while a run lasts is written whole or not at all."""
+"""Tests of the atomic writing of run files."""
 
 import os
 from pathlib import Path
@@ -19,7 +19,7 @@ def test_a_file_is_made_with_its_folders_or_replaced(tmp_path: Path) -> None:
     assert os.listdir(path.parent) == ["index.html"]
 
 
-def test_whoever_is_interrupted_leaves_the_old_content_and_nothing_else(tmp_path: Path) -> None:
+def test_an_interrupted_write_leaves_the_old_content_and_nothing_else(tmp_path: Path) -> None:
     path = tmp_path / "index.html"
     write_whole(path, "old")
 

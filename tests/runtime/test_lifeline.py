@@ -1,4 +1,4 @@
-"""A run ends with the process that asked for it, also when that was killed."""
+"""Tests that a session ends with the process that started it, even if that was killed."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ def test_waits():
 """
 DEAF = """
 import signal, sys
-from planc_runtime import lifeline
+from planc_runtime import parent_watchdog
 signal.signal(signal.SIGINT, signal.SIG_IGN)
-lifeline.hold(int(sys.argv[1]), patience=0.0).join()
+parent_watchdog.start_watchdog(int(sys.argv[1]), grace_period=0.0).join()
 """
 
 
@@ -33,7 +33,7 @@ def pipe() -> tuple[int, int]:
     return os.pipe()
 
 
-def test_the_run_is_interrupted_and_tidies_up(tmp_path: Path, pipe: tuple[int, int]) -> None:
+def test_the_run_is_interrupted_and_cleans_up(tmp_path: Path, pipe: tuple[int, int]) -> None:
     (tmp_path / "test_waiting.py").write_text(WAITING)
     command = [sys.executable, "-m", "pytest", "-q", "-p", "planc_runtime.parent_watchdog", "-s"]
     reading, writing = pipe
@@ -52,14 +52,14 @@ def test_the_run_is_interrupted_and_tidies_up(tmp_path: Path, pipe: tuple[int, i
     assert (tmp_path / "tidied").exists()
 
 
-def test_a_run_that_does_not_listen_is_killed(pipe: tuple[int, int]) -> None:
+def test_a_run_that_ignores_the_interrupt_is_killed(pipe: tuple[int, int]) -> None:
     reading, writing = pipe
     run = subprocess.Popen([sys.executable, "-c", DEAF, str(reading)], pass_fds=[reading])
     os.close(writing)
     assert run.wait(30) == -signal.SIGKILL
 
 
-def test_without_a_lifeline_nothing_happens(tmp_path: Path) -> None:
+def test_without_a_descriptor_nothing_happens(tmp_path: Path) -> None:
     (tmp_path / "test_fine.py").write_text("def test_fine(): pass\n")
     command = [sys.executable, "-m", "pytest", "-q", "-p", "planc_runtime.parent_watchdog"]
     assert subprocess.run(command, cwd=tmp_path, capture_output=True, check=False).returncode == 0

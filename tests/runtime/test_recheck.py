@@ -1,4 +1,4 @@
-"""Recorded histories judged again."""
+"""Tests of `planc recheck`."""
 
 from __future__ import annotations
 
@@ -43,10 +43,8 @@ def test_a_good_history_passes(tmp_path: Path, capsys: pytest.CaptureFixture[str
     assert capsys.readouterr().out.startswith("passed: ")
 
 
-def test_what_passes_says_what_it_would_have_noticed(
-    tmp_path: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
-    """An answer stays one, also where nothing could have been wrong."""
+def test_a_pass_reports_its_power(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    """The result stands even if no anomaly could be injected."""
     assert main([record(tmp_path / "h.jsonl", 2)]) == 0
     assert "1 of 1 stale reads would have been detected" in capsys.readouterr().out
     assert main([str(tmp_path / "h.jsonl"), "--property", "sequential"]) == 0
@@ -62,7 +60,7 @@ def test_a_stale_read_is_found_with_its_evidence(
     assert evidence
 
 
-def test_a_joined_history_is_judged_in_its_parts(
+def test_a_joined_history_is_checked_by_scenario(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     lines = []
@@ -89,7 +87,7 @@ def test_a_joined_history_is_judged_in_its_parts(
         ("", ["--option", "strict"]),
     ],
 )
-def test_what_cannot_be_read_is_said(
+def test_an_unreadable_history_is_reported(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], text: str, arguments: list[str]
 ) -> None:
     (tmp_path / "h").write_text(text)
@@ -130,7 +128,7 @@ def test_a_history_without_operations_is_no_history(
         assert "is not a history: " in capsys.readouterr().err
 
 
-def test_a_mark_of_encoding_and_empty_lines_do_no_harm(tmp_path: Path) -> None:
+def test_a_byte_order_mark_and_empty_lines_are_accepted(tmp_path: Path) -> None:
     text = Path(record(tmp_path / "h", 2)).read_text()
     (tmp_path / "h").write_text("\ufeff" + text.replace("\n", "\n\n"))
     assert main([str(tmp_path / "h")]) == 0
@@ -147,7 +145,7 @@ def test_a_file_that_was_cut_names_the_line_where_it_ends(
 @pytest.mark.parametrize(
     ("arguments", "said"),
     [
-        (["--option", "ttl=5"], "no property asked for has an option 'ttl'"),
+        (["--option", "ttl=5"], "no selected property has an option 'ttl'"),
         (["--property", "mutually-exclusive", "--option", "ttl=soon"], "'soon' is no ttl"),
         (["--property", "bank-total", "--option", "overdraft=1"], "'1' is no overdraft"),
         (
@@ -168,7 +166,7 @@ def test_no_history_at_all(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -
     assert "No such file" in capsys.readouterr().err
 
 
-def test_every_property_can_be_asked_for_at_once(
+def test_all_properties_can_be_checked_at_once(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert main([record(tmp_path / "h.jsonl", 2), "--property", "all"]) == 0

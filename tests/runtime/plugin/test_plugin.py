@@ -1,4 +1,4 @@
-"""What a user of pytest expects of scenarios, in a pytest of its own."""
+"""Tests of the pytest plug-in, each in its own pytest process."""
 
 from __future__ import annotations
 
@@ -171,7 +171,7 @@ def test_repetitions_have_seeds_and_folders_of_their_own(pytest_in: Run, tmp_pat
     ]
 
 
-def test_progress_is_told_line_by_line(pytest_in: Run, tmp_path: Path) -> None:
+def test_progress_is_written_line_by_line(pytest_in: Run, tmp_path: Path) -> None:
     pytest_in("--planc-progress", "progress.jsonl", "-k", "good or bad", code=1)
     lines = [json.loads(line) for line in (tmp_path / "progress.jsonl").open()]
     kinds = [line["kind"] for line in lines if line["kind"] != "phase"]

@@ -1,4 +1,4 @@
-"""The whole of reporting: from scenarios' folders to files that people and tools read."""
+"""Tests of the reporting pipeline, from the folders of scenarios to the report files."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 Leave = Callable[..., Path]
 
 
-def test_every_promised_file_is_there(leave: Leave, reports: Path) -> None:
+def test_every_documented_file_is_written(leave: Leave, reports: Path) -> None:
     leave()
     assemble(reports)
     assert {path.name for path in reports.iterdir()} == {
@@ -78,7 +78,7 @@ def test_joined_lines_say_which_scenario_they_belong_to(leave: Leave, reports: P
     assert rows[0]["f"] == "read"
 
 
-def test_scenarios_stand_in_the_order_of_the_plan(leave: Leave, reports: Path) -> None:
+def test_scenarios_are_in_the_order_of_the_plan(leave: Leave, reports: Path) -> None:
     leave(test="test_a", line="first.plan:90")
     leave(test="test_z", line="first.plan:9")
     [plan] = assemble(reports).run.plans
@@ -95,7 +95,7 @@ def test_scenarios_stand_in_the_order_of_the_plan(leave: Leave, reports: Path) -
         (["passed", "interrupted"], "interrupted"),
     ],
 )
-def test_the_gravest_verdict_counts(
+def test_the_worst_verdict_counts(
     leave: Leave, reports: Path, verdicts: list[str], over_all: str
 ) -> None:
     for number, verdict in enumerate(verdicts):
@@ -131,7 +131,7 @@ def test_no_key_reaches_out_of_the_reports(reports: Path, key: str) -> None:
     assert (reports / "scenarios").exists()
 
 
-def test_a_file_in_the_way_is_said_in_plain_words(tmp_path: Path) -> None:
+def test_a_file_in_place_of_a_folder_is_reported(tmp_path: Path) -> None:
     (tmp_path / "reports").write_text("")
     with pytest.raises(CannotRun, match="could not be written") as caught:
         begin_run(tmp_path / "reports", [])

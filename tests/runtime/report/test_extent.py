@@ -1,4 +1,4 @@
-"""Reports tell what the last run ran, what it left out, and what is of other runs."""
+"""Tests that reports distinguish the last run, its omitted scenarios and earlier runs."""
 
 from __future__ import annotations
 
@@ -33,9 +33,9 @@ def test_other_plans_are_no_part_of_a_run(leave: Leave, reports: Path) -> None:
     assemble(reports)
 
     assert headline(reports) == "1 passed"
-    told = (reports / "summary.md").read_text()
-    assert told.startswith("## planc: 1 passed\n")
-    assert "failed" not in told
+    output = (reports / "summary.md").read_text()
+    assert output.startswith("## planc: 1 passed\n")
+    assert "failed" not in output
     assert summary(reports)["verdict"] == "passed"
     assert [each["plan"] for each in summary(reports)["plans"]] == ["shop/till"]
     assert [each["plan"] for each in summary(reports)["earlier"]] == ["shop/stock"]
@@ -60,7 +60,7 @@ def test_what_was_left_out_did_not_run(leave: Leave, reports: Path) -> None:
     assert (missed["line"], missed["title"]) == ("till.plan:9", "the <b>sum</b> is right")
 
 
-def test_a_run_that_never_began_leaves_no_green(leave: Leave, reports: Path) -> None:
+def test_a_run_that_did_not_start_leaves_no_pass(leave: Leave, reports: Path) -> None:
     begin_run(reports, ["shop/till"])
     leave(plan="shop/till")
     leave(plan="shop/stock")
@@ -94,7 +94,9 @@ def test_runs_with_planted_bugs_are_runs_of_their_own(leave: Leave, reports: Pat
     assert headline(reports) == "1 passed"
 
 
-def test_what_was_not_reached_is_neither_green_nor_gone(leave: Leave, reports: Path) -> None:
+def test_a_scenario_that_was_not_reached_is_listed_and_does_not_pass(
+    leave: Leave, reports: Path
+) -> None:
     leave(plan="shop/stock")
     assemble(reports)
     begin_run(reports, ["shop/till"])

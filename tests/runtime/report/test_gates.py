@@ -1,4 +1,4 @@
-"""Gates in the reports: added when they are judged, kept when the reports are made again."""
+"""Tests of the gates in the reports, which are kept when the reports are rendered again."""
 
 from __future__ import annotations
 
@@ -11,7 +11,8 @@ from pathlib import Path
 import pytest
 from lxml import html
 
-from planc_runtime.report import assemble, gates
+from planc_runtime.report import analyze, assemble, render
+from planc_runtime.results import gates
 from planc_runtime.results.manifest import begin_run
 
 Leave = Callable[..., Path]
@@ -24,17 +25,16 @@ FOUND = {
             "name": "weakening", "verdict": "failed", "measured": "1 change", "wanted": "nothing",
             "details": [f"a.plan:3: {EVIL}"],
         },
-        {"name": "code coverage", "verdict": "can't tell", "measured": "none", "wanted": "80 %"},
+        {"name": "code coverage", "verdict": gates.GateVerdict.INCONCLUSIVE.value, "measured": "none", "wanted": "80 %"},
     ],
 }  # fmt: skip
 
 
 @pytest.fixture
-def judged(leave: Leave, reports: Path) -> Path:
+def gated(leave: Leave, reports: Path) -> Path:
     leave()
     leave(plan="web/deep/gateway")
-    assemble(reports)
-    (reports / gates.FILE).write_text(json.dumps(FOUND))
+    (reports / gates.FILE_NAME).write_text(json.dumps(FOUND))
     return reports
 
 
@@ -49,59 +49,54 @@ def rows(reports: Path) -> list[list[str]]:
 ROWS = [
     ["passed", "success rate", "98 %", "wanted 95 %"],
     ["failed", "weakening", "1 change", "wanted nothing"],
-    ["can't tell", "code coverage", "none", "wanted 80 %"],
+    ["inconclusive", "code coverage", "none", "wanted 80 %"],
 ]
 
 
-def test_they_are_added_to_every_page_and_summary(judged: Path) -> None:
-    gates.add(judged)
-    assert rows(judged) == ROWS
-    summary = json.loads((judged / "summary.json").read_text())
+def test_gates_are_on_every_page_and_summary(gated: Path) -> None:
+    assemble(gated)
+    assert rows(gated) == ROWS
+    summary = json.loads((gated / "summary.json").read_text())
     assert (summary["profile"], summary["gates"][1]) == ("ci", FOUND["gates"][1])
-    told = (judged / "summary.md").read_text()
-    assert told.startswith("## planc: 2 passed\n\n### Gates of profile ci\n")
-    assert "| ❌ failed | weakening | 1 change | nothing |" in told
+    text = (gated / "summary.md").read_text()
+    assert text.startswith("## planc: 2 passed\n\n### Gates of profile ci\n")
+    assert "| ❌ failed | weakening | 1 change | nothing |" in text
     for page in ("consensus/first", "web/deep/gateway"):
-        document = html.parse(str(judged / page / "index.html"))
+        document = html.parse(str(gated / page / "index.html"))
         [line] = document.xpath("//p[contains(@class, 'gates-line')]")
         assert "weakening: failed" in line.text_content()
-        target = judged / page / line.xpath("a/@href")[0].partition("#")[0]
-        assert target.resolve() == (judged / "index.html").resolve()
+        target = gated / page / line.xpath("a/@href")[0].partition("#")[0]
+        assert target.resolve() == (gated / "index.html").resolve()
 
 
-def test_adding_them_is_the_same_as_making_the_reports_again(judged: Path) -> None:
-    gates.add(judged)
+def test_rendering_again_gives_the_same_files(gated: Path) -> None:
+    render(analyze(gated), gates.GateResults.model_validate(FOUND))
     names = ["index.html", "summary.json", "summary.md", "consensus/first/index.html"]
-    added = [(judged / name).read_text() for name in names]
-    gates.add(judged)
-    assert [(judged / name).read_text() for name in names] == added
-    command = [sys.executable, "-m", "planc_runtime.report", str(judged)]
+    first = [(gated / name).read_text() for name in names]
+    command = [sys.executable, "-m", "planc_runtime.report", str(gated)]
     subprocess.run(command, check=True, capture_output=True)
-    again = [(judged / name).read_text() for name in names]
-    assert json.loads(again[1]) == json.loads(added[1])
-    assert again[:1] + again[2:] == added[:1] + added[2:]
+    assert [(gated / name).read_text() for name in names] == first
 
 
-def test_what_they_say_is_text(judged: Path) -> None:
-    gates.add(judged)
-    document = html.parse(str(judged / "index.html"))
+def test_details_of_gates_are_escaped(gated: Path) -> None:
+    assemble(gated)
+    document = html.parse(str(gated / "index.html"))
     assert len(document.xpath("//script[not(@data-packed)]")) == 1
     [reason] = document.xpath("//section[@id='gates']//details//li")
     assert EVIL in reason.text_content()
 
 
-def test_a_new_run_is_not_held_to_the_gates_of_the_last(judged: Path, leave: Leave) -> None:
-    gates.add(judged)
-    begin_run(judged, ["consensus/first"])
+def test_a_new_run_does_not_inherit_the_gates_of_the_last(gated: Path, leave: Leave) -> None:
+    assemble(gated)
+    begin_run(gated, ["consensus/first"])
     leave()
-    assemble(judged)
-    assert rows(judged) == []
-    assert "gates" not in json.loads((judged / "summary.json").read_text())
+    assemble(gated)
+    assert rows(gated) == []
+    assert "gates" not in json.loads((gated / "summary.json").read_text())
 
 
 @pytest.mark.parametrize("text", ["", "{", '{"gates": [1]}', '{"gates": []}', "[]"])
-def test_a_damaged_file_costs_the_gates_and_nothing_else(judged: Path, text: str) -> None:
-    (judged / gates.FILE).write_text(text)
-    gates.add(judged)
-    assemble(judged)
-    assert rows(judged) == []
+def test_a_damaged_file_costs_the_gates_and_nothing_else(gated: Path, text: str) -> None:
+    (gated / gates.FILE_NAME).write_text(text)
+    assemble(gated)
+    assert rows(gated) == []

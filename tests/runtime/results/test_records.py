@@ -1,0 +1,90 @@
+"""Tests of the readers and writers in `planc_runtime.results`."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from planc_runtime.results import progress
+from planc_runtime.results.events import Event, FaultEvent, StatusEvent, last_event, read_events
+from planc_runtime.results.manifest import RunManifest, begin_run, read_manifest
+from planc_runtime.results.record import read_record
+from planc_runtime.results.run_summary import RunSummary
+from planc_runtime.results.summary import ScenarioSummary
+from planc_vocabulary.format_versions import RUN, TooNew
+
+RELEASES = Path(__file__).parents[2] / "compatibility"
+
+
+@pytest.mark.parametrize(
+    "message",
+    [
+        progress.SessionStarted(3, "sim", None, "reports"),
+        progress.ScenarioStarted("id", "p", "title", "p.plan:1"),
+        progress.ScenarioAdvanced("id", "drive", "crash n1", 1.5),
+        progress.ScenarioResult("id", verdict="skipped", remarks=("a",), skip="unavailable"),
+        progress.SessionError("the disk is full", "free some space"),
+        progress.TerminalRequested(),
+        progress.SessionFinished(1),
+    ],
+)
+def test_a_progress_line_round_trips(message: progress.ProgressLine) -> None:
+    assert progress.decode(progress.encode(message)) == message
+
+
+def test_a_result_without_a_verdict_is_an_error() -> None:
+    result = progress.decode('{"kind": "end", "id": "a", "from a newer release": 1}')
+    assert result == progress.ScenarioResult("a", verdict="error")
+
+
+def test_events_are_typed_and_a_partial_line_is_ignored(tmp_path: Path) -> None:
+    events = [
+        {"kind": "scenario", "t": 0, "version": 2},
+        {"kind": "status", "t": 1, "node": "n1", "role": "leader", "fields": {"term": 1}},
+        {"kind": "fault", "t": 2, "id": "f1", "phase": "start", "trouble": "crash",
+         "name": "crash n1", "targets": ["n1"]},
+    ]  # fmt: skip
+    lines = "".join(json.dumps(each) + "\n" for each in events)
+    (tmp_path / "events.jsonl").write_text(lines + '{"kind": "sta')
+    fault = FaultEvent("fault", 2, "f1", "start", "crash", "crash n1", ("n1",))
+    status = StatusEvent("status", 1, "n1", "leader", {"term": 1})
+    assert list(read_events(tmp_path)) == [Event("scenario", 0), status, fault]
+    assert last_event(tmp_path) == fault
+
+
+def test_the_manifest_keeps_its_stored_keys(tmp_path: Path) -> None:
+    begin_run(tmp_path, ["a"], new_baseline=True)
+    stored = json.loads((tmp_path / "run.json").read_text())
+    assert (stored["version"], stored["anew"]) == (RUN, True)
+    assert read_manifest(tmp_path) == RunManifest(plans=["a"], new_baseline=True)
+
+
+def test_a_later_version_is_refused_before_its_fields_are_read(tmp_path: Path) -> None:
+    (tmp_path / "run.json").write_text(json.dumps({"version": RUN + 1, "plans": 3}))
+    with pytest.raises(TooNew, match="newer planc"):
+        read_record(tmp_path / "run.json", RunManifest, RUN)
+
+
+@pytest.mark.parametrize("release", ["first_release", "second_release"])
+def test_the_files_of_earlier_releases_can_be_read(release: str) -> None:
+    folders = [path.parent for path in (RELEASES / release).rglob("scenarios/*/summary.json")]
+    assert folders
+    for folder in folders:
+        assert ScenarioSummary.read(folder).title
+        if (log := folder / "events.jsonl").exists():
+            assert len(list(read_events(folder))) == len(log.read_text().splitlines())
+    for manifest in (RELEASES / release).rglob("run.json"):
+        assert read_record(manifest, RunManifest, RUN).plans
+        if (summary := manifest.with_name("summary.json")).exists():
+            assert read_record(summary, RunSummary, RUN).plans
+
+
+def test_the_plug_in_imports_no_heavy_library() -> None:
+    source = "import sys, planc_runtime.pytest_plugin; print(*sys.modules)"
+    modules = subprocess.check_output([sys.executable, "-c", source], text=True).split()
+    assert "planc_runtime.results.progress" in modules
+    assert not {"pydantic", "jinja2"} & set(modules)
