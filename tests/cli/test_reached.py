@@ -5,8 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-
-from .conftest import Planc
+from tests.cli.conftest import Planc
 
 PLAN = """
 plan "Rare states"
