@@ -19,7 +19,7 @@ SHOWN_ELSEWHERE = {
     "PLC0234": "tests/golden/cases/use-cycle",
     "PLC0601": "tests/pipeline/test_backends.py",
     "PLC0603": "tests/pipeline/test_backends.py",
-    "PLC0605": "tests/cli/test_machine.py",
+    "PLC0605": "tests/cli/test_backend_availability.py",
     "PLC0660": "tests/ground_truth/test_check_predicts_run.py",
     "PLC0661": "tests/ground_truth/test_check_predicts_run.py",
 }

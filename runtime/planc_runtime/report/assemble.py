@@ -54,7 +54,7 @@ def analyze(reports: Path) -> Analysis:
         run = read_run(reports)
         coverage = {plan.key: combine_coverage(plan) for plan in run.current}
         new_baseline = bool(run.extent and run.extent.new_baseline)
-        history = trend_store.record_runs(reports, run.plans, anew=new_baseline)
+        history = trend_store.record_runs(reports, run.plans, new_baseline=new_baseline)
         summary = summary_json.run_summary(
             run, measure_trends(run, history), trend_store.store_error(history)
         )

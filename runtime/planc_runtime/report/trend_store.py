@@ -110,7 +110,7 @@ class Trend:
 
 
 def record_runs(
-    reports: Path, plans: Sequence[PlanReport], *, anew: bool = False
+    reports: Path, plans: Sequence[PlanReport], *, new_baseline: bool = False
 ) -> dict[str, Trend]:
     """Add the runs to the store, and return the trend of each plan by its key.
 
@@ -121,7 +121,7 @@ def record_runs(
     real = [plan for plan in plans if not any(each.summary.control for each in plan.scenarios)]
     try:
         with contextlib.closing(sqlite3.connect(reports / FILE, timeout=LOCK_TIMEOUT)) as db:
-            _add(db, real, anew)
+            _add(db, real, new_baseline)
             known = {plan.key: _trend(db, plan) for plan in real}
             return {plan.key: known.get(plan.key, Trend()) for plan in plans}
     except (sqlite3.Error, OSError, ValueError) as error:
@@ -141,7 +141,7 @@ def _error_message(error: Exception) -> str:
     return f"{FILE} cannot be used ({error}): {remedy}"
 
 
-def _add(db: sqlite3.Connection, plans: Sequence[PlanReport], anew: bool) -> None:
+def _add(db: sqlite3.Connection, plans: Sequence[PlanReport], new_baseline: bool) -> None:
     if (version := db.execute("PRAGMA user_version").fetchone()[0]) > TRENDS:
         raise UnsupportedVersion(FILE, version, TRENDS)
     db.executescript(SCHEMA)
@@ -155,7 +155,13 @@ def _add(db: sqlite3.Connection, plans: Sequence[PlanReport], anew: bool) -> Non
         green = sum(each.green for each in plan.scenarios)
         row = (run, plan.key, _moment(plan), _backend(plan), plan.verdict.value, green)
         bug = _planted(plan)
-        conditions = (run, _conditions(plan), bug, anew and not bug, json.dumps(_seeds(plan)))
+        conditions = (
+            run,
+            _conditions(plan),
+            bug,
+            new_baseline and not bug,
+            json.dumps(_seeds(plan)),
+        )
         with db:
             db.execute(
                 "INSERT INTO runs VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
@@ -230,7 +236,8 @@ def _trend(db: sqlite3.Connection, plan: PlanReport) -> Trend:
         (plan.key, _backend(plan), _conditions(plan)),
     ).fetchall()
     stored = [
-        _StoredRun(db, id, bug, anew, seeds, Run(*run)) for id, bug, anew, seeds, *run in rows
+        _StoredRun(db, id, bug, new_baseline, seeds, Run(*run))
+        for id, bug, new_baseline, seeds, *run in rows
     ]
     runs = [each for each in stored if not each.planted]
     if bug := _planted(plan):
@@ -251,7 +258,7 @@ class _StoredRun:
     db: sqlite3.Connection
     id: str
     planted: str
-    anew: bool | None
+    new_baseline: bool | None
     seeds: str
     run: Run
 
@@ -269,7 +276,7 @@ class _StoredRun:
 
 
 def _series(key: Key, figure: MeasuredValue, runs: Sequence[_StoredRun]) -> Series:
-    fresh = [at for at, each in enumerate(runs) if each.anew and key in each.points]
+    fresh = [at for at, each in enumerate(runs) if each.new_baseline and key in each.points]
     runs = runs[fresh[-1] :] if fresh else runs
     last = islice((each.points[key] for each in reversed(runs) if key in each.points), SHOWN)
     first = islice((each.points[key] for each in runs if key in each.points), RECENT)

@@ -28,10 +28,10 @@ class Runs:
         self.reports = reports
         self.number = 0
 
-    def add(self, values: Iterable[Any], *, anew: bool = False, **fields: Any) -> Gate:
+    def add(self, values: Iterable[Any], *, new_baseline: bool = False, **fields: Any) -> Gate:
         """Add a run for each value, or for each list of values, and evaluate the last run."""
         plans = [self._plan(value, **fields) for value in values]
-        trend_store.record_runs(self.reports, plans[:1], anew=anew)
+        trend_store.record_runs(self.reports, plans[:1], new_baseline=new_baseline)
         with pytest.MonkeyPatch.context() as patch:
             patch.setattr(trend_store, "_trend", lambda db, plan: None)
             trend_store.record_runs(self.reports, plans)
@@ -113,9 +113,9 @@ def test_a_looser_limit_hides_nothing(runs: Runs) -> None:
 
 def test_a_new_baseline_accepts_what_is_slower(runs: Runs) -> None:
     assert "--new-baseline" in runs.add([1] * 9 + [2] * 5).details[-1]
-    runs.add([1], test="test_other", anew=True)
+    runs.add([1], test="test_other", new_baseline=True)
     assert runs.add([2]).verdict is GateVerdict.FAILED
-    assert runs.add([2], anew=True).measured == "1 run is too few to compare"
+    assert runs.add([2], new_baseline=True).measured == "1 run is too few to compare"
     assert runs.add([2] * 8).verdict is GateVerdict.PASSED
 
 
