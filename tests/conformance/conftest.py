@@ -1,9 +1,9 @@
-"""Run the conformance suite against every backend of the project, and `local` on every rung.
+"""Run the conformance suite against every built-in backend, and against `local` in every mode.
 
-What is done to processes and disks does not depend on the rung: on those that a run would not take
-by itself, only what goes over the network is tried, unless PLANC_EVERY_RUNG says otherwise.
-Containers stand in the lab of `local`: of what goes over the network, they are cut off and slowed
-down with each change, and put through the rest at night.
+Process and disk faults do not depend on the network mode. In the modes that a run would not select,
+only network tests run, unless PLANC_EVERY_MODE is set. Containers share the test network of
+`local`, so only their partition and delay tests run on every change, and the other network tests
+run nightly.
 """
 
 import os
@@ -21,7 +21,7 @@ from support.docker import require_engine
 class Place(NamedTuple):
     backend: str
     mode: str | None = None
-    """Forced, where the backend has several; None is the one that a run would take."""
+    """The forced network mode. None selects the best available one."""
 
 
 DOCKER = Place("docker")
@@ -36,7 +36,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
         return
     exercised = getattr(metafunc.function, "capabilities", set())
     everywhere = (
-        bool(exercised & network_mode.NETWORK_CAPABILITIES) or "PLANC_EVERY_RUNG" in os.environ
+        bool(exercised & network_mode.NETWORK_CAPABILITIES) or "PLANC_EVERY_MODE" in os.environ
     )
     places = [place for place in PLACES if place.mode is None or everywhere]
     ids = [place.backend + (f"-{place.mode}" if place.mode else "") for place in places]
@@ -62,9 +62,9 @@ def backend(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> 
 
 
 def _force(mode: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    if "PLANC_EVERY_RUNG" not in os.environ and network_mode.select().name == mode:
-        pytest.skip("this is the rung of the plain `local`")
+    if "PLANC_EVERY_MODE" not in os.environ and network_mode.select().name == mode:
+        pytest.skip("this is the mode of the plain `local`")
     tried = network_mode.probe(mode)
     if not tried.capabilities and mode != LOOPBACK:
-        pytest.skip(f"the rung {mode} is refused here: {tried.missing['partition']}")
+        pytest.skip(f"the network mode {mode} is not available: {tried.missing['partition']}")
     monkeypatch.setenv(network_mode.VARIABLE, mode)

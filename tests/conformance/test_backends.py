@@ -1,3 +1,3 @@
-"""The suite itself lives in the package, so that others can run it against backends of theirs."""
+"""The suite is in the package, so that the authors of other backends can run it."""
 
 from planc_runtime.testing.conformance import *  # noqa: F403

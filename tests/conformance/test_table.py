@@ -1,4 +1,4 @@
-"""The compiler's table of backends is what the worlds on this machine name, and what is tested."""
+"""The compiler's capability tables match what the worlds report and what the suite tests."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ ROWS = [
 
 
 def _named(name: str, directory: Path) -> tuple[frozenset[str], dict[str, str]]:
-    """Return what a world of the backend names here, and why it does not name the rest."""
+    """Return the capabilities of a world on this host, and the reasons for the missing ones."""
 
     async def main(world: World) -> tuple[frozenset[str], dict[str, str]]:
         reasons = world.missing if isinstance(world, ReportsMissing) else {}
@@ -34,13 +34,15 @@ def _named(name: str, directory: Path) -> tuple[frozenset[str], dict[str, str]]:
 
 
 @pytest.mark.parametrize(("name", "mode"), ROWS)
-def test_a_world_names_what_the_table_promises(
+def test_a_world_reports_the_capabilities_of_its_table(
     name: str, mode: Mode, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     if name == "local":
         tried = network_mode.probe(mode.name)
         if not tried.capabilities and mode.name != LOOPBACK:
-            pytest.skip(f"the rung {mode.name} is refused here: {tried.missing['partition']}")
+            pytest.skip(
+                f"the network mode {mode.name} is not available: {tried.missing['partition']}"
+            )
         monkeypatch.setenv(network_mode.VARIABLE, mode.name)
     if name == "docker":
         require_engine()
@@ -56,12 +58,12 @@ def test_a_world_names_what_the_table_promises(
 
 
 def _must_have(refused: dict[str, str]) -> bool:
-    """Tell whether something is refused that could be had: all but a younger kernel."""
+    """Return whether a capability is missing for a reason other than an old kernel."""
     required = os.environ.get("PLANC_REQUIRE_SYSTEMS") == "1"
     return required and not all("this kernel has no" in reason for reason in refused.values())
 
 
-def test_every_ability_is_exercised_by_the_suite() -> None:
+def test_every_capability_is_exercised_by_the_suite() -> None:
     exercised: set[str] = set()
     for suite in conformance.__all__:
         for _, test in inspect.getmembers(getattr(conformance, suite), inspect.isfunction):

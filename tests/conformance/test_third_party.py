@@ -1,4 +1,4 @@
-"""The suite as the author of another backend uses it, and what it says of a backend that lies."""
+"""The conformance suite as a plug-in author uses it, including on backends that fake faults."""
 
 import subprocess
 import sys
@@ -47,7 +47,7 @@ def _run(folder: Path, change: str, *options: str) -> "subprocess.CompletedProce
     return subprocess.run(command, cwd=folder, capture_output=True, text=True)
 
 
-def test_another_backend_is_held_to_the_suite(tmp_path: Path) -> None:
+def test_a_plugin_backend_can_run_the_suite(tmp_path: Path) -> None:
     ended = _run(tmp_path, "pass")
     assert ended.returncode == 0, ended.stdout
     assert "passed" in ended.stdout
@@ -70,7 +70,7 @@ LIES = {
 }
 
 
-def test_faults_that_only_claim_to_hold_are_found_out(tmp_path: Path) -> None:
+def test_faked_faults_are_detected(tmp_path: Path) -> None:
     change = " = ".join([f"world.{name}" for name in LIES] + ["nothing"])
     ended = _run(tmp_path, change, "-k", " or ".join(LIES.values()))
     assert ended.returncode == 1, ended.stdout
@@ -79,7 +79,7 @@ def test_faults_that_only_claim_to_hold_are_found_out(tmp_path: Path) -> None:
     assert f"{len(LIES)} failed" in ended.stdout
 
 
-def test_a_fault_that_hits_the_others_as_well_is_found_out(tmp_path: Path) -> None:
+def test_a_fault_that_affects_other_links_is_detected(tmp_path: Path) -> None:
     lie = (
         "impair = world.impair\n"
         "            names = ('n1', 'n2', 'n3')\n"

@@ -22,7 +22,7 @@ _examined = functools.cache(engine_probe.probe)
 
 
 def require_engine() -> None:
-    """Skip, or fail where nothing may be skipped, when there is no engine."""
+    """Skip the test if there is no container engine, or fail if skipping is not allowed."""
     found = _examined()
     if not found["carries"]:
         words = f"{found['missing']}; {found['remedy']}"
@@ -33,7 +33,7 @@ WITHIN = 60.0
 
 
 class Stage:
-    """A world in which programs run that are written in a line or two."""
+    """A world with shortcuts for nodes that run small programs."""
 
     def __init__(self, world: DockerWorld) -> None:
         self.world = world
@@ -42,7 +42,7 @@ class Stage:
         return self.world.node(self.world.place(name, {"tcp": 7101}))
 
     async def python(self, name: str, source: str, **launch: Any) -> DockerNode:
-        """Start a Python program that says `up` when it is, and wait for that."""
+        """Start a Python program and wait until it prints `up`."""
         node = self.place(name)
         await self.begin(node, (sys.executable, "-u", "-c", source), **launch)
         await line_in(node.placement.log, "up")
@@ -59,7 +59,7 @@ Run = Callable[..., Any]
 
 
 async def line_in(log: Path, word: str) -> None:
-    """Wait for a line with a word in it; whole lines only, since some are written in parts."""
+    """Wait for a complete line that contains a word. Some lines are written in parts."""
     async with asyncio.timeout(WITHIN):
         while word not in _whole_lines(log):  # noqa: ASYNC110
             await asyncio.sleep(0.01)

@@ -162,7 +162,7 @@ class RunningCommand(Protocol):
 class CanExec(Protocol):
     """A world that can run programs on the hosts of its nodes and clients."""
 
-    async def exec_command(self, host: str, errand: HostCommand) -> RunningCommand:
+    async def exec_command(self, host: str, command: HostCommand) -> RunningCommand:
         """Start a command. Raises CannotRun if the program is missing or cannot be executed."""
 
     def open_socket_channel(self) -> int | None:

@@ -1,4 +1,4 @@
-"""Files are damaged while their node goes on: it removes some, and has made others read-only."""
+"""File damage while the node is running, removing files or making them read-only."""
 
 import os
 import random
@@ -17,7 +17,7 @@ def data(tmp_path):
     return tmp_path
 
 
-def test_bits_of_a_file_that_has_gone_are_flipped_in_another(data):
+def test_bit_flips_move_to_another_file_if_one_is_removed(data):
     class Compacting(random.Random):
         def sample(self, *arguments):
             (data / "a").unlink(missing_ok=True)
@@ -30,7 +30,7 @@ def test_bits_of_a_file_that_has_gone_are_flipped_in_another(data):
 
 
 @pytest.mark.parametrize("kind", DAMAGES)
-def test_a_file_that_has_gone_is_passed_over(data, kind):
+def test_a_removed_file_is_skipped(data, kind):
     def compacting(size, draw):
         (data / "a").unlink(missing_ok=True)
         return DAMAGES[kind](size, draw)
@@ -38,7 +38,7 @@ def test_a_file_that_has_gone_is_passed_over(data, kind):
     assert [each.file for each in damage(data, "*", compacting, random.Random(1))] == ["b"]
 
 
-def test_a_disk_does_not_ask_who_may_write(data, monkeypatch):
+def test_read_only_files_are_damaged_too(data, monkeypatch):
     real = os.open
 
     def as_anybody_but_root(path, flags):

@@ -1,4 +1,4 @@
-"""An interrupt ends a world whose loop waits for nothing else, at whatever moment it comes."""
+"""An interrupt wakes an idle event loop, regardless of when it arrives."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ interrupts.run(main)
 """
 
 
-def test_an_interrupt_that_the_waiting_thread_does_not_see_ends_it() -> None:
+def test_an_interrupt_on_another_thread_wakes_the_loop() -> None:
     ended = subprocess.run(
         [sys.executable, "-c", WAITING], capture_output=True, text=True, timeout=30, check=False
     )
@@ -41,7 +41,7 @@ def test_an_interrupt_that_the_waiting_thread_does_not_see_ends_it() -> None:
     assert ended.returncode in (-signal.SIGINT, 130), ended.stderr
 
 
-def test_the_socket_of_before_is_woken_again_afterwards() -> None:
+def test_the_previous_wakeup_socket_is_restored() -> None:
     code = """
 import signal, socket
 from planc_runtime.backends import interrupts

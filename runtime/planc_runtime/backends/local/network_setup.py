@@ -42,7 +42,7 @@ class Network(Protocol):
         """Return the proxy configuration of a node, or None if its connections are not proxied."""
 
     def open_socket_channel(self) -> int | None:
-        """See `RunsErrands`."""
+        """See `CanExec`."""
 
     def choose_port(self, name: str) -> int:
         """Return a TCP port at a node's address that was free just now."""

@@ -141,7 +141,7 @@ class LocalWorld:
         return await self._commands.run(host, command, clock, self._network.proxy_config(host))
 
     def open_socket_channel(self) -> int | None:
-        """See `RunsErrands`."""
+        """See `CanExec`."""
         return self._network.open_socket_channel()
 
     async def impair(self, pairs: Pairs, rule: LinkRule) -> FaultHandle:

@@ -103,17 +103,17 @@ def _missing_privilege() -> str:
 @functools.cache
 def _best() -> NetworkMode:
     order = (ROOT, USERNS) if namespaces.has_sys_admin() else (USERNS,)
-    rungs = [probe(name) for name in order]
-    carrying = [mode for mode in rungs if mode.capabilities]
+    modes = [probe(name) for name in order]
+    carrying = [mode for mode in modes if mode.capabilities]
     if carrying:
         return max(carrying, key=lambda mode: len(mode.capabilities))
     redirect = probe(REDIRECT)
     if redirect.capabilities:
-        reason = f"no network namespaces: {rungs[-1].missing['partition']}"
+        reason = f"no network namespaces: {modes[-1].missing['partition']}"
         missing = {name: f"{why} ({reason})" for name, why in redirect.missing.items()}
         return NetworkMode(REDIRECT, redirect.capabilities, missing)
     return NetworkMode(
-        LOOPBACK, missing=dict.fromkeys(NETWORK_CAPABILITIES, rungs[-1].missing["partition"])
+        LOOPBACK, missing=dict.fromkeys(NETWORK_CAPABILITIES, modes[-1].missing["partition"])
     )
 
 

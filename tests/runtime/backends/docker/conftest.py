@@ -1,4 +1,4 @@
-"""A world of containers, on the engine of this machine."""
+"""Fixtures that open a Docker world on the local container engine."""
 
 from __future__ import annotations
 

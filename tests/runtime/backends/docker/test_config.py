@@ -1,4 +1,4 @@
-"""What planc.yaml says about containers, and what it may not say."""
+"""Valid and invalid settings in the `docker` section of planc.yaml."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def _read(folder: Path, text: str) -> DockerConfig:
     return config.read(inside)
 
 
-def test_without_a_word_nodes_are_made_of_this_machines_files(tmp_path: Path) -> None:
+def test_the_default_is_the_files_of_the_host(tmp_path: Path) -> None:
     assert _read(tmp_path, "plans: plans\n").image_of("etcd") is None
 
 
@@ -41,6 +41,6 @@ def test_an_image_is_for_all_services_or_for_one(tmp_path: Path) -> None:
         ("- docker", "cannot be read"),
     ],
 )
-def test_a_mistake_is_told_in_words(tmp_path: Path, text: str, message: str) -> None:
+def test_an_invalid_setting_is_reported(tmp_path: Path, text: str, message: str) -> None:
     with pytest.raises(CannotRun, match=message):
         _read(tmp_path, text)

@@ -1,4 +1,4 @@
-"""Without an engine there is a sentence and a way to one, before anything is started."""
+"""A missing container engine is reported with a fix before anything starts."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ async def _nothing(world: Any) -> None:
     raise AssertionError("there is no world")
 
 
-def test_no_engine_is_told_with_the_way_to_one(
+def test_a_missing_engine_is_reported_with_a_fix(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv(VARIABLE, f"unix://{tmp_path}/none.sock")
@@ -32,7 +32,7 @@ def test_no_engine_is_told_with_the_way_to_one(
     assert not (tmp_path / "run").exists()
 
 
-def test_an_engine_elsewhere_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_remote_engine_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv(VARIABLE, "tcp://192.0.2.1:2375")
     with pytest.raises(CannotRun, match="is not on this machine"):
         EngineClient.connect()
@@ -54,7 +54,7 @@ def test_without_the_sdk_the_command_that_installs_it_is_named(
     assert "pip install 'planc[docker]'" in fault.value.help
 
 
-def test_the_doctor_tells_why_there_are_no_containers(
+def test_the_doctor_reports_why_docker_is_not_available(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setenv(VARIABLE, f"unix://{tmp_path}/none.sock")
@@ -63,8 +63,8 @@ def test_the_doctor_tells_why_there_are_no_containers(
     assert found["remedy"]
     doctor.main([])
     said = capsys.readouterr().out
-    assert "no containers: no engine of containers answers" in said
-    assert f"what would help: {found['remedy']}" in said
+    assert "not available: no container engine responds" in said
+    assert f"fix: {found['remedy']}" in said
 
 
 def test_the_doctor_names_the_engine() -> None:

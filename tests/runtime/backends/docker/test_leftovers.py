@@ -1,4 +1,4 @@
-"""However a test ends, no container of it stays; and nobody else's is touched."""
+"""No container of a run survives it, and the containers of other runs are not touched."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from support.docker import require_engine
 
 VICTIM = Path(__file__).with_name("victim.py")
 CONTAINERS = 1 + 2 + 2
-"""The lab, the holders of two networks, two nodes."""
+"""The netns server, two network holders and two nodes."""
 LIMIT = 60.0
 
 
@@ -81,7 +81,7 @@ def test_interrupting_the_whole_terminal_leaves_no_container(
     assert _of(engine, report["run"]) == [], "the world was closed before the process ended"
 
 
-def test_a_frozen_test_process_is_no_reason_to_end(engine: EngineClient, victim: Any) -> None:
+def test_a_frozen_test_process_keeps_its_containers(engine: EngineClient, victim: Any) -> None:
     process, report = victim
     process.send_signal(signal.SIGSTOP)
     time.sleep(0.3)
@@ -89,7 +89,7 @@ def test_a_frozen_test_process_is_no_reason_to_end(engine: EngineClient, victim:
     process.send_signal(signal.SIGCONT)
 
 
-def test_when_the_reaper_dies_as_well_the_next_world_tidies_up(
+def test_the_next_world_cleans_up_if_the_reaper_dies_too(
     engine: EngineClient, victim: Any, tmp_path: Path
 ) -> None:
     process, report = victim
@@ -105,7 +105,7 @@ def test_when_the_reaper_dies_as_well_the_next_world_tidies_up(
     DockerBackend(DockerConfig()).execute(Settings(1, tmp_path / "next"), nothing)
 
 
-def test_worlds_side_by_side_leave_each_other_alone(
+def test_concurrent_worlds_do_not_interfere(
     engine: EngineClient, victim: Any, tmp_path: Path
 ) -> None:
     _, report = victim

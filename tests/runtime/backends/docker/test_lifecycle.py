@@ -1,4 +1,4 @@
-"""What a container is beside a process: its first process, its files, its freezer, its image."""
+"""Container-specific behaviour of nodes: the init process, files, freezing and images."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def test_a_node_that_ignores_sigterm_is_killed_after_its_time(run: Run) -> None:
     run(main)
 
 
-def test_all_that_a_node_started_goes_with_it(run: Run) -> None:
+def test_all_processes_of_a_node_exit_with_it(run: Run) -> None:
     async def main(stage: Stage) -> None:
         # One write each, or the lines of several processes would mix.
         source = "import os, time; os.fork(); os.fork(); os.write(1, b'up\\n'); time.sleep(1000)"
@@ -72,7 +72,7 @@ def test_a_log_is_bounded(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
     run(main)
 
 
-def test_files_of_the_machine_can_be_read_and_not_written(run: Run) -> None:
+def test_the_files_of_the_host_are_read_only(run: Run) -> None:
     async def main(stage: Stage) -> None:
         source = "open('/usr/planc-was-here', 'w')"
         node = stage.place("n1")
@@ -83,7 +83,7 @@ def test_files_of_the_machine_can_be_read_and_not_written(run: Run) -> None:
     run(main)
 
 
-def test_a_program_of_the_path_is_there_wherever_it_lies(
+def test_a_program_on_the_path_is_mounted_from_any_location(
     run: Run, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
     folder = tmp_path_factory.mktemp("elsewhere")
@@ -103,10 +103,10 @@ def test_a_program_of_the_path_is_there_wherever_it_lies(
 
 
 @pytest.mark.parametrize(("programs", "libraries"), [("shims", "libexec"), ("bin", "lib")])
-def test_a_program_has_the_installation_that_it_is_the_door_of(
+def test_the_whole_installation_of_a_program_is_mounted(
     run: Run, tmp_path_factory: pytest.TempPathFactory, programs: str, libraries: str
 ) -> None:
-    """As a virtual environment has, or pyenv: a script beside what it starts."""
+    """A virtual environment or pyenv has a wrapper script next to the real program."""
     folder = tmp_path_factory.mktemp("installed")
     for path, text in [
         (folder / programs / "planc-test-door", f"exec {folder / libraries / 'inside'}"),
@@ -150,12 +150,12 @@ def test_pauses_nest_and_a_paused_node_can_be_killed(run: Run) -> None:
     run(main)
 
 
-def test_a_quota_that_was_never_used_up_has_met_nobody(run: Run) -> None:
+def test_a_quota_that_is_never_exhausted_has_no_effect(run: Run) -> None:
     async def main(stage: Stage) -> None:
         await stage.python("idle", SLEEP)
         await stage.python("busy", "print('up')\nwhile True: pass")
         for name in ("idle", "busy"):
-            # Before the fault: to start costs more than the quota.
+            # Wait before the fault, because starting needs more CPU time than the quota.
             await line_in(stage.world._nodes[name].placement.log, "up")
             lease = await stage.world.set_resources(name, ResourceRule(cpu=0.1))
             assert lease.evidence.hold is InjectionStatus.INSTALLED
@@ -176,12 +176,12 @@ async def _throttled(stage: Stage, name: str) -> None:
         pass
 
 
-def test_troubles_of_a_machine_are_there_after_a_restart(run: Run) -> None:
+def test_host_faults_persist_across_a_restart(run: Run) -> None:
     source = """
 import resource, time
 print('up')
 while resource.getrlimit(resource.RLIMIT_DATA)[0] < 0 or time.time() < BEGIN + 3000: pass
-print('in trouble')
+print('under faults')
 time.sleep(1000)
 """
 
@@ -192,7 +192,7 @@ time.sleep(1000)
         await node.kill()
         begin = f"BEGIN = {time.time()}\n"
         await stage.begin(node, (sys.executable, "-u", "-c", begin + source))
-        await line_in(node.placement.log, "in trouble")
+        await line_in(node.placement.log, "under faults")
         assert node.container is not None
         found = (await node.container.look())["HostConfig"]["CpuQuota"]
         assert found == 50_000
@@ -210,7 +210,7 @@ def test_an_image_that_the_engine_does_not_have_is_named(run: Run) -> None:
     run(main, DockerConfig(images={"s": "planc-no-such-image:1"}))
 
 
-def test_an_engine_that_ends_a_lab_ends_the_scenario_with_words(run: Run) -> None:
+def test_losing_the_test_network_ends_the_scenario_with_a_message(run: Run) -> None:
     async def main(stage: Stage) -> None:
         stage.place("n1")
         await stage.world._holders.of("n1")

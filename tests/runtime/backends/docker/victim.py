@@ -1,6 +1,6 @@
-"""A test process to be killed: nodes in containers, none of which would end by itself.
+"""A test process that tests kill, whose containers would never exit on their own.
 
-python victim.py FOLDER: prints one line of JSON when all run, then waits for ever.
+`python victim.py FOLDER` prints one line of JSON when all nodes run, and then waits forever.
 """
 
 import asyncio

@@ -1,4 +1,4 @@
-"""A node that behaves badly: `bad_node.py HOW ADDRESS PORT`."""
+"""A misbehaving node: `bad_node.py HOW ADDRESS PORT`."""
 
 import os
 import signal
@@ -65,7 +65,7 @@ def broken() -> None:
 def greedy() -> None:
     with socket.create_server((_ADDRESS, _PORT)):
         kept = []
-        # For long enough to be at it when the limit comes, and then beyond it in a few steps.
+        # Allocate slowly until the limit is applied, and then exceed it in a few steps.
         while len(kept) < 500:
             kept.append(bytearray(8 << 20))
             time.sleep(0.02)

@@ -1,4 +1,4 @@
-"""Worlds of real processes for the tests, and ways to find what they leave behind."""
+"""Fixtures for local worlds, and helpers that find leaked processes."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ Run = Callable[[Callable[["Stage"], Awaitable[Any]]], Any]
 
 
 class Stage:
-    """A world with shorthands for nodes that are little programs."""
+    """A world with shortcuts for nodes that run small programs."""
 
     def __init__(self, world: LocalWorld, mark: str) -> None:
         self.world = world
@@ -63,7 +63,7 @@ class Stage:
 
 @pytest.fixture
 def mark() -> Iterator[str]:
-    """A word in the environment of all processes of a test; nobody who has it may outlive it."""
+    """Mark all processes of a test in their environment, and check that none outlives the test."""
     word = uuid.uuid4().hex
     yield word
     try:
@@ -85,7 +85,7 @@ def run(tmp_path: Path, mark: str) -> Run:
 
 
 def marked(word: str) -> list[int]:
-    """The living processes that carry the mark in their environment."""
+    """Return the live processes that have the mark in their environment."""
     wanted = f"{MARK}={word}".encode()
     found = []
     for pid in filter(str.isdigit, os.listdir("/proc")):
@@ -99,7 +99,9 @@ def marked(word: str) -> list[int]:
 
 
 def wait_gone(pids: list[int], within: float) -> float:
-    """Wait until all have ended; return the seconds it took, or fail naming who lives on."""
+    """Wait until the processes have exited and return the seconds it took. Fail with any
+    survivors.
+    """
     began = time.monotonic()
     for pid in pids:
         try:
@@ -116,22 +118,22 @@ def wait_gone(pids: list[int], within: float) -> float:
 
 
 def none_left(word: str, within: float) -> None:
-    """Wait until nothing that carries the mark lives, whatever the dying may still fork."""
+    """Wait until no marked process is alive, including any that are forked meanwhile."""
     began = time.monotonic()
     while left := marked(word):
         wait_gone(left, max(0.0, began + within - time.monotonic()))
 
 
 async def line_in(log: Path, text: str, times: int = 1) -> None:
-    """Wait until a node has written something: its log is a file, which cannot be awaited.
+    """Poll a node's log until it contains some text.
 
-    Only whole lines count: an unbuffered print writes each of its words by itself.
+    Only whole lines count, because an unbuffered print writes each argument separately.
     """
     await eventually(lambda: whole_lines(log).count(text) >= times)
 
 
 def whole_lines(log: Path) -> str:
-    """What a node has written so far, up to the end of its last line."""
+    """Return the complete lines that a node has written so far."""
     text = log.read_text(errors="replace") if log.exists() else ""
     return text[: text.rfind("\n") + 1]
 
@@ -151,5 +153,5 @@ def eventually_sync(condition: Callable[[], object]) -> None:
 
 @pytest.fixture
 def loopback(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Have worlds without a lab, on this machine's own network."""
-    monkeypatch.setenv("PLANC_LOCAL_RUNG", "loopback")
+    """Force a network mode without namespaces."""
+    monkeypatch.setenv("PLANC_NETWORK_MODE", "loopback")

@@ -1,4 +1,4 @@
-"""Bad nodes, as a user meets them: what `planc run` says, and that the cluster comes down."""
+"""Misbehaving nodes under `planc run`: the messages, and the teardown of the cluster."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ BAD = ("deaf", "daemon", "forking", "talkative", "elsewhere", "silent", "broken"
 
 
 class Reports:
-    """What a run of all bad nodes has left."""
+    """The results of one run with all misbehaving nodes."""
 
     def __init__(self, folder: Path, output: str) -> None:
         self._folder = folder
@@ -82,7 +82,7 @@ def reports(tmp_path_factory: pytest.TempPathFactory) -> Reports:
 
 
 @pytest.mark.parametrize("how", ["deaf", "daemon", "forking", "talkative"])
-def test_bad_manners_are_no_reason_to_fail(reports: Reports, how: str) -> None:
+def test_harmless_misbehaviour_does_not_fail_a_scenario(reports: Reports, how: str) -> None:
     assert reports.of(how)["verdict"] == "passed", reports.output
 
 
@@ -131,7 +131,7 @@ def test_the_world_of_a_bad_node_closes_in_time(run: Run, mark: str, how: str) -
 
 
 @pytest.mark.skipif(not Path("/proc/net/if_inet6").exists(), reason="IPv6 is off")
-def test_where_a_process_listens_is_told(run: Run) -> None:
+def test_the_listening_sockets_of_a_process_are_reported(run: Run) -> None:
     async def main(stage: Stage) -> list[list[str]]:
         source = (
             "import socket, time; a = socket.create_server(('127.0.0.1', 7001));"

@@ -40,7 +40,7 @@ def test_an_entry_runs_in_this_interpreter(tmp_path: Path) -> None:
     assert command[-1] == "service:main"
 
 
-def test_neither_command_nor_entry_is_said(tmp_path: Path) -> None:
+def test_a_launch_without_command_or_entry_is_an_error(tmp_path: Path) -> None:
     launch, place = _launch(tmp_path)
     with pytest.raises(CannotRun, match="'n1' has neither"):
         command_line.command(launch, place)

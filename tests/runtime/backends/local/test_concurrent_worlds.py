@@ -1,4 +1,4 @@
-"""Several worlds on one machine, and many nodes in one."""
+"""Several concurrent worlds on one host, and many nodes in one world."""
 
 import asyncio
 import contextlib
@@ -70,7 +70,7 @@ time.sleep(1000)
 
 @contextlib.contextmanager
 def _foreign_listener(host: str, port: int) -> Iterator[int]:
-    """A process of somebody else's that listens; yields its pid."""
+    """Start an unrelated process that listens, and yield its pid."""
     source = LISTENER.format(host=host, port=port)
     other = subprocess.Popen([sys.executable, "-c", source], stdout=subprocess.PIPE)
     assert other.stdout
@@ -84,7 +84,7 @@ def _foreign_listener(host: str, port: int) -> Iterator[int]:
 
 @pytest.mark.usefixtures("loopback")
 def test_a_taken_port_is_named_with_its_holder(run: Run) -> None:
-    """And not with the neighbour who listens on the same port of another address."""
+    """The error must not name a node that listens on the same port of another address."""
 
     async def main(stage: Stage) -> None:
         neighbour, node = stage.place("n2", peer=2380), stage.place("n1", client=2379, peer=2380)

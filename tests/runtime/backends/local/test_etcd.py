@@ -1,4 +1,4 @@
-"""Three nodes of a real etcd from the wheel: every port as it is always, on every node."""
+"""A real three-node etcd cluster from its wheel, with the default ports on every node."""
 
 import asyncio
 import base64
@@ -75,7 +75,7 @@ class Etcd:
         return base64.b64decode(found["kvs"][0]["value"]).decode()
 
     async def leader(self) -> str | None:
-        """Whom those who run have for a leader now."""
+        """Return the leader according to the running members."""
         for name in NAMES:
             if self.node(name).state is NodeState.RUNNING:
                 status = await self.post(name, "/v3/maintenance/status")
@@ -100,7 +100,7 @@ class Etcd:
 
 
 async def _insist(request: Callable[[], Awaitable[Any]]) -> Any:
-    """Ask until it is answered: a slow machine elects anew at any time, and that is no matter."""
+    """Retry until there is a response. On a slow host, an election can happen at any time."""
     async with asyncio.timeout(60):
         while True:
             with contextlib.suppress(httpx.HTTPError, KeyError, ValueError):

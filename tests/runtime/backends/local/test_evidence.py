@@ -1,4 +1,4 @@
-"""What is said of a fault whose effect could not be seen, or that came too late."""
+"""The evidence of faults that could not be verified or that came too late."""
 
 import asyncio
 import os
@@ -21,7 +21,7 @@ from .conftest import Run, Stage, line_in, marked, wait_gone
 
 
 def _answering(monkeypatch: pytest.MonkeyPatch, op: str, answer: dict[str, Any] | None) -> None:
-    """Have the keeper's answer to one question replaced."""
+    """Replace the node supervisor's response to one kind of request."""
     original = SupervisorClient.request
 
     async def request(
@@ -69,7 +69,7 @@ def test_a_resume_that_was_not_seen_is_indeterminate(
     run(main)
 
 
-def test_a_pause_of_a_node_that_ended_is_healed_by_nothing(run: Run) -> None:
+def test_healing_the_pause_of_an_exited_node_is_skipped(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.program("n1", "sleep", "1000")
         lease = await stage.world.pause("n1")
@@ -81,7 +81,7 @@ def test_a_pause_of_a_node_that_ended_is_healed_by_nothing(run: Run) -> None:
     run(main)
 
 
-def test_a_kill_whose_warden_dies_meanwhile_is_indeterminate(run: Run) -> None:
+def test_a_kill_is_indeterminate_if_the_supervisor_dies(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.program("n1", "sleep", "1000")
         supervisor = stage.world._control.supervisor_pid
@@ -95,7 +95,7 @@ def test_a_kill_whose_warden_dies_meanwhile_is_indeterminate(run: Run) -> None:
     run(main)
 
 
-def test_a_warden_that_cannot_start_is_said(
+def test_a_supervisor_that_cannot_start_is_reported(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def main(world: Any) -> None:
@@ -104,10 +104,10 @@ def test_a_warden_that_cannot_start_is_said(
     monkeypatch.setattr(sys, "executable", "/bin/false")
     with pytest.raises(CannotRun, match=r"ended at its start \(status 1\)") as refused:
         LocalBackend().execute(Settings(1, tmp_path), main)
-    assert "warden.log" in refused.value.help
+    assert "supervisor.log" in refused.value.help
 
 
-def test_waiting_for_a_node_that_was_never_started_is_a_mistake(run: Run) -> None:
+def test_waiting_for_a_node_that_was_never_started_is_an_error(run: Run) -> None:
     async def main(stage: Stage) -> None:
         with pytest.raises(StepFailed, match="'n1' was never started"):
             await stage.place("n1").wait_exit()
@@ -130,8 +130,8 @@ def test_the_measures_of_a_node_cover_all_of_its_processes(run: Run) -> None:
 
 
 @pytest.mark.parametrize("end", ["stop", "kill"])
-def test_an_end_that_came_before_ours_is_not_ours(run: Run, end: str) -> None:
-    """The node dies while the warden is held up with our request still unread."""
+def test_an_exit_before_the_request_counts_as_unexpected(run: Run, end: str) -> None:
+    """The node dies while the supervisor is stopped and has not read the request."""
 
     async def main(stage: Stage) -> None:
         node = await stage.program("n1", "sleep", "1000")

@@ -1,4 +1,4 @@
-"""A machine that has run out of something: said in plain words, and nothing is left half done."""
+"""Resource shortages on the host are reported clearly and leave nothing half done."""
 
 import asyncio
 import errno
@@ -48,18 +48,18 @@ def test_a_nodes_folder_that_cannot_be_made_is_named(run: Run) -> None:
     run(main)
 
 
-def test_no_descriptors_for_a_world_is_said(few_files: None, tmp_path: Path) -> None:
+def test_a_lack_of_descriptors_is_reported(few_files: None, tmp_path: Path) -> None:
     with pytest.raises((CannotRun, OSError), match="Too many open files"):
         LocalBackend().execute(Settings(1, tmp_path), _never)
 
 
-def test_a_warden_without_descriptors_refuses_and_keeps_the_others(run: Run) -> None:
+def test_a_supervisor_without_descriptors_refuses_a_start_and_keeps_its_nodes(run: Run) -> None:
     async def main(stage: Stage) -> None:
         first = await stage.program("n1", "sleep", "1000")
         node = stage.place("n2")
         supervisor = stage.world._control.supervisor_pid
         before = resource.prlimit(supervisor, resource.RLIMIT_NOFILE)
-        # What is open stays open, whatever its number; nothing above 2 can be opened any more.
+        # Open descriptors stay open, but no new one above 2 can be opened.
         resource.prlimit(supervisor, resource.RLIMIT_NOFILE, (3, before[1]))
         with pytest.raises(CannotRun, match=r"'n2': cannot .* Too many open files"):
             await node.start(stage.launch("n2", "sleep", "1000"))
@@ -72,7 +72,7 @@ def test_a_warden_without_descriptors_refuses_and_keeps_the_others(run: Run) -> 
     run(main)
 
 
-def test_a_kernel_without_pidfds_will_do(
+def test_a_kernel_without_pidfds_is_supported(
     run: Run, mark: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def missing(pid: int, flags: int = 0) -> int:
@@ -87,7 +87,7 @@ def test_a_kernel_without_pidfds_will_do(
     monkeypatch.undo()
 
 
-def test_a_log_on_a_full_disk_is_the_nodes_trouble_and_nobody_elses(run: Run) -> None:
+def test_a_log_on_a_full_disk_affects_only_its_node(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = stage.place("n1")
         node.placement.log.symlink_to("/dev/full")

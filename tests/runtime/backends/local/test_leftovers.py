@@ -1,4 +1,4 @@
-"""Whoever is killed with SIGKILL, and whenever: no node lives on, and nobody else is disturbed."""
+"""No node survives a SIGKILL of any planc process at any time, and other runs are not affected."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ from .conftest import MARK, Run, Stage, marked, none_left, wait_gone
 
 VICTIM = Path(__file__).with_name("victim.py")
 LIMIT = 5.0
-"""Seconds that a node may survive the test: the promise to users."""
+"""The documented number of seconds that a node may outlive its test."""
 
 
 def _victim(mark: str, folder: Path) -> subprocess.Popen[bytes]:
@@ -54,16 +54,16 @@ def _end(victim: subprocess.Popen[bytes]) -> None:
     "killed",
     [
         ("test",),
-        ("warden",),
-        ("keeper",),
-        ("test", "warden"),
-        ("warden", "test"),
-        ("test", "keeper"),
-        ("warden", "plain keeper", "test"),
-        ("warden", "keeper"),
-        ("guard",),
-        ("guard", "keeper"),
-        ("guard", "warden"),
+        ("supervisor",),
+        ("node supervisor",),
+        ("test", "supervisor"),
+        ("supervisor", "test"),
+        ("test", "node supervisor"),
+        ("supervisor", "plain node supervisor", "test"),
+        ("supervisor", "node supervisor"),
+        ("reaper",),
+        ("reaper", "node supervisor"),
+        ("reaper", "supervisor"),
     ],
     ids="+".join,
 )
@@ -73,10 +73,10 @@ def test_no_node_survives(mark: str, tmp_path: Path, killed: tuple[str, ...]) ->
     report = json.loads(victim.stdout.readline())
     expected = 1 + 2 + 3 + (1 + 4 + 1)
     more = report["rung"] == REDIRECT
-    assert len(marked(mark)) == expected + more, "test, guard and warden, keepers, nodes, exchange"
+    assert len(marked(mark)) == expected + more, "test, reaper, supervisors, nodes, proxy"
     nodes = [pid for pid in marked(mark) if _is_node(pid)]
-    if killed == ("keeper",):
-        nodes = [entry.pid for entry in procfs.descendants(report["keeper"])]
+    if killed == ("node supervisor",):
+        nodes = [entry.pid for entry in procfs.descendants(report["node supervisor"])]
     assert nodes
     for role in killed:
         os.kill(report[role], signal.SIGKILL)
@@ -88,7 +88,7 @@ def test_no_node_survives(mark: str, tmp_path: Path, killed: tuple[str, ...]) ->
 
 
 def _wait_free(prefix: str) -> None:
-    """The addresses come free: a process lets go of its descriptors after its memory."""
+    """Wait for the address range, because a dying process releases descriptors after its memory."""
     deadline = time.monotonic() + LIMIT
     while (lock := _try(prefix)) is None:
         assert time.monotonic() < deadline, f"{prefix} is still leased"
@@ -100,7 +100,7 @@ def _is_node(pid: int) -> bool:
     return "time.sleep(1000)" in procfs.command_line(pid)
 
 
-def test_a_frozen_test_process_is_no_reason_to_end(mark: str, tmp_path: Path) -> None:
+def test_a_frozen_test_process_keeps_its_nodes(mark: str, tmp_path: Path) -> None:
     victim = _victim(mark, tmp_path)
     assert victim.stdout
     report = json.loads(victim.stdout.readline())
@@ -130,10 +130,10 @@ def test_interrupting_the_whole_terminal_ends_the_nodes(mark: str, tmp_path: Pat
     victim.stdout.close()
 
 
-def test_a_child_that_holds_the_line_open_does_not_keep_the_nodes(
+def test_a_fork_that_keeps_the_control_socket_open_does_not_keep_the_nodes(
     mark: str, tmp_path: Path
 ) -> None:
-    """A fork of the test process inherits the control socket: its end is then never seen."""
+    """A fork of the test process inherits the control socket, which then never closes."""
     source = VICTIM.read_text().replace(
         "    print(json.dumps(report), flush=True)",
         "    import signal\n"
@@ -157,7 +157,7 @@ def test_a_child_that_holds_the_line_open_does_not_keep_the_nodes(
         os.kill(fork, signal.SIGKILL)
 
 
-def test_the_scenario_learns_that_its_warden_died(run: Run, mark: str) -> None:
+def test_the_scenario_learns_that_its_supervisor_died(run: Run, mark: str) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.program("n1", "sleep", "1000")
         waiting = asyncio.ensure_future(node.wait_exit())
@@ -171,7 +171,7 @@ def test_the_scenario_learns_that_its_warden_died(run: Run, mark: str) -> None:
     run(main)
 
 
-def test_the_scenario_learns_that_a_keeper_died(run: Run, mark: str) -> None:
+def test_the_scenario_learns_that_a_node_supervisor_died(run: Run, mark: str) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.shell("n1", "sleep 1000 & setsid sleep 1000 & wait")
         other = await stage.program("n2", "sleep", "1000")
@@ -186,7 +186,7 @@ def test_the_scenario_learns_that_a_keeper_died(run: Run, mark: str) -> None:
 
 
 def test_soak_random_kills_leave_nothing(mark: str, tmp_path: Path) -> None:
-    """Kill the test process at any moment of its life, many times, some side by side."""
+    """Kill many test processes at random times, some of them concurrently."""
     moments = random.Random(20)
     for cycle in range(8):
         pair = [_victim(mark, tmp_path / f"{cycle}-{which}") for which in "ab"]
@@ -211,10 +211,10 @@ def test_the_next_run_in_the_same_folder_is_not_disturbed(mark: str, tmp_path: P
     assert state is NodeState.RUNNING
 
 
-def test_a_clean_up_that_leaves_somebody_is_an_error_that_names_him(
+def test_a_process_that_survives_teardown_is_named_in_an_error(
     run: Run, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The control cannot end what is out of its reach: played by one that does not try."""
+    """Simulate an unkillable process with a supervisor client that does not try to kill it."""
     close = SupervisorClient.close
 
     async def idle(*arguments: object) -> None:
@@ -230,7 +230,7 @@ def test_a_clean_up_that_leaves_somebody_is_an_error_that_names_him(
         return int(stage.world._nodes["n1"]._pid())
 
     async def disconnect(control: SupervisorClient) -> None:
-        # Of another loop; only its descriptors matter any more.
+        # It belongs to another loop, so only its descriptors still matter.
         control._line.close()
         control._process.wait(LIMIT)
 

@@ -1,4 +1,4 @@
-"""Nodes that do not behave: they ignore signals, fork, daemonize, flood, or fail to start."""
+"""The lifecycle of nodes that ignore signals, fork, daemonize, flood their log or fail to start."""
 
 import asyncio
 import os
@@ -34,7 +34,7 @@ LAST = """
 while any(os.path.exists(f"/proc/{pid}") for pid in began): time.sleep(0.001)
 os._exit(4)
 """
-"""The last to end tells how the node ended: the daemon outlives those who have begun it."""
+"""The last process to exit determines the status, and the daemon outlives its parents."""
 
 
 def test_a_node_that_ignores_sigterm_is_killed_after_its_time(run: Run) -> None:
@@ -50,7 +50,7 @@ def test_a_node_that_ignores_sigterm_is_killed_after_its_time(run: Run) -> None:
     run(main)
 
 
-def test_a_polite_node_is_not_killed(run: Run) -> None:
+def test_a_node_that_stops_gracefully_is_not_killed(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.shell(
             "n1", "trap 'echo bye; exit 0' TERM; echo up; while :; do sleep 0.01; done"
@@ -78,8 +78,8 @@ def test_the_signal_of_the_policy_is_the_one_that_is_sent(run: Run) -> None:
     run(main)
 
 
-def test_a_wrapper_passes_nothing_on_but_its_program_is_asked_all_the_same(run: Run) -> None:
-    """`sh -c` dies of SIGTERM without telling its child, which then gets it from the keeper."""
+def test_the_stop_signal_reaches_the_child_of_a_wrapper(run: Run) -> None:
+    """`sh -c` dies of SIGTERM without forwarding it, so the node supervisor signals the child."""
 
     async def main(stage: Stage) -> None:
         inner = "trap 'echo inner; exit 0' TERM; echo up; while :; do sleep 0.01; done"
@@ -115,7 +115,7 @@ while True:
 """
 
 
-def test_a_pause_reaches_those_who_are_forked_meanwhile(run: Run) -> None:
+def test_a_pause_reaches_processes_that_are_forked_meanwhile(run: Run) -> None:
     async def main(stage: Stage) -> None:
         line = f"for i in 1 2 3; do {sys.executable} -c '{FORKING}' & done; wait"
         node = await stage.shell("n1", line.replace('"', '\\"').replace("'", '"'))
@@ -176,7 +176,7 @@ def test_a_kill_from_outside_is_seen_with_its_signal(run: Run) -> None:
 
 @pytest.fixture
 def begun_in_the_background() -> Iterator[None]:
-    """As a shell starts what is to run in the background, or nohup what is to outlive it."""
+    """Ignore signals as a shell does for a background job, or as nohup does."""
     numbers = (signal.SIGINT, signal.SIGQUIT, signal.SIGHUP)
     before = {number: signal.signal(number, signal.SIG_IGN) for number in numbers}
     yield
@@ -268,7 +268,7 @@ def test_a_program_that_cannot_run_says_why(run: Run, argv: tuple[str, ...], wor
     run(main)
 
 
-def test_a_node_that_dies_at_start_leaves_its_words(run: Run) -> None:
+def test_a_node_that_dies_at_start_leaves_its_output(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.shell("n1", "echo 'flag provided but not defined' >&2; exit 2")
         assert await node.wait_exit() == 2
@@ -277,7 +277,7 @@ def test_a_node_that_dies_at_start_leaves_its_words(run: Run) -> None:
     run(main)
 
 
-def test_an_unwritable_log_is_said(run: Run) -> None:
+def test_an_unwritable_log_is_reported(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = stage.place("n1")
         node.placement.log.mkdir()
@@ -287,7 +287,7 @@ def test_an_unwritable_log_is_said(run: Run) -> None:
     run(main)
 
 
-def test_a_signal_that_does_not_exist_is_said_before_the_start(run: Run) -> None:
+def test_an_unknown_stop_signal_is_reported_before_the_start(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = stage.place("n1")
         launch = replace(stage.launch("n1", "sleep", "1000"), stop=StopPolicy("SIGNONSENSE"))
@@ -297,7 +297,7 @@ def test_a_signal_that_does_not_exist_is_said_before_the_start(run: Run) -> None
     run(main)
 
 
-def test_a_paused_node_cannot_tidy_up(run: Run) -> None:
+def test_a_paused_node_cannot_stop_gracefully(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.program("n1", "sleep", "1000", kill_after=0.1)
         await stage.world.pause("n1")
@@ -307,7 +307,7 @@ def test_a_paused_node_cannot_tidy_up(run: Run) -> None:
     run(main)
 
 
-def test_a_warden_that_had_nothing_to_say_leaves_no_log(run: Run, tmp_path: Path) -> None:
+def test_an_empty_supervisor_log_is_removed(run: Run, tmp_path: Path) -> None:
     async def main(stage: Stage) -> None:
         await stage.program("n1", "sleep", "1000")
 

@@ -1,4 +1,4 @@
-"""Coverage of the nodes' own code, whichever way they end."""
+"""Coverage of the nodes' code, for every way in which they can exit."""
 
 import os
 import signal
@@ -47,7 +47,7 @@ def systems(tmp_path: Path) -> Path:
 
 
 SELDOM = {"PLANC_COVERAGE_EVERY": "1000"}
-"""Seconds between savings, so that only those count that were asked for."""
+"""Seconds between periodic saves. It is long, so that only requested saves count."""
 
 
 def _entry(stage: Stage, systems: Path, **more: Any) -> Launch:
@@ -66,7 +66,7 @@ def _lines(folder: Path, name: str) -> set[int]:
 
 
 @pytest.mark.parametrize("end", ["kill", "stop"])
-def test_a_service_that_we_end_was_measured(
+def test_a_service_that_planc_terminates_is_measured(
     run: Run, tmp_path: Path, systems: Path, end: str
 ) -> None:
     async def main(stage: Stage) -> None:
@@ -106,7 +106,7 @@ def test_a_node_that_others_kill_was_measured_up_to_a_moment_ago(
 
 
 def test_python_programs_below_a_node_are_measured(run: Run, tmp_path: Path, systems: Path) -> None:
-    """A shell that starts Python twice: neither was started by us."""
+    """A shell starts Python twice, so planc starts neither interpreter directly."""
 
     async def main(stage: Stage) -> None:
         program = f"{sys.executable} {systems / 'script.py'}"
@@ -119,9 +119,7 @@ def test_python_programs_below_a_node_are_measured(run: Run, tmp_path: Path, sys
     assert len(list((tmp_path / "scenario" / "coverage").glob(".coverage.*"))) == 2
 
 
-def test_savings_that_overtake_each_other_do_no_harm(
-    run: Run, tmp_path: Path, systems: Path
-) -> None:
+def test_overlapping_saves_are_harmless(run: Run, tmp_path: Path, systems: Path) -> None:
     source = "import os, signal\nfor _ in range(300): os.kill(os.getpid(), signal.SIGRTMIN + 13)\n"
     (systems / "script.py").write_text(source)
 
@@ -179,7 +177,7 @@ def test_what_a_dying_process_was_writing_is_removed(tmp_path: Path) -> None:
     assert [path.name for path in folder.iterdir()] == [".coverage.n1.abc.7"]
 
 
-def test_a_go_program_that_never_counted_is_not_one_that_ran_nothing(tmp_path: Path) -> None:
+def test_a_go_program_without_counters_is_not_reported_as_uncovered(tmp_path: Path) -> None:
     folder = tmp_path / "coverage" / "go"
     folder.mkdir(parents=True)
     for name in ("covmeta.aa", "covcounters.aa.7.1", "covmeta.bb"):
@@ -188,7 +186,7 @@ def test_a_go_program_that_never_counted_is_not_one_that_ran_nothing(tmp_path: P
     assert {path.name for path in folder.iterdir()} == {"covmeta.aa", "covcounters.aa.7.1"}
 
 
-def test_contexts_tell_scenario_and_node(run: Run, tmp_path: Path, systems: Path) -> None:
+def test_contexts_identify_scenario_and_node(run: Run, tmp_path: Path, systems: Path) -> None:
     async def main(stage: Stage) -> None:
         node = stage.place("n1")
         await node.start(_entry(stage, systems))

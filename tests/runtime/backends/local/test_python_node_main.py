@@ -92,9 +92,7 @@ def test_an_exception_is_in_the_log_and_status_1(run: Run, systems: Path) -> Non
         ("nowhere:main", "there is no module 'nowhere'"),
     ],
 )
-def test_an_entry_that_is_not_there_is_said(
-    run: Run, systems: Path, entry: str, words: str
-) -> None:
+def test_a_missing_entry_is_reported(run: Run, systems: Path, entry: str, words: str) -> None:
     async def main(stage: Stage) -> None:
         node = await _started(stage, systems, "", entry)
         assert await node.wait_exit() == 1
@@ -103,7 +101,7 @@ def test_an_entry_that_is_not_there_is_said(
     run(main)
 
 
-def test_nothing_in_the_data_folder_passes_for_a_module(run: Run, systems: Path) -> None:
+def test_files_in_the_data_directory_do_not_shadow_modules(run: Run, systems: Path) -> None:
     async def main(stage: Stage) -> None:
         node = stage.place("n1", http=8080)
         (node.placement.data / "json.py").write_text("raise SystemExit('wrong json')")

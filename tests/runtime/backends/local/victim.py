@@ -1,6 +1,6 @@
-"""A test process to be killed: three nodes, none of which would end by itself.
+"""A test process that tests kill, whose three nodes would never exit on their own.
 
-python victim.py FOLDER: prints one line of JSON when all run, then waits for ever.
+`python victim.py FOLDER` prints one line of JSON when all nodes run, and then waits forever.
 """
 
 import asyncio
@@ -22,7 +22,7 @@ DAEMON = (
     "import os, time; os.fork() and os._exit(0); os.setsid(); os.fork() and os._exit(0)" + SLEEP
 )
 NODES = {"plain": (PLAIN, 1), "family": (FAMILY, 4), "daemon": (DAEMON, 1)}
-"""Name -> program, and how many processes of it say that they are up."""
+"""The program of each node, and the number of its processes that report that they are up."""
 
 
 async def up(log: Path, count: int) -> None:
@@ -31,22 +31,22 @@ async def up(log: Path, count: int) -> None:
 
 
 async def main(world: Any) -> None:
-    keepers = []
+    node_supervisors = []
     for name, (source, processes) in NODES.items():
         place = world.place(name, {"port": 2379})
         info = NodeInfo(name, place.address, place.ports, place.data, "c", 1, ())
         node = world.node(place)
         await node.start(Launch(info, argv=(sys.executable, "-c", source)))
         await up(place.log, processes)
-        keepers.append(node.incarnation.started.result().node_supervisor)
+        node_supervisors.append(node.incarnation.started.result().node_supervisor)
     await world.pause("family")
     report = {
         "test": os.getpid(),
         "rung": network_mode.select().name,
-        "guard": world._control.reaper_pid,
-        "warden": world._control.supervisor_pid,
-        "plain keeper": keepers[0],
-        "keeper": keepers[2],
+        "reaper": world._control.reaper_pid,
+        "supervisor": world._control.supervisor_pid,
+        "plain node supervisor": node_supervisors[0],
+        "node supervisor": node_supervisors[2],
         "prefix": getattr(world._network, "prefix", None),
     }
     print(json.dumps(report), flush=True)

@@ -1,4 +1,4 @@
-"""Nodes that are little programs, with machines in trouble under them."""
+"""Fixtures for small programs that run as nodes under host faults."""
 
 from __future__ import annotations
 
@@ -11,14 +11,14 @@ from pathlib import Path
 import pytest
 from tests.runtime.backends.local.conftest import Run, Stage, eventually, line_in, mark, run
 
-__all__ = ["Run", "Stage", "compiled", "eventually", "line_in", "lines", "mark", "run", "told"]
+__all__ = ["Run", "Stage", "compiled", "eventually", "line_in", "lines", "mark", "new_lines", "run"]
 
 Compiled = Callable[[str], str]
 
 
 @pytest.fixture
 def compiled(tmp_path: Path) -> Compiled:
-    """Compile C source text: what a Python program does says little about what others do."""
+    """Compile C source, because Python's behaviour says little about other programs."""
     if (compiler := shutil.which("cc")) is None:
         pytest.skip("no C compiler: `apt install gcc`")
 
@@ -37,7 +37,7 @@ def lines(log: Path) -> list[str]:
     return text.split("\n")[:-1]
 
 
-async def told(log: Path, after: int) -> list[str]:
+async def new_lines(log: Path, after: int) -> list[str]:
     """Wait for lines beyond the first `after`; return them."""
     async with asyncio.timeout(30):
         while len(lines(log)) <= after:  # noqa: ASYNC110

@@ -1,4 +1,4 @@
-"""Worlds that were told before their nodes began what would befall the disks."""
+"""Worlds whose disk faults are declared before their nodes start, which enables interception."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from planc_runtime.interfaces.backend import Settings
 
 
 def in_watched_world(folder: Path, fault: str, scenario: Callable[[Any], Awaitable[Any]]) -> Any:
-    """Run a scenario in a world that may lay this trouble; skip where no world can."""
+    """Run a scenario in a world that supports a fault, or skip the test."""
     reasons: list[str] = []
 
     async def main(world: Any) -> Any:

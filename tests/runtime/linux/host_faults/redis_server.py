@@ -33,7 +33,7 @@ class Redis:
                 await asyncio.sleep(0.02)
 
     async def request(self, *lines: str) -> list[str] | None:
-        """Send commands, each after the answer to the one before; None when nobody answers."""
+        """Send commands one after another. Return None if the server does not respond."""
         return await asyncio.create_task(self._request(lines), context=self._client)
 
     async def _request(self, lines: tuple[str, ...]) -> list[str] | None:

@@ -1,4 +1,4 @@
-"""The sum of a machine's troubles, whatever comes and goes in whatever order."""
+"""The combination of a host's active rules, for any order of injection and healing."""
 
 import pytest
 from hypothesis import given
@@ -12,7 +12,7 @@ SECOND = 10**9
 
 
 def wall(state: active_rules.State, now: int) -> int:
-    """What the routines in the node tell when it is `now`."""
+    """Return the time that the patched vDSO reports at the real time `now`."""
     base, rate, offset = map(int, state["words"])
     return now + ((now - base) * rate >> 32) + offset
 
@@ -60,7 +60,7 @@ RULES = st.lists(
 
 
 @given(RULES, st.randoms())
-def test_a_machine_without_troubles_is_sound(rules: list[object], draw: object) -> None:
+def test_a_host_without_faults_has_no_states(rules: list[object], draw: object) -> None:
     machine = ActiveRules()
     kinds = {
         ClockRule: machine.clocks,

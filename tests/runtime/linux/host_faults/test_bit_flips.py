@@ -1,4 +1,4 @@
-"""Flipped bits: so many, where they were asked for, the same for the same seed."""
+"""Bit flips have the requested count and location, and are deterministic for a seed."""
 
 import random
 import tempfile
@@ -48,7 +48,7 @@ def test_exactly_so_many_bits_are_different(files: dict[str, bytes], count: int,
         assert content(two) == changed
 
 
-def test_what_lies_behind_a_link_is_left_alone(tmp_path: Path) -> None:
+def test_symbolic_links_are_not_followed(tmp_path: Path) -> None:
     outside = tmp_path / "outside"
     outside.write_text("x")
     data = tmp_path / "data"
@@ -59,7 +59,7 @@ def test_what_lies_behind_a_link_is_left_alone(tmp_path: Path) -> None:
     assert outside.read_text() == "x"
 
 
-def test_nothing_to_flip_is_no_fault(run: Run) -> None:
+def test_a_flip_without_matching_content_is_skipped(run: Run) -> None:
     async def main(stage: Stage) -> None:
         stage.place("n1")
         assert (await stage.world.flip_bits("n1", "*.wal", 1)).hold is InjectionStatus.SKIPPED

@@ -1,4 +1,4 @@
-"""Less processor: what is granted is what is used, whatever else holds the node meanwhile."""
+"""CPU throttling grants the requested share, including in combination with other faults."""
 
 import asyncio
 
@@ -32,8 +32,8 @@ def test_a_busy_node_gets_its_share_and_no_more(run: Run, compiled: Compiled, sh
     async def main(stage: Stage) -> None:
         await stage.program("n1", compiled(THREADS))
         lease = await stage.world.set_resources("n1", ResourceRule(cpu=share))
-        # A keeper that has to wait for a processor itself lets the node run on meanwhile; what it
-        # ran too much is taken from what it gets later, so that the share is right in the end.
+        # A node supervisor that waits for a CPU lets the node run on meanwhile. The excess is
+        # deducted later, so the overall share is correct.
         async with asyncio.timeout(60.0):
             while (account := await _account(stage))["used"] > share * 1.5 * account["seconds"]:
                 pass
@@ -45,7 +45,7 @@ def test_a_busy_node_gets_its_share_and_no_more(run: Run, compiled: Compiled, sh
 
 
 async def _account(stage: Stage) -> dict[str, float]:
-    """What the node has used since it was throttled, once it was stopped a few times."""
+    """Return the node's CPU usage since the fault began, after it was stopped a few times."""
     while True:
         await asyncio.sleep(0.5)
         incarnation = stage.world._nodes["n1"].incarnation
@@ -71,7 +71,7 @@ def test_a_node_that_wants_little_is_never_stopped(run: Run) -> None:
     run(main)
 
 
-def test_a_pause_holds_although_the_node_has_processor_to_spend(run: Run) -> None:
+def test_a_pause_holds_although_the_node_has_cpu_budget(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.python("n1", BUSY)
         pid = node.incarnation.started.result().pid
@@ -116,7 +116,7 @@ def test_a_healed_node_is_not_left_stopped(run: Run) -> None:
     run(main)
 
 
-def test_a_throttled_node_can_be_stopped_politely(run: Run) -> None:
+def test_a_throttled_node_can_be_stopped_gracefully(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.python("n1", BUSY)
         await stage.world.set_resources("n1", ResourceRule(cpu=0.05))

@@ -1,4 +1,4 @@
-"""What a node has met is counted once, however its lives end."""
+"""Effects are counted exactly once, regardless of how incarnations exit."""
 
 from hypothesis import given
 from hypothesis import strategies as st
@@ -8,8 +8,8 @@ from planc_runtime.linux.host_faults.effect_counter import EffectCounter
 counts = st.integers(0, 100)
 
 
-def test_a_node_that_ends_of_its_trouble_is_counted_once() -> None:
-    """The answer to the beginning and the last word of that life arrive together."""
+def test_a_node_that_dies_of_its_fault_is_counted_once() -> None:
+    """The response to the injection and the final counters of the incarnation arrive together."""
     meter = EffectCounter()
     meter.begin({"first": {"seen": 88, "failed": 1}}, "first", {"seen": 87, "failed": 0})
     met = meter.end({"first": {"seen": 88, "failed": 1}}, None, None)
@@ -20,9 +20,10 @@ def test_a_node_that_ends_of_its_trouble_is_counted_once() -> None:
 def test_every_call_counts_once(
     incarnations: list[tuple[int, int, int]], data: st.DataObject
 ) -> None:
-    """Each life meets some calls before the trouble, some during it, some after it.
+    """Each incarnation makes some calls before, during and after the fault.
 
-    The trouble begins in one life and ends in another, and either may have ended meanwhile.
+    The fault starts in one incarnation and is healed in another, and either may have exited by
+    then.
     """
     first = data.draw(st.integers(0, len(incarnations) - 1))
     last = data.draw(st.integers(first, len(incarnations) - 1))

@@ -1,4 +1,4 @@
-"""What bad machines do to a real etcd, which is written in Go and knows nothing of all this."""
+"""Host faults on a real, unmodified etcd, which is written in Go."""
 
 import asyncio
 import email.utils
@@ -84,7 +84,7 @@ def test_a_member_that_cannot_sync_stops_as_it_should(tmp_path: Path) -> None:
         )
         async with asyncio.timeout(60):
             assert await etcd.node(leader).wait_exit() != 0
-        # What it answered, if it did, is of no interest: the others may have committed it.
+        # Its response does not matter, because the other members may have committed the write.
         await asyncio.gather(writing, return_exceptions=True)
         healed = await lease.heal()
         assert (healed.hold, healed.data["failed"] > 0) == (InjectionStatus.INSTALLED, True)

@@ -1,4 +1,4 @@
-"""What a machine cannot do is known, with the reason, before anything starts."""
+"""Missing host capabilities are detected, with their reasons, before anything starts."""
 
 import errno
 import os
@@ -19,7 +19,7 @@ EVERYTHING = {
 }  # fmt: skip
 
 
-def test_every_ability_is_there_or_has_a_reason() -> None:
+def test_every_capability_is_present_or_has_a_reason() -> None:
     found = feature_probe.probe()
 
     assert set(found.capabilities) | set(found.missing) == EVERYTHING
@@ -31,16 +31,16 @@ REFUSALS = (
     "Operation not permitted", "Permission denied", "Function not implemented",
     "Invalid argument", "Device or resource busy", "is known of", "only", "no room left",
 )  # fmt: skip
-"""What a machine may say; that something was tried and had no effect is a fault of ours."""
+"""The acceptable reasons. A mechanism that was allowed but had no effect is a bug in planc."""
 
 
-def test_what_is_missing_was_refused_by_the_machine() -> None:
+def test_every_missing_capability_was_refused_by_the_host() -> None:
     missing = feature_probe.probe().missing
     for capability in missing:
         assert any(words in missing[capability] for words in REFUSALS), missing[capability]
 
 
-def test_nothing_of_a_trial_is_left() -> None:
+def test_the_probe_leaves_nothing_behind() -> None:
     before = os.listdir("/proc/self/fd")
     feature_probe.probe()
 
@@ -49,7 +49,7 @@ def test_nothing_of_a_trial_is_left() -> None:
         os.waitpid(-1, os.WNOHANG)
 
 
-def test_an_unknown_kind_of_machine_lacks_what_needs_its_instructions(
+def test_an_unknown_architecture_lacks_the_capabilities_that_depend_on_it(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr("platform.machine", lambda: "riscv64")
@@ -72,13 +72,13 @@ def test_a_kernel_that_refuses_filters_is_quoted(monkeypatch: pytest.MonkeyPatch
     assert "exhaust_files" in found.capabilities
 
 
-def test_a_patch_without_effect_is_no_ability(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_patch_without_effect_is_not_a_capability(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(vdso_patch.Clock, "set", lambda self, *words: None)
 
     assert "do not read the clock" in feature_probe.probe().missing["drift"]
 
 
-def test_a_world_that_was_not_told_refuses_what_needs_preparation(run: Run) -> None:
+def test_an_undeclared_fault_that_needs_interception_is_refused(run: Run) -> None:
     async def main(stage: Stage) -> None:
         world: Any = stage.world
         assert isinstance(world, LocalWorld)
@@ -87,7 +87,7 @@ def test_a_world_that_was_not_told_refuses_what_needs_preparation(run: Run) -> N
             await world.set_disk("n1", DiskRule(full=True))
         with pytest.raises(NotSupported) as lost:
             await world.lose_unsynced("n1")
-        assert "Settings.troubles" in (full.value.help or "")
-        assert "Settings.troubles" in (lost.value.help or "")
+        assert "Settings.faults" in (full.value.help or "")
+        assert "Settings.faults" in (lost.value.help or "")
 
     run(main)

@@ -19,7 +19,7 @@ from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import DiskRule
 
 SEEDS = [*range(int(os.environ.get("PLANC_SEQUENCES", "30"))), 50, 59, 144, 157, 293, 375]
-"""The last ones have each shown a difference once."""
+"""Each of the last examples once revealed a difference."""
 STAGES = (14, 8, 8)
 
 PLAYER = """
@@ -43,7 +43,7 @@ def program(faults: bool) -> str:
 
 
 async def play(world: Any, node: Any, faults: bool) -> dict[str, Any]:
-    """Lead a node through the stages, with failing syncs in the second; then cut its power."""
+    """Run a node through the stages, with failing syncs in the second, and then cut its power."""
     data, log = node.placement.data, node.placement.log
     lease = None
     for stage in range(len(STAGES)):

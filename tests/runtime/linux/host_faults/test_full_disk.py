@@ -1,4 +1,4 @@
-"""Full disks of real processes: what needs room is refused, nothing else, until it is healed."""
+"""The disk-full fault on real processes refuses exactly the calls that need space."""
 
 from __future__ import annotations
 
@@ -49,8 +49,8 @@ def tell(name):
     try:
         acts[name]()
         return "done"
-    except OSError as trouble:
-        return errno.errorcode[trouble.errno]
+    except OSError as error:
+        return errno.errorcode[error.errno]
 
 print("ready", flush=True)
 for line in os.fdopen(os.open("orders", os.O_RDWR)):
@@ -64,7 +64,7 @@ FULL = {
 
 
 async def _order(node: Any, word: str) -> dict[str, str]:
-    """Have the node try everything; return what came of it."""
+    """Make the node try every operation, and return the results."""
     with (node.placement.data / "orders").open("w") as orders:
         orders.write(f"{word}\n")
     await line_in(node.placement.log, f"{word} append")
@@ -72,7 +72,7 @@ async def _order(node: Any, word: str) -> dict[str, str]:
     return dict(act.split(":") for act in found.split()[1:])
 
 
-def test_what_needs_room_is_refused_until_healed(tmp_path: Path, mark: str) -> None:
+def test_calls_that_need_space_are_refused_until_healed(tmp_path: Path, mark: str) -> None:
     async def scenario(world: Any) -> tuple[dict[str, str], dict[str, str], Evidence]:
         stage = Stage(world, mark)
         node = stage.place("n1")
@@ -91,7 +91,7 @@ def test_what_needs_room_is_refused_until_healed(tmp_path: Path, mark: str) -> N
     assert (healed.hold, healed.data["refused"]) == (InjectionStatus.INSTALLED, 7)
 
 
-def test_a_full_disk_that_nobody_writes_to_proves_nothing(tmp_path: Path, mark: str) -> None:
+def test_a_full_disk_without_writes_has_no_effect(tmp_path: Path, mark: str) -> None:
     async def scenario(world: Any) -> Evidence:
         await Stage(world, mark).program("n1", "sleep", "1000")
         lease = await world.set_disk("n1", DiskRule(full=True))
@@ -143,7 +143,7 @@ for line in os.fdopen(os.open("orders", os.O_RDWR)):
 """
 
 
-def test_who_asks_for_room_is_told_that_there_is_none(tmp_path: Path, mark: str) -> None:
+def test_statfs_reports_no_free_space(tmp_path: Path, mark: str) -> None:
     async def scenario(world: Any) -> tuple[list[set[str]], Evidence]:
         stage = Stage(world, mark)
         node = stage.place("n1")
@@ -160,9 +160,9 @@ def test_who_asks_for_room_is_told_that_there_is_none(tmp_path: Path, mark: str)
     true = {"size", "root", "nothing_beyond", "missing"}
     assert before == after == true | {"path", "folder", "below", "descriptor"}
     assert during == true
-    # Those above, the size, and the one that looks for what is written behind the answer.
+    # The queries above, the size, and the check for an overrun of the result buffer.
     assert (healed.hold, healed.data["asked"]) == (InjectionStatus.INSTALLED, 6)
-    assert "was told none" in healed.proof
+    assert "found no free space" in healed.proof
 
 
 async def _asked(node: Any, word: str) -> set[str]:

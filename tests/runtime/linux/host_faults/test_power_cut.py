@@ -1,4 +1,4 @@
-"""Power cuts of real processes: the same is left as in the simulator, whatever it takes."""
+"""Power cuts of real processes leave the same data as in the simulator."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ Files = dict[str, str]
 
 @pytest.fixture
 def run(tmp_path: Path, mark: str) -> RunWatched:
-    """Run in a world that knows that power will be cut."""
+    """Run in a world in which the power cut is declared."""
 
     def in_world(main: Callable[[Stage], Awaitable[Any]]) -> Any:
         return in_watched_world(
@@ -46,7 +46,7 @@ def files(root: Path) -> Files:
 
 
 async def cut_after(stage: Stage, source: str, name: str = "n1") -> tuple[Any, Evidence]:
-    """Run a program until it says so, kill it and cut the power."""
+    """Run a program until it reports that it is done, kill it, and cut the power."""
     source += "\nimport time; print('done', flush=True); time.sleep(1000)"
     node = await stage.python(name, source)
     await line_in(node.placement.log, "done")
@@ -110,7 +110,7 @@ def drawn(seed: int) -> list[str]:
     return lines
 
 
-def test_drawn_scripts_end_alike_on_both(run: RunWatched, tmp_path: Path) -> None:
+def test_generated_scripts_end_alike_on_both(run: RunWatched, tmp_path: Path) -> None:
     scripts = {f"s{seed}": drawn(seed) for seed in range(60)}
 
     async def main(stage: Stage) -> dict[str, Files]:
@@ -161,7 +161,7 @@ def test_the_evidence_counts(run: RunWatched) -> None:
     assert "lost 100 unsynced bytes in 1 files" in evidence.proof
 
 
-def test_a_node_that_has_written_nothing_proves_nothing(run: RunWatched) -> None:
+def test_a_power_cut_without_writes_is_not_verified(run: RunWatched) -> None:
     async def main(stage: Stage) -> InjectionStatus:
         _, evidence = await cut_after(stage, "")
         return evidence.hold
@@ -169,7 +169,7 @@ def test_a_node_that_has_written_nothing_proves_nothing(run: RunWatched) -> None
     assert run(main) is InjectionStatus.INDETERMINATE
 
 
-def test_nothing_is_known_when_the_keeper_was_killed(run: RunWatched) -> None:
+def test_the_loss_is_unknown_if_the_node_supervisor_was_killed(run: RunWatched) -> None:
     async def main(stage: Stage) -> Evidence:
         source = "put('f', 'x', synced=False)\nimport time; time.sleep(1000)"
         node = await stage.python("n1", HELPERS + source)
@@ -237,7 +237,7 @@ WAYS = {
 }  # fmt: skip
 
 
-def test_whatever_the_way_of_writing(run: RunWatched) -> None:
+def test_every_write_call_is_tracked(run: RunWatched) -> None:
     async def main(stage: Stage) -> dict[str, str]:
         scripts = {way: lines.split("\n") for way, (lines, _) in WAYS.items()}
         node, evidence = await cut_after(stage, in_folders(scripts))

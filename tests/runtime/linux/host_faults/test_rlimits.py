@@ -1,9 +1,9 @@
-"""Descriptors and memory run out for running processes, and come back."""
+"""Descriptor and memory limits are applied to running processes and removed again."""
 
 from typing import Any
 
 import pytest
-from tests.runtime.linux.host_faults.conftest import Run, Stage, lines, told
+from tests.runtime.linux.host_faults.conftest import Run, Stage, lines, new_lines
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import ResourceRule
@@ -11,7 +11,7 @@ from planc_runtime.linux.host_faults import feature_probe
 
 pytestmark = pytest.mark.skipif(
     not {"exhaust_files", "limit_memory"} <= set(feature_probe.probe().capabilities),
-    reason=f"this machine lacks an ability: {feature_probe.probe().missing}",
+    reason=f"this host lacks a capability: {feature_probe.probe().missing}",
 )
 
 # One write a line: two processes share the log, and an unbuffered print writes its end apart.
@@ -20,8 +20,8 @@ import os, time
 while True:
     try:
         os.close(os.open("/dev/null", os.O_RDONLY)); said = b"opened"
-    except OSError as trouble:
-        said = b"error %d" % trouble.errno
+    except OSError as error:
+        said = b"error %d" % error.errno
     os.write(1, said + bytes([10]))
     time.sleep(.02)
 """
@@ -36,17 +36,17 @@ import mmap, time
 while True:
     try:
         mmap.mmap(-1, 64 << 20, mmap.MAP_PRIVATE).close(); print("room", flush=True)
-    except OSError as trouble:
-        print("error", trouble.errno, flush=True)
+    except OSError as error:
+        print("error", error.errno, flush=True)
     time.sleep(.02)
 """
 
 
 async def said(node: Any) -> set[str]:
-    """What the node's processes say from now on, but for what they were about to say."""
+    """Return the new output of the node's processes, skipping what was already in progress."""
     log = node.placement.log
     before = len(lines(log)) + 3
-    await told(log, before + 10)
+    await new_lines(log, before + 10)
     return set(lines(log)[before:])
 
 
@@ -65,10 +65,10 @@ def test_no_process_of_the_node_can_open_anything(run: Run) -> None:
     run(main)
 
 
-def test_a_child_that_was_forked_meanwhile_is_relieved_as_well(run: Run) -> None:
+def test_the_limit_is_also_removed_from_a_child_forked_meanwhile(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.python("n1", f"{WAITING}\n{FAMILY}")
-        await told(node.placement.log, 0)
+        await new_lines(node.placement.log, 0)
         lease = await stage.world.set_resources("n1", ResourceRule(files=True))
         (node.placement.data / "go").touch()
         assert await said(node) == {"error 24"}
@@ -111,7 +111,7 @@ def test_a_program_begins_with_the_limit_of_its_machine(run: Run) -> None:
         node = stage.place("n1")
         await stage.world.set_resources("n1", ResourceRule(memory=48 << 20))
         await node.start(stage.launch("n1", "sh", "-c", "ulimit -d; exec sleep 1000"))
-        assert await told(node.placement.log, 0) == [str(48 << 10)]
+        assert await new_lines(node.placement.log, 0) == [str(48 << 10)]
 
     run(main)
 

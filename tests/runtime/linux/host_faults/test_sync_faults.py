@@ -1,10 +1,17 @@
-"""Slow and failing disks: every call that syncs, of every process of a node, and nothing else."""
+"""Slow and failing disks affect every sync call of every process of a node, and nothing else."""
 
 import sys
 from typing import Any
 
 import pytest
-from tests.runtime.linux.host_faults.conftest import Compiled, Run, Stage, eventually, lines, told
+from tests.runtime.linux.host_faults.conftest import (
+    Compiled,
+    Run,
+    Stage,
+    eventually,
+    lines,
+    new_lines,
+)
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import DiskRule
@@ -17,7 +24,7 @@ pytestmark = pytest.mark.skipif(
 )
 
 FOREVER = 1000.0
-"""Seconds; whoever is let go did not wait for so long."""
+"""A delay in seconds that a released call never waits out."""
 
 SYNCING = r"""
 import errno, mmap, os, subprocess, sys, time
@@ -41,8 +48,8 @@ while True:
         try:
             acts[name]()
             print(name, "done", flush=True)
-        except OSError as trouble:
-            print(name, errno.errorcode[trouble.errno], flush=True)
+        except OSError as error:
+            print(name, errno.errorcode[error.errno], flush=True)
         except subprocess.CalledProcessError:
             print(name, "failed", flush=True)
         done += 1
@@ -51,19 +58,19 @@ while True:
 
 
 async def order(node: Any, *acts: str) -> list[str]:
-    """Have a node do things; return what came of each."""
+    """Make a node perform actions, and return the result of each."""
     log = node.placement.log
-    # Before the first order: its answer may be there at once.
+    # Count before the first command, whose result can appear immediately.
     before = len(lines(log))
     for act in acts:
         with (node.placement.data / "orders").open("a") as file:
             file.write(act + "\n")
-    return (await told(log, before + 2 * len(acts) - 1))[-1:] if acts else []
+    return (await new_lines(log, before + 2 * len(acts) - 1))[-1:] if acts else []
 
 
 async def syncing(stage: Stage, name: str = "n1") -> Any:
     node = await stage.python(name, SYNCING)
-    await told(node.placement.log, 0)
+    await new_lines(node.placement.log, 0)
     return node
 
 
@@ -85,7 +92,7 @@ def test_all_ways_to_sync_fail_and_writing_does_not(run: Run) -> None:
     run(main)
 
 
-def test_a_heal_lets_go_who_waits(run: Run) -> None:
+def test_healing_releases_pending_calls(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = await syncing(stage)
         lease = await stage.world.set_disk("n1", DiskRule(delay=FOREVER))
@@ -101,7 +108,7 @@ def test_a_heal_lets_go_who_waits(run: Run) -> None:
     run(main)
 
 
-def test_a_trouble_that_nobody_met_says_so(run: Run) -> None:
+def test_a_fault_without_syncs_reports_no_effect(run: Run) -> None:
     async def main(stage: Stage) -> None:
         await syncing(stage)
         lease = await stage.world.set_disk("n1", DiskRule(delay=0.01))
@@ -127,19 +134,19 @@ def test_delays_are_counted_and_add_up(run: Run) -> None:
     run(main)
 
 
-def test_a_program_that_begins_in_trouble_is_in_it(run: Run) -> None:
+def test_an_active_fault_applies_to_a_new_program(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = stage.place("n1")
         lease = await stage.world.set_disk("n1", DiskRule(fail_sync=True))
         await node.start(stage.launch("n1", sys.executable, "-c", SYNCING))
-        await told(node.placement.log, 0)
+        await new_lines(node.placement.log, 0)
         assert await outcome(node, "fsync") == "EIO"
         assert (await lease.heal()).data["failed"] == 1
 
     run(main)
 
 
-def test_what_a_node_met_is_known_after_its_end(run: Run) -> None:
+def test_effect_counters_are_known_after_the_node_exits(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.python(
             "n1",
@@ -155,16 +162,16 @@ def test_what_a_node_met_is_known_after_its_end(run: Run) -> None:
     run(main)
 
 
-def test_a_call_in_which_the_node_died_has_met_the_delay(run: Run) -> None:
+def test_a_call_in_which_the_node_died_counts_as_delayed(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = await syncing(stage)
         lease = await stage.world.set_disk("n1", DiskRule(delay=FOREVER))
         (node.placement.data / "orders").write_text("fsync\n")
         await eventually(lambda: "fsync begins" in lines(node.placement.log))
         pid = node.incarnation.started.result().pid
-        # It waits, interruptibly until its keeper has taken the call in and for good afterwards.
+        # The wait is interruptible until the node supervisor has received the call.
         await eventually(lambda: getattr(procfs.read(pid), "state", "") in ("S", "D"))
-        # Whoever has been asked for something, and for something else, has seen what came before.
+        # After two more round trips, the node supervisor has handled everything before them.
         await (await stage.world.pause("n1")).heal()
         await node.kill()
         healed = await lease.heal()
@@ -201,12 +208,12 @@ int main(void) {
 """
 
 
-def test_signals_do_not_begin_the_delay_anew(run: Run, compiled: Compiled) -> None:
+def test_signals_do_not_restart_the_delay(run: Run, compiled: Compiled) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.program("n1", compiled(INTERRUPTED))
         lease = await stage.world.set_disk("n1", DiskRule(delay=0.3))
         (node.placement.data / "go").touch()
-        assert await told(node.placement.log, 0) == ["0"]
+        assert await new_lines(node.placement.log, 0) == ["0"]
         healed = await lease.heal()
         assert (healed.data["seen"], healed.data["delayed"]) == (1, 1)
 
@@ -227,7 +234,7 @@ def test_a_node_that_waits_for_its_disk_can_be_paused_and_killed(run: Run) -> No
     run(main)
 
 
-def test_other_nodes_sync_as_ever(run: Run) -> None:
+def test_other_nodes_are_not_affected(run: Run) -> None:
     async def main(stage: Stage) -> None:
         await syncing(stage)
         other = await syncing(stage, "n2")

@@ -1,4 +1,4 @@
-"""The patch of the vDSO: the code that is put there, and what it does to a process."""
+"""The vDSO patch: its machine code and its effect on a process."""
 
 import os
 import shutil
@@ -42,14 +42,14 @@ def test_the_functions_of_the_vdso_are_found() -> None:
 
 
 @given(st.binary(max_size=400))
-def test_what_is_no_image_is_said_so(rest: bytes) -> None:
+def test_data_that_is_not_an_image_is_rejected(rest: bytes) -> None:
     for image in (rest, b"\x7fELF\x02\x01" + rest):
         with pytest.raises(ValueError, match="image"):
             elf_symbols.functions(image)
 
 
 @given(st.integers(min_value=64, max_value=4000))
-def test_an_image_that_is_cut_off_is_said_so(length: int) -> None:
+def test_a_truncated_image_is_rejected(length: int) -> None:
     image = own_vdso()
     whole = elf_symbols.functions(image)
     try:
@@ -68,7 +68,7 @@ def test_a_process_that_is_gone_cannot_be_patched() -> None:
         vdso_patch.Clock(child)
 
 
-def test_another_kind_of_machine_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_another_architecture_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("platform.machine", lambda: "riscv64")
 
     with pytest.raises(vdso_patch.Unpatchable, match="x86_64 only"):

@@ -1,11 +1,18 @@
-"""Wrong wall clocks of whole nodes: threads, children, later programs, later incarnations."""
+"""Wall clock faults reach all threads, children, later programs and later incarnations."""
 
 import sys
 import time
 from typing import Any
 
 import pytest
-from tests.runtime.linux.host_faults.conftest import Compiled, Run, Stage, eventually, lines, told
+from tests.runtime.linux.host_faults.conftest import (
+    Compiled,
+    Run,
+    Stage,
+    eventually,
+    lines,
+    new_lines,
+)
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import ClockRule
@@ -18,10 +25,10 @@ pytestmark = pytest.mark.skipif(
 
 HOUR = 3600.0
 CLOSE = 60.0
-"""Seconds that a machine may dawdle between two readings; an hour is far from it."""
+"""Seconds that a busy host may take between two readings, which is far below an hour."""
 
 TELL = "import time\nwhile True: print(time.time() - time.monotonic(), flush=True); time.sleep(.02)"
-"""What a node says of its wall clock, so that the time of saying it does not matter."""
+"""A node that prints its wall clock in a way that does not depend on when it is read."""
 
 
 def truth() -> float:
@@ -29,9 +36,9 @@ def truth() -> float:
 
 
 async def ahead(node: Any) -> float:
-    """How far the node's clock is ahead, by a line that it begins to write from now on."""
+    """Return how far the node's clock is ahead, from the next line that it starts to write."""
     log = node.placement.log
-    return float((await told(log, len(lines(log)) + 1))[0]) - truth()
+    return float((await new_lines(log, len(lines(log)) + 1))[0]) - truth()
 
 
 def test_the_clock_is_wrong_and_right_again(run: Run) -> None:
@@ -67,7 +74,7 @@ def test_a_program_is_wrong_from_its_first_instruction(run: Run) -> None:
         assert lease.evidence.hold is InjectionStatus.INSTALLED
         assert "does not run" in lease.evidence.proof
         await node.start(stage.launch("n1", sys.executable, "-S", "-c", TELL))
-        first = float((await told(node.placement.log, 0))[0])
+        first = float((await new_lines(node.placement.log, 0))[0])
         assert abs(first - truth() - HOUR) < CLOSE
 
     run(main)
@@ -84,7 +91,7 @@ subprocess.run([sys.executable, "-c", {TELL!r}])
 def test_children_and_the_programs_they_execute_are_wrong_too(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.python("n1", FAMILY)
-        await told(node.placement.log, 0)
+        await new_lines(node.placement.log, 0)
         lease = await stage.world.set_clock("n1", ClockRule(offset=HOUR))
         assert len(lease.evidence.data["pids"]) == 3
         assert abs(await ahead(node) - HOUR) < CLOSE
@@ -129,8 +136,8 @@ def test_a_drifting_clock_gains_or_loses_and_never_jumps(run: Run, drift: float)
         assert "timers stay right" in lease.evidence.proof
         log = node.placement.log
         after = len(lines(log)) + 1
-        first = (await told(log, after))[0]
-        last = (await told(log, after + 20))[0]
+        first = (await new_lines(log, after))[0]
+        last = (await new_lines(log, after + 20))[0]
         assert not [line for line in lines(log) if line.startswith("backwards")]
         assert (float(last) - float(first)) / drift > 0.2
         await lease.heal()
@@ -177,12 +184,12 @@ def test_threads_that_read_the_clock_all_the_time_survive(run: Run, compiled: Co
         for round_ in range(10):
             name = f"n{round_}"
             node = await stage.program(name, program)
-            await told(node.placement.log, 0)
+            await new_lines(node.placement.log, 0)
             for offset in (HOUR + 0.75, -HOUR - 0.25):
                 lease = await stage.world.set_clock(name, ClockRule(offset=offset))
                 assert lease.evidence.hold is InjectionStatus.INSTALLED
                 after = len(lines(node.placement.log)) + 1
-                clocks = (await told(node.placement.log, after))[0].split()
+                clocks = (await new_lines(node.placement.log, after))[0].split()
                 assert all(abs(int(clock) - time.time() - offset) < CLOSE for clock in clocks)
                 await lease.heal()
             assert node.exit_status is None
@@ -191,10 +198,10 @@ def test_threads_that_read_the_clock_all_the_time_survive(run: Run, compiled: Co
     run(main)
 
 
-def test_a_paused_node_is_told_the_time_and_stays_paused(run: Run) -> None:
+def test_a_paused_node_gets_the_new_time_and_stays_paused(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.python("n1", TELL)
-        await told(node.placement.log, 0)
+        await new_lines(node.placement.log, 0)
         pause = await stage.world.pause("n1")
         lease = await stage.world.set_clock("n1", ClockRule(offset=HOUR))
         assert lease.evidence.hold is InjectionStatus.INSTALLED

@@ -9,7 +9,7 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.linux.loopback.address_ranges import AddressRange, _try
 
 
-def test_two_leases_never_share_a_prefix() -> None:
+def test_two_ranges_never_share_a_prefix() -> None:
     leases = [AddressRange.take() for _ in range(50)]
     assert len({lease.prefix for lease in leases}) == 50
     for lease in leases:
@@ -25,7 +25,7 @@ def test_a_prefix_is_free_again_after_its_release() -> None:
     again.close()
 
 
-def test_the_lease_lasts_as_long_as_any_heir_holds_it() -> None:
+def test_a_range_stays_reserved_while_a_child_holds_its_lock() -> None:
     lease = AddressRange.take()
     heir = subprocess.Popen(
         [sys.executable, "-c", "import sys; sys.stdin.read()"],
@@ -51,7 +51,7 @@ def test_addresses_can_be_bound_without_privileges() -> None:
     lease.release()
 
 
-def test_a_world_has_room_for_254_nodes_and_says_so() -> None:
+def test_a_range_is_limited_to_254_nodes() -> None:
     lease = AddressRange.take()
     assert len({lease.next_address() for _ in range(254)}) == 254
     with pytest.raises(CannotRun, match="254 nodes"):
@@ -59,7 +59,7 @@ def test_a_world_has_room_for_254_nodes_and_says_so() -> None:
     lease.release()
 
 
-def test_a_fork_of_the_holder_does_not_disturb_the_next_lease() -> None:
+def test_a_fork_of_the_holder_does_not_disturb_the_next_range() -> None:
     lease = AddressRange.take()
     assert os.get_inheritable(lease.socket.fileno()) is False
     lease.release()

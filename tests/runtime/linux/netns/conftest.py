@@ -1,4 +1,4 @@
-"""Worlds on each rung that this machine carries."""
+"""Fixtures for worlds in each network mode that this host allows."""
 
 from __future__ import annotations
 
@@ -19,24 +19,26 @@ Play = Callable[[Callable[[ClusterFixture], Awaitable[Any]]], Any]
 
 @pytest.fixture(params=["userns", "root"])
 def mode(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> str:
-    """Force a rung; skip where it does not carry."""
+    """Force a network mode, or skip the test if it is not available."""
     found = network_mode.probe(request.param)
     if not found.capabilities:
-        pytest.skip(f"the rung {request.param} is refused here: {found.missing['partition']}")
+        pytest.skip(
+            f"the network mode {request.param} is not available: {found.missing['partition']}"
+        )
     monkeypatch.setenv(network_mode.VARIABLE, request.param)
     return str(request.param)
 
 
 @pytest.fixture
 def lab(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Have the best rung with a network of its own; skip where there is none."""
+    """Select the best mode with network namespaces, or skip the test."""
     if not network_mode.select().capabilities:
         pytest.skip("this machine allows no network lab; `planc doctor` says why")
 
 
 @pytest.fixture
 def play(tmp_path: Path) -> Play:
-    """Run an async function of a scene in a fresh local world."""
+    """Run an async function with a cluster fixture in a new local world."""
 
     def run(main: Callable[[ClusterFixture], Awaitable[Any]]) -> Any:
         async def in_world(world: Any) -> Any:

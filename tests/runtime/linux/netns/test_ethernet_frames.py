@@ -1,4 +1,4 @@
-"""Damage to a frame: one bit, behind a checksum that was right before."""
+"""Frame corruption flips one bit after the checksum is computed."""
 
 import random
 import struct
@@ -12,17 +12,17 @@ START, OFFSET = 34, 6
 
 
 def unfinished(body: bytes) -> bytes:
-    """A UDP-like frame whose checksum the kernel has left to the card."""
+    """Build a UDP-like frame whose checksum is offloaded to the network card."""
     head = struct.pack("=BBHHHH", 1, 0, 0, 0, START, OFFSET)
     return head + bytes(START) + struct.pack(">HHHH", 1, 2, 8 + len(body), 0) + body
 
 
 @given(st.binary(min_size=1, max_size=1400), st.integers(0, 1000))
-def test_damage_is_what_the_receivers_checksum_finds(body: bytes, seed: int) -> None:
+def test_the_receivers_checksum_detects_the_corruption(body: bytes, seed: int) -> None:
     changed = corrupt(unfinished(body), random.Random(seed))
     assert changed is not None
     assert changed[:VNET_HEADER] == bytes(VNET_HEADER)
-    # What is right sums to all ones; one flipped bit never does.
+    # A valid packet sums to all ones, and a packet with one flipped bit never does.
     assert checksum(changed[VNET_HEADER + START :]) != 0xFFFF
 
 

@@ -1,4 +1,4 @@
-"""Hosts files: what stands in each, whatever was added and hidden in between."""
+"""The content of the hosts files after any sequence of additions and hiding."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ STEPS = st.lists(st.tuples(st.sampled_from(["add", "hide", "show"]), NAMES), max
 
 @given(STEPS)
 @settings(deadline=None, max_examples=60)
-def test_every_node_knows_whoever_is_there_and_itself_when_names_are_hidden(
+def test_a_node_knows_all_hosts_or_only_itself_while_names_are_hidden(
     steps: list[tuple[str, str]],
 ) -> None:
     with tempfile.TemporaryDirectory() as folder:
@@ -36,7 +36,7 @@ def test_every_node_knows_whoever_is_there_and_itself_when_names_are_hidden(
                 names.hide(name, False)
             for node in known:
                 path = Path(folder, f"{node}.hosts")
-                # A mount holds on to the file that it was made of.
+                # A bind mount refers to the original inode.
                 assert inodes.setdefault(node, os.stat(path).st_ino) == os.stat(path).st_ino
                 lines = path.read_text().splitlines()[2:]
                 seen = [line.split()[1] for line in lines]

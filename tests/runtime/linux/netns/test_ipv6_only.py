@@ -1,4 +1,4 @@
-"""A service that speaks nothing but IPv6: it gets ready, is asked, loaded and troubled by it."""
+"""An IPv6-only service: readiness, requests, load and faults all use IPv6."""
 
 from __future__ import annotations
 
@@ -82,7 +82,7 @@ async def main(node):
 
 
 @pytest.mark.usefixtures("lab")
-def test_a_python_service_decides_by_itself_to_speak_ipv6_alone(tmp_path: Path) -> None:
+def test_a_python_service_can_choose_to_use_only_ipv6(tmp_path: Path) -> None:
     if "ipv6" in (missing := network_mode.select().missing):
         pytest.skip(missing["ipv6"])
     (tmp_path / "plans").mkdir()
@@ -109,5 +109,7 @@ def test_a_python_service_decides_by_itself_to_speak_ipv6_alone(tmp_path: Path) 
         ("10.77.0.2", "110.77.0.2", False),
     ],
 )
-def test_an_address_is_told_from_a_longer_one(address: str, text: str, named: bool) -> None:
+def test_an_address_is_distinguished_from_a_longer_one(
+    address: str, text: str, named: bool
+) -> None:
     assert _is_named(address, text) is named

@@ -1,4 +1,4 @@
-"""Whatever ends, no namespace, interface, mount or process is left, and no descriptor."""
+"""No namespace, interface, mount, process or descriptor is leaked, however a run ends."""
 
 import asyncio
 import contextlib
@@ -35,7 +35,7 @@ async def main(world):
     await ClusterFixture(world).start("n1", "n2")
     await world.impair(frozenset({("n1", "n2")}), LinkRule(delay=0.05))
     await world.impair(frozenset({("n2", "n1")}), LinkRule(cut=True))
-    print(world._control.warden_pid, flush=True)
+    print(world._control.supervisor_pid, flush=True)
     await asyncio.Event().wait()
 
 LocalBackend().execute(Settings(1, pathlib.Path(sys.argv[1])), main)
@@ -53,7 +53,7 @@ def spaces(pids: list[int]) -> set[str]:
 
 @contextlib.contextmanager
 def held(pids: list[int]) -> Iterator[None]:
-    """Keep the network namespaces of processes, so that nobody else's gets the number of one."""
+    """Hold the network namespaces of processes open, so that their inode numbers are not reused."""
     with contextlib.ExitStack() as stack:
         for pid in pids:
             with contextlib.suppress(OSError):
@@ -66,13 +66,13 @@ def everybody() -> list[int]:
 
 
 def alive(pids: list[int]) -> list[int]:
-    """Those that have not ended, whether or not their parent has taken notice."""
+    """Return the processes that have not exited. Zombies count as exited."""
     entries = [procfs.read(pid) for pid in pids]
     return [entry.pid for entry in entries if entry is not None and entry.state not in procfs.GONE]
 
 
 def state() -> dict[str, Any]:
-    """What of this machine a lab might leave something in."""
+    """Return the host resources in which a test network could leak something."""
     # Tests before this one may have left garbage that holds descriptors.
     gc.collect()
     return {
@@ -106,7 +106,8 @@ def test_worlds_come_and_go_without_a_trace(mode: str, tmp_path: Path) -> None:
         folder = tmp_path / str(number)
         pids = LocalBackend().execute(Settings(1, folder), main)
         assert len(pids) >= 6
-        # At once, unless the machine is so busy that the warden is killed before it is through.
+        # This is immediate, unless the host is so busy that the supervisor is killed before it
+        # finishes.
         wait_until(lambda: not alive(pids), "processes are left")
 
     cycle(0)
@@ -116,8 +117,8 @@ def test_worlds_come_and_go_without_a_trace(mode: str, tmp_path: Path) -> None:
     assert state() == before
 
 
-@pytest.mark.parametrize("killed", ["test", "warden", "warden and test"])
-def test_nobody_is_left_after_a_kill(mode: str, killed: str, tmp_path: Path) -> None:
+@pytest.mark.parametrize("killed", ["test", "supervisor", "supervisor and test"])
+def test_no_process_is_left_after_a_kill(mode: str, killed: str, tmp_path: Path) -> None:
     command = [sys.executable, "-c", VICTIM, str(tmp_path)]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as victim:
         assert victim.stdout is not None
@@ -125,9 +126,10 @@ def test_nobody_is_left_after_a_kill(mode: str, killed: str, tmp_path: Path) -> 
         family = [p.pid for p in procfs.descendants(victim.pid)]
         with held(family):
             inside = spaces(family) - spaces([os.getpid()])
-            # The hub and two hosts with somebody on them; tester's and client's have nobody.
+            # The bridge and two nodes. The hosts of the test process and the client have no
+            # process.
             assert len(inside) == 3
-            if "warden" in killed:
+            if "supervisor" in killed:
                 os.kill(supervisor, signal.SIGKILL)
             if "test" in killed:
                 victim.kill()

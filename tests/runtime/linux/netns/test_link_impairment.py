@@ -1,4 +1,4 @@
-"""What a troubled link does to frames, without a network: the switch's decisions."""
+"""The switch's per-link decisions about frames, tested without a network."""
 
 from typing import Any
 
@@ -18,7 +18,7 @@ def carried(one: Link, count: int = 1000, *, every: float = 0.001) -> list[Depar
     return [one.carry(FRAME, number * every) for number in range(count)]
 
 
-def test_the_same_seed_is_the_same_fate() -> None:
+def test_the_same_seed_gives_the_same_decisions() -> None:
     impaired: dict[str, Any] = {"delay": 0.02, "jitter": 0.01, "loss": 0.2, "duplicate": 0.1,
                                 "reorder": 0.1, "corrupt": 0.1}  # fmt: skip
     once = carried(link(**impaired))
@@ -62,14 +62,14 @@ def test_a_narrow_link_takes_as_long_as_its_rate_says() -> None:
     assert [round(due, 6) for due in dues] == [round(0.1 * n, 6) for n in range(1, 11)]
 
 
-def test_the_queue_of_a_narrow_link_has_an_end() -> None:
+def test_the_queue_of_a_rate_limited_link_is_bounded() -> None:
     one = link(rate=8000.0)
     one.queued = QUEUE
     assert one.carry(FRAME, 0.0) == []
     assert one.counts["overflowed"] == 1
 
 
-def test_a_probe_takes_the_time_and_nothing_else_befalls_it() -> None:
+def test_a_probe_is_only_delayed() -> None:
     one = link(delay=0.03, loss=1.0, duplicate=1.0, corrupt=1.0)
     assert one.probe(FRAME, 1.0) == [(1.03, FRAME)]
 

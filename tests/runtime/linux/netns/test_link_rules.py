@@ -1,4 +1,4 @@
-"""Rules on a link add up, and the lease that heals takes only its own away."""
+"""Rules on a link are combined, and healing a fault removes only its own rule."""
 
 import pytest
 from hypothesis import given
@@ -27,7 +27,7 @@ rules = st.builds(
 
 
 @given(st.lists(rules, max_size=4))
-def test_the_lab_sums_rules_as_the_simulator_does(held: list[LinkRule]) -> None:
+def test_the_test_network_combines_rules_as_the_simulator_does(held: list[LinkRule]) -> None:
     link = Link("a", "b", "seed")
     for rule in held:
         link.add(rule)
@@ -66,15 +66,13 @@ def test_a_cut_is_no_work_for_the_switch() -> None:
 
 
 @pytest.mark.parametrize(
-    ("sent", "lost", "told"),
+    ("sent", "lost", "reported"),
     [
         (4, 0, "4 probes arrived"),
         (1, 0, "1 probe arrived"),
         (2, 2, "0 probes arrived"),
-        (0, 0, "no probe was sent: they have other troubles"),
+        (0, 0, "no probe was sent, because other faults are active"),
     ],
 )
-def test_what_is_told_of_a_heal_is_what_probes_have_shown(
-    sent: int, lost: int, reported: str
-) -> None:
+def test_the_evidence_of_a_heal_describes_the_probes(sent: int, lost: int, reported: str) -> None:
     assert describe_arrivals(sent, lost) == reported

@@ -1,4 +1,4 @@
-"""Code in C that makes its own sockets: from which host it reaches the nodes."""
+"""Sockets that native code creates belong to the correct host."""
 
 import asyncio
 import ctypes
@@ -22,7 +22,7 @@ LIBC = ctypes.CDLL(None, use_errno=True)
 
 
 def ask_in_c(address: str, port: int, text: str) -> tuple[str, str]:
-    """Ask the test service as a library in C would; return its answer, and who we were."""
+    """Send a request as a C library would. Return the response and the source address."""
     family = socket.AF_INET6 if ":" in address else socket.AF_INET
     handle = LIBC.socket(family, socket.SOCK_STREAM | socket.SOCK_CLOEXEC, 0)
     if handle < 0:
@@ -39,7 +39,7 @@ def ask_in_c(address: str, port: int, text: str) -> tuple[str, str]:
 
 
 class Blocking:
-    """A client as its author writes it around such a library."""
+    """A user's client that wraps such a library."""
 
     def __init__(self, endpoint: Endpoint) -> None:
         self.made = ask_in_c(endpoint.address, endpoint.port or 0, "made")
@@ -58,7 +58,7 @@ def address_of(scene: ClusterFixture, name: str) -> str:
     return str(world._network.address(name))
 
 
-def test_a_thread_of_a_host_is_on_it_in_c_as_well(mode: str, play: Play) -> None:
+def test_native_sockets_of_a_hosts_thread_are_on_that_host(mode: str, play: Play) -> None:
     async def main(scene: ClusterFixture) -> None:
         await scene.start("n1")
         place = scene.node("n1").placement
@@ -76,7 +76,7 @@ def test_a_thread_of_a_host_is_on_it_in_c_as_well(mode: str, play: Play) -> None
 
 
 @pytest.mark.usefixtures("lab")
-def test_threads_that_a_library_starts_are_led_as_well(play: Play) -> None:
+def test_threads_that_a_library_starts_are_redirected_too(play: Play) -> None:
     async def main(scene: ClusterFixture) -> None:
         await scene.start("n1")
         place = scene.node("n1").placement
@@ -102,7 +102,7 @@ def test_a_blocking_client_of_a_plan_is_on_its_host(play: Play) -> None:
         operation = OperationSpec("echo", ("text",))
         transport = PythonTransport(ClientSpec("c", "python", {"echo": operation}, python=Blocking))
         endpoint = Endpoint("n1", place.address, place.ports["tcp"])
-        asked = transport.request(endpoint, operation, {"text": "x"})
+        asked = transport.ask(endpoint, operation, {"text": "x"})
         reply = await asyncio.create_task(asked, context=scene.world.host("client"))
         assert reply.value == ("ok x", address_of(scene, "client"))
         assert (await transport._instance(endpoint)).made.made == (
@@ -114,7 +114,7 @@ def test_a_blocking_client_of_a_plan_is_on_its_host(play: Play) -> None:
 
 
 @pytest.mark.usefixtures("lab")
-def test_a_partition_holds_for_it(play: Play) -> None:
+def test_a_partition_applies_to_native_sockets(play: Play) -> None:
     async def main(scene: ClusterFixture) -> None:
         world: Any = scene.world
         await scene.start("n1")

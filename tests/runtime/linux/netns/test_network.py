@@ -1,4 +1,4 @@
-"""Nodes on hosts of their own: addresses, names, links, and who is on which host."""
+"""The test network: addresses, names, links, and the host of each socket and program."""
 
 import asyncio
 import contextlib
@@ -30,7 +30,7 @@ BOTH = FORTH | {("n2", "n1")}
 _ATTEMPTS = 20
 
 
-def test_a_partition_takes_hold_on_every_rung(mode: str, play: Play) -> None:
+def test_a_partition_is_applied_in_every_mode(mode: str, play: Play) -> None:
     async def main(scene: ClusterFixture) -> None:
         world: Any = scene.world
         await scene.start("n1", "n2")
@@ -47,7 +47,7 @@ def test_a_partition_takes_hold_on_every_rung(mode: str, play: Play) -> None:
     play(main)
 
 
-def test_what_a_kernel_tells_routers_meets_no_partition(mode: str, play: Play) -> None:
+def test_membership_reports_do_not_count_as_an_effect(mode: str, play: Play) -> None:
     async def main(scene: ClusterFixture) -> None:
         world: Any = scene.world
         await scene.start("n1", "n2")
@@ -102,7 +102,7 @@ def test_sockets_are_where_their_context_is(play: Play) -> None:
         client, other = (scene.world.host(name) for name in ("client-1", "client-2"))
         first, second, mine = client.run(peer), other.run(peer), peer()
         assert len({first, second, mine, place.address}) == 4
-        # The event loop's threads are where their caller is.
+        # The event loop's executor threads use the host of their caller.
         assert await asyncio.to_thread(peer) == mine
         loop = asyncio.get_running_loop()
         assert await client.run(loop.run_in_executor, None, peer) == first
@@ -113,7 +113,7 @@ def test_sockets_are_where_their_context_is(play: Play) -> None:
 
 
 @pytest.mark.usefixtures("lab")
-def test_a_thread_of_somebody_else_stays_outside(play: Play) -> None:
+def test_an_unrelated_thread_stays_outside(play: Play) -> None:
     spaces: list[int] = []
 
     def elsewhere() -> None:
@@ -167,7 +167,7 @@ def test_a_delay_is_measured_and_only_where_it_is(play: Play) -> None:
 
 
 async def _fastest(prober: Any, source: str, target: str) -> float:
-    """The time of the fastest of some probes: what is not held up is quick at least once."""
+    """Return the lowest latency of several probes. Without a delay, at least one is fast."""
     took = [await prober.probe(source, target, 20.0) for _ in range(10)]
     return min(seconds for seconds in took if seconds is not None)
 
@@ -213,7 +213,7 @@ def test_a_node_that_cannot_enter_its_host_is_refused_with_the_reason(
 
 
 @pytest.mark.usefixtures("lab")
-def test_a_lab_whose_warden_died_says_so(play: Play) -> None:
+def test_the_death_of_the_supervisor_is_reported(play: Play) -> None:
     async def main(scene: ClusterFixture) -> None:
         world: Any = scene.world
         await scene.start("n1", "n2")
@@ -226,7 +226,7 @@ def test_a_lab_whose_warden_died_says_so(play: Play) -> None:
     play(main)
 
 
-def test_a_rung_that_does_not_exist_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_unknown_network_mode_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv(network_mode.VARIABLE, "bridge")
     with pytest.raises(CannotRun, match="'bridge'"):
         network_mode.select()
@@ -242,14 +242,14 @@ from planc_runtime.testing.cluster_fixture import ClusterFixture
 async def main(world):
     scene = ClusterFixture(world)
     await scene.start("n1", "n2")
-    await scene.ask("n1", "set who " + sys.argv[2])
+    await scene.request("n1", "set who " + sys.argv[2])
     print(scene.node("n1").placement.address, flush=True)
     await asyncio.to_thread(sys.stdin.readline)
     pairs = frozenset({("n1", "n2"), ("n2", "n1")})
     await world.impair(pairs, LinkRule(cut=True))
     print(await scene.is_unresponsive("n1", "relay n2 x", within=0.5), flush=True)
     await asyncio.to_thread(sys.stdin.readline)
-    print(await scene.ask("n1", "get who"), flush=True)
+    print(await scene.request("n1", "get who"), flush=True)
 
 LocalBackend().execute(Settings(1, pathlib.Path(sys.argv[1])), main)
 """
@@ -259,7 +259,7 @@ ROOT = Path(__file__).parents[4]
 
 @contextlib.contextmanager
 def a_neighbour(folder: Path, word: str, user: int | None) -> "Iterator[subprocess.Popen[str]]":
-    """A run of somebody's, as in a second terminal."""
+    """A separate run, as in a second terminal."""
     path = [str(ROOT / root) for root in ("compiler", "grammar", "runtime")]
     neighbour = subprocess.Popen(
         [sys.executable, "-c", NEIGHBOUR, str(folder), word],
@@ -295,7 +295,7 @@ def _can_run(user: int) -> bool:
 @pytest.mark.usefixtures("lab")
 @pytest.mark.parametrize("user", [None, NOBODY], ids=["same user", "another user"])
 def test_runs_side_by_side_do_not_see_each_other(play: Play, user: int | None) -> None:
-    """Same names, addresses and ports at the same time; a cut of one is not the other's."""
+    """Both runs use the same names, addresses and ports, and a partition affects only its own."""
     folder = Path(tempfile.mkdtemp(prefix="planc-neighbour-"))
     if user is not None:
         if os.geteuid() != 0 or not _can_run(user):

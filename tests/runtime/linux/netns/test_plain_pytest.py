@@ -1,4 +1,4 @@
-"""Generated modules under pytest as its users run it, with no wrapper, on real processes."""
+"""Generated modules under plain pytest, on real processes."""
 
 import json
 import os

@@ -1,6 +1,7 @@
-"""A machine that refuses: the next rung is taken, and everybody is told why."""
+"""On a restrictive host, the next network mode is selected and the reason is reported."""
 
 import json
+import os
 import shutil
 import subprocess
 import sys
@@ -9,12 +10,13 @@ from typing import Any
 import pytest
 
 from planc_runtime.linux.detection.remedies import remedies
+from planc_vocabulary.network_mode_variable import VARIABLES
 from support import denied
 
 POWERLESS = "echo 0 > /proc/sys/user/max_user_namespaces && exec setpriv --bounding-set=-all " + (
     '--inh-caps=-all "$@"'
 )
-"""Run a command where user namespaces are used up and nothing is permitted."""
+"""Run a command without user namespaces and without capabilities."""
 
 
 def _refused(*command: str) -> "subprocess.CompletedProcess[str]":
@@ -61,7 +63,7 @@ REFUSALS = {
 
 
 @pytest.mark.parametrize("words", REFUSALS)
-def test_a_machine_that_refuses_gives_the_next_rung_and_says_why(words: str) -> None:
+def test_a_restrictive_host_selects_the_next_mode_with_a_reason(words: str) -> None:
     mode, reason = REFUSALS[words]
     done = _denied(words, *DOCTOR)
     found = _examined(done)
@@ -70,26 +72,26 @@ def test_a_machine_that_refuses_gives_the_next_rung_and_says_why(words: str) -> 
     assert "docker run" in found["remedies"][0]
 
 
-def test_without_ipv6_the_lab_stands_on_ipv4() -> None:
+def test_without_ipv6_the_network_uses_ipv4() -> None:
     found = _examined(_denied("ipv6", *DOCTOR))
     carrying = [mode for mode in ("root", "userns") if found["rungs"][mode]["carries"]]
     if not carrying:
-        pytest.skip("there is no lab here to begin with")
+        pytest.skip("there are no network namespaces here to begin with")
     assert found["rung"] == carrying[0]
     assert "partition" in found["network_abilities"]
     assert found["missing"]["ipv6"] == (
-        "the kernel gives no IPv6 address: Address family not supported by protocol"
+        "the kernel assigns no IPv6 address: Address family not supported by protocol"
     )
 
 
-def test_without_seccomp_nothing_can_be_led_or_slowed() -> None:
+def test_without_seccomp_there_is_no_proxy_and_no_slow_disk() -> None:
     found = _examined(_denied("unshare,seccomp", *DOCTOR))
     refused = "seccomp notifications: Operation not permitted"
     assert found["rungs"]["redirect"]["missing"]["partition"] == refused
     assert "slow_disk" in found["node_missing"]
 
 
-TROUBLED = """
+REQUIRING = """
 import asyncio, tempfile, pathlib
 from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.interfaces.backend import Settings
@@ -97,37 +99,50 @@ from planc_runtime.faults.capabilities import require
 
 async def main(world):
     require("{kind}", world)
-    print(sorted(world.abilities))
+    print(sorted(world.capabilities))
 
 LocalBackend().execute(Settings(1, pathlib.Path(tempfile.mkdtemp())), main)
 """
 
 
-def test_a_scenario_is_told_why_links_cannot_be_troubled() -> None:
-    done = _denied("unshare,seccomp", sys.executable, "-c", TROUBLED.format(kind="isolate"))
+def test_a_scenario_reports_why_link_faults_are_not_possible() -> None:
+    done = _denied("unshare,seccomp", sys.executable, "-c", REQUIRING.format(kind="isolate"))
     assert "NotSupported: backend 'local' cannot isolate here: unshare:" in done.stderr
 
 
-def test_a_scenario_that_can_do_with_led_connections_runs() -> None:
-    done = _denied("unshare", sys.executable, "-c", TROUBLED.format(kind="isolate"))
+def test_a_scenario_that_the_proxy_supports_runs() -> None:
+    done = _denied("unshare", sys.executable, "-c", REQUIRING.format(kind="isolate"))
     assert "'partition'" in done.stdout, done.stderr
 
 
-def test_what_needs_packets_says_so_and_what_would_give_them() -> None:
-    done = _denied("unshare", sys.executable, "-c", TROUBLED.format(kind="drop"))
-    assert "cannot drop here: connections are led as streams" in done.stderr
-    assert "(no network of our own: unshare: Operation not permitted)" in done.stderr
+def test_a_packet_fault_reports_why_the_proxy_lacks_it() -> None:
+    done = _denied("unshare", sys.executable, "-c", REQUIRING.format(kind="drop"))
+    assert "cannot drop here: the proxy forwards TCP streams" in done.stderr
+    assert "(no network namespaces: unshare: Operation not permitted)" in done.stderr
 
 
-def test_the_doctor_says_what_it_found_in_words() -> None:
+def test_the_doctor_prints_one_line_per_backend() -> None:
     done = _denied("unshare", *DOCTOR[:-2])
-    assert "on the rung 'redirect'" in done.stdout
-    assert "no corrupt, drop, duplicate, reorder: connections are led as streams" in done.stdout
-    assert "what would help: in a container: `docker run" in done.stdout
-    assert "these are not possible: corrupt, drop, duplicate, fail_names" in done.stdout
+    lines = dict(line.split(None, 1) for line in done.stdout.splitlines())
+    assert list(lines) == ["sim", "local", "docker"]
+    assert lines["local"].startswith("available with limits: network mode redirect")
+    assert "missing corrupt, drop, duplicate, fail_names" in lines["local"]
+    assert "unshare: Operation not permitted" in lines["local"]
+    assert "fix: in a container: `docker run" in lines["local"]
+    assert "loopback" not in done.stdout
+    assert "tests/" not in done.stdout
 
 
-def test_a_filter_of_system_calls_is_a_container(tmp_path: Any) -> None:
+@pytest.mark.parametrize("variable", VARIABLES)
+def test_either_variable_forces_a_mode_and_is_named_in_the_fix(variable: str) -> None:
+    others = {name: value for name, value in os.environ.items() if name not in VARIABLES}
+    environment = {**others, variable: "loopback"}
+    found = _examined(subprocess.run(DOCTOR, env=environment, capture_output=True, text=True))
+    assert found["rung"] == "loopback"
+    assert found["remedies"][0] == f"unset {variable}, which forces this network mode"
+
+
+def test_a_seccomp_filter_suggests_container_options(tmp_path: Any) -> None:
     (tmp_path / "self").mkdir()
     (tmp_path / "self/status").write_text("Name:\tx\nSeccomp:\t2\n")
     assert "docker run" in remedies(["unshare: Operation not permitted"], tmp_path)[0]
@@ -135,16 +150,16 @@ def test_a_filter_of_system_calls_is_a_container(tmp_path: Any) -> None:
     assert remedies(["unshare: Operation not permitted"], tmp_path) == ["run as root"]
 
 
-def test_a_kernel_without_the_modules_is_told_which(tmp_path: Any) -> None:
+def test_missing_kernel_modules_are_named(tmp_path: Any) -> None:
     assert "modprobe" in remedies(["bridge hub: Operation not supported"], tmp_path)[0]
 
 
-def test_settings_that_a_container_may_not_write_are_told_how_it_may(tmp_path: Any) -> None:
+def test_read_only_sysctls_suggest_a_container_option(tmp_path: Any) -> None:
     reason = "net.ipv4.tcp_rto_max_ms: Read-only file system"
     assert "systempaths=unconfined" in remedies([reason], tmp_path)[0]
 
 
-def test_nobody_who_listens_no_longer_is_shown_a_traceback() -> None:
+def test_a_closed_pipe_causes_no_traceback() -> None:
     done = subprocess.run(
         ["bash", "-c", '"$@" | true; exit ${PIPESTATUS[0]}', "_", *DOCTOR[:-2]],
         capture_output=True, text=True,

@@ -1,4 +1,4 @@
-"""The walk over a tree that grows while it is walked."""
+"""Signalling of a process tree that grows during the traversal."""
 
 import signal
 
@@ -9,7 +9,7 @@ from planc_runtime.linux.process import process_tree, procfs
 
 @pytest.fixture
 def sent(monkeypatch: pytest.MonkeyPatch) -> list[tuple[int, int]]:
-    """A tree in which a second process is born just before the first is reached."""
+    """A tree in which a second process is forked just before the first is signalled."""
     found = [[1], [1, 2], [1, 2]]
 
     def descendants(root: int) -> list[procfs.Process]:
@@ -25,12 +25,14 @@ def sent(monkeypatch: pytest.MonkeyPatch) -> list[tuple[int, int]]:
     return signals
 
 
-def test_who_is_born_during_the_walk_is_reached_once(sent: list[tuple[int, int]]) -> None:
+def test_a_process_forked_during_the_traversal_is_signalled_once(
+    sent: list[tuple[int, int]],
+) -> None:
     assert process_tree.pause(1.0) == ([1, 2], True)
     assert sent == [(10, signal.SIGSTOP), (20, signal.SIGSTOP)]
 
 
-def test_who_is_not_seen_stopped_is_not_called_stopped(
+def test_a_process_that_does_not_stop_is_not_reported_as_stopped(
     sent: list[tuple[int, int]], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(procfs, "is_stopped", lambda pid: pid != 2)

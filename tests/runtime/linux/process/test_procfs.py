@@ -36,7 +36,7 @@ def test_descendants_are_found_generation_by_generation() -> None:
     child.stdout.close()
 
 
-def test_what_has_ended_is_no_descendant() -> None:
+def test_an_exited_process_is_not_a_descendant() -> None:
     child = subprocess.Popen([sys.executable, "-c", ""])
     os.waitid(os.P_PID, child.pid, os.WEXITED | os.WNOWAIT)
     zombie = procfs.read(child.pid)
@@ -55,7 +55,7 @@ def test_measures_of_this_process() -> None:
     assert "python" in procfs.command_line(os.getpid())
 
 
-def test_measures_of_nobody_are_zero() -> None:
+def test_measures_of_a_missing_process_are_zero() -> None:
     nobody = 2**22 + 1
     assert (
         procfs.open_files(nobody)

@@ -1,4 +1,4 @@
-"""Worlds on the rung `redirect`, wherever the tests run."""
+"""Fixtures for worlds in the network mode `redirect`."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def redirect(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.fixture
 def play(tmp_path: Path) -> Play:
-    """Run an async function of a scene in a fresh world."""
+    """Run an async function with a cluster fixture in a new world."""
 
     def run(main: Callable[[ClusterFixture], Awaitable[Any]]) -> Any:
         async def in_world(world: Any) -> Any:

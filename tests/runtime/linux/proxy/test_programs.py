@@ -1,4 +1,4 @@
-"""What programs see on the rung `redirect`: ports of their own, peers by address, honest errors."""
+"""The mode `redirect` as programs see it: separate ports, peer addresses and realistic errors."""
 
 from __future__ import annotations
 
@@ -49,8 +49,8 @@ import socket, sys
 try:
     asked = socket.create_connection((sys.argv[1], int(sys.argv[2])), float(sys.argv[3]))
     print(asked.makefile().readline().strip(), flush=True)
-except OSError as trouble:
-    print("error", trouble.errno if trouble.errno else type(trouble).__name__, flush=True)
+except OSError as error:
+    print("error", error.errno if error.errno else type(error).__name__, flush=True)
 """
 
 
@@ -91,7 +91,7 @@ time.sleep(60)
 
 
 async def serve(scene: ClusterFixture, name: str, host: str, port: int) -> str:
-    """Start a server that tells its name and whom it saw; return the node's address."""
+    """Start a server that responds with its name and its peer's address. Return its address."""
     scene.place(name)
     argv = (sys.executable, "-c", SERVER, host, str(port), name)
     await scene.node(name).start(replace(scene.launch(name), entry=None, argv=argv))
@@ -103,7 +103,7 @@ async def serve(scene: ClusterFixture, name: str, host: str, port: int) -> str:
 async def request(
     scene: ClusterFixture, name: str, host: str, port: int, within: float = 20.0
 ) -> str:
-    """Have a node of its own connect; return what it was told."""
+    """Connect from a new node and return the response."""
     scene.place(name)
     argv = (sys.executable, "-c", ASK, host, str(port), str(within))
     await scene.node(name).start(replace(scene.launch(name), entry=None, argv=argv))
@@ -147,7 +147,7 @@ def test_localhost_is_the_node_itself(play: Play) -> None:
     play(main)
 
 
-def test_nobody_listening_is_refused_at_once_and_over_a_cut_not_at_all(play: Play) -> None:
+def test_a_closed_port_is_refused_at_once_unless_partitioned(play: Play) -> None:
     async def main(scene: ClusterFixture) -> None:
         world: Any = scene.world
         scene.place("n1", "n2")
@@ -162,7 +162,7 @@ def test_nobody_listening_is_refused_at_once_and_over_a_cut_not_at_all(play: Pla
 
 @pytest.mark.parametrize("manner", ["sendto", "sendmsg", "connect", "mapped"])
 def test_a_datagram_comes_from_the_node_that_sent_it(play: Play, manner: str) -> None:
-    """A gossip protocol knows its peers by that; and a cut concerns the answer, too."""
+    """Gossip protocols identify peers by source address, and a partition also affects the reply."""
 
     async def main(scene: ClusterFixture) -> None:
         world: Any = scene.world
@@ -183,7 +183,7 @@ def test_a_datagram_comes_from_the_node_that_sent_it(play: Play, manner: str) ->
     play(main)
 
 
-def test_a_program_of_a_client_comes_from_its_host_and_ends_as_it_ends(play: Play) -> None:
+def test_a_clients_program_runs_on_its_host_and_keeps_its_exit_status(play: Play) -> None:
     async def main(scene: ClusterFixture) -> None:
         world: Any = scene.world
         address = await serve(scene, "n1", "0.0.0.0", 8080)
@@ -243,7 +243,7 @@ def test_worlds_come_and_go_without_a_trace(play: Play) -> None:
     assert state() == before
 
 
-def test_evidence_is_what_connections_of_our_own_met(play: Play) -> None:
+def test_evidence_comes_from_probe_connections(play: Play) -> None:
     async def main(scene: ClusterFixture) -> None:
         world: Any = scene.world
         await scene.start("n1", "n2")
@@ -273,15 +273,15 @@ def test_a_rule_that_could_only_hold_in_part_is_refused(play: Play) -> None:
     play(main)
 
 
-@pytest.mark.parametrize("killed", ["test", "exchange", "warden"])
-def test_nobody_is_left_after_a_kill(killed: str, tmp_path: Path) -> None:
+@pytest.mark.parametrize("killed", ["test", "proxy", "supervisor"])
+def test_no_process_is_left_after_a_kill(killed: str, tmp_path: Path) -> None:
     command = [sys.executable, "-c", VICTIM, str(tmp_path)]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as victim:
         assert victim.stdout is not None
         supervisor, exchange = map(int, victim.stdout.readline().split())
         family = [p.pid for p in procfs.descendants(victim.pid)]
         assert {supervisor, exchange} < set(family)
-        os.kill({"test": victim.pid, "warden": supervisor, "exchange": exchange}[killed], 9)
+        os.kill({"test": victim.pid, "supervisor": supervisor, "proxy": exchange}[killed], 9)
         if killed != "test":
             victim.send_signal(signal.SIGINT)
         with contextlib.suppress(subprocess.TimeoutExpired):
@@ -310,7 +310,7 @@ from planc_runtime.testing.cluster_fixture import ClusterFixture
 async def main(world):
     await ClusterFixture(world).start("n1", "n2")
     await world.impair(frozenset({("n1", "n2")}), LinkRule(cut=True))
-    print(world._control.warden_pid, world._network._process.pid, flush=True)
+    print(world._control.supervisor_pid, world._network._process.pid, flush=True)
     await asyncio.Event().wait()
 
 LocalBackend().execute(Settings(1, pathlib.Path(sys.argv[1])), main)
@@ -343,7 +343,7 @@ def test_unmodified_etcd_elects_a_new_leader_when_its_leader_is_cut_off(play: Pl
 
 
 async def _leader_of(etcd: Etcd, *names: str) -> str | None:
-    """Return whom these have for a leader, if it is one of them."""
+    """Return the leader according to these members, if it is one of them."""
     for name in names:
         status = await etcd.post(name, "/v3/maintenance/status")
         if status.get("leader") == status["header"]["member_id"]:

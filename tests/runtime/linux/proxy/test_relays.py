@@ -1,4 +1,4 @@
-"""The exchange from inside: gates that are open, silent or refusing, and streams that wait."""
+"""Unit tests of the proxy: listeners that accept, drop or refuse, and streams that wait."""
 
 from __future__ import annotations
 
@@ -26,18 +26,18 @@ def connection() -> socket.socket:
 
 
 async def connected(gate: Listener, within: float = 0.2) -> str:
-    """Say what becomes of a connection to a gate."""
+    """Return the result of a connection attempt to a listener."""
     with connection() as knock:
         knock.connect_ex((HOST, gate.port))
         asked = select.poll()
         asked.register(knock, select.POLLOUT)
-        # The kernel is asked, and not a timer: this process may be held up for longer than that.
+        # Query the kernel instead of using a timer, because this process may be descheduled.
         if not await asyncio.to_thread(asked.poll, within * 1000):
             return "silent"
         return "refused" if knock.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) else "open"
 
 
-def test_a_gate_is_open_silent_or_refusing_and_keeps_its_port() -> None:
+def test_a_listener_is_open_silent_or_refusing_and_keeps_its_port() -> None:
     async def main() -> None:
         served: list[socket.socket] = []
         gate = Listener(HOST, served.append)
@@ -62,8 +62,8 @@ def test_a_gate_is_open_silent_or_refusing_and_keeps_its_port() -> None:
     asyncio.run(main())
 
 
-def test_who_asked_over_a_cut_is_let_in_when_it_is_healed() -> None:
-    """By the retransmission of its SYN, as on any network, and nobody of ours comes with it."""
+def test_a_connection_attempt_during_a_partition_succeeds_after_the_heal() -> None:
+    """The retransmitted SYN is accepted, and none of the filler connections is relayed."""
 
     async def main() -> None:
         served: list[socket.socket] = []
@@ -196,7 +196,7 @@ def test_a_limit_is_kept_and_a_sender_has_to_wait() -> None:
     joined(slow)
 
 
-def test_much_on_a_cut_link_makes_the_sender_wait_and_loses_nothing() -> None:
+def test_a_full_buffer_on_a_cut_link_blocks_the_sender_and_loses_nothing() -> None:
     async def much(forth: Link, back: Link, ends: Ends) -> None:
         _, writer, far_reader, _ = ends
         forth.set_rule({"cut": True})
@@ -214,7 +214,7 @@ def test_much_on_a_cut_link_makes_the_sender_wait_and_loses_nothing() -> None:
 
 
 def test_the_error_numbers_are_those_of_the_kernel() -> None:
-    """A gate that refuses is a port that nobody listens on, to connect_ex as well."""
+    """A refusing listener looks like a closed port, including to connect_ex."""
 
     async def main() -> None:
         gate = Listener(HOST, lambda accepted: None)

@@ -1,4 +1,4 @@
-"""Addresses as programs name them, and what is written over them."""
+"""Parsing and rewriting of sockaddr structures."""
 
 from __future__ import annotations
 
@@ -32,12 +32,12 @@ def inet6(address: str, port: int) -> bytes:
         (inet("127.64.0.3", 2379)[:6], None),
     ],
 )
-def test_what_a_program_names(raw: bytes, named: tuple[str, int, bool] | None) -> None:
+def test_an_address_is_parsed(raw: bytes, named: tuple[str, int, bool] | None) -> None:
     assert sockaddr.read(raw) == named
 
 
 @pytest.mark.parametrize("raw", [inet("127.64.0.3", 2379), inet6("::ffff:127.64.0.3", 2379)])
-def test_it_names_something_else_when_written_over(raw: bytes) -> None:
+def test_a_rewritten_address_refers_to_the_new_endpoint(raw: bytes) -> None:
     words = sockaddr.encode(raw, "127.64.0.255", 40000)
     over = bytearray(raw)
     over[sockaddr.REWRITE_OFFSET : sockaddr.REWRITE_OFFSET + len(words)] = words

@@ -1,4 +1,4 @@
-"""A keeper by itself, with the test in the role of its warden."""
+"""A node supervisor in isolation, with the test acting as the world's supervisor."""
 
 import os
 import socket
@@ -41,7 +41,7 @@ def start(mark: str, tmp_path: Path) -> Message:
 
 @pytest.fixture
 def channel(start: Message) -> Iterator[socket.socket]:
-    """The warden's end of the line to a keeper that has been forked."""
+    """The supervisor's connection to a forked node supervisor."""
     ours, theirs = socket.socketpair()
     pid = os.fork()
     if pid == 0:
@@ -52,20 +52,20 @@ def channel(start: Message) -> Iterator[socket.socket]:
     os.waitpid(pid, 0)
 
 
-def test_a_warden_that_dies_without_having_read_is_gone_all_the_same(
+def test_a_supervisor_that_dies_with_unread_messages_counts_as_gone(
     channel: socket.socket, mark: str, tmp_path: Path
 ) -> None:
-    """Unread words make the end of a line an error, not an end of file."""
+    """With unread data, closing a socket causes a reset instead of an end of file."""
     eventually_sync((tmp_path / "up").exists)
     channel.close()
     wait_gone(marked(mark), 5.0)
 
 
-def test_a_keeper_that_breaks_takes_its_node_along(
+def test_a_crashing_node_supervisor_kills_its_node(
     start: Message, mark: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def broken(node_supervisor: NodeSupervisor, message: Message) -> None:
-        raise RuntimeError("a mistake in the keeper")
+        raise RuntimeError("a bug in the node supervisor")
 
     monkeypatch.setattr(NodeSupervisor, "_handle", broken)
     ours, theirs = socket.socketpair()
@@ -81,6 +81,6 @@ def test_a_keeper_that_breaks_takes_its_node_along(
     assert ours.recv(4096) == b""
     _, status = os.waitpid(pid, 0)
     assert os.waitstatus_to_exitcode(status) == 1
-    assert "a mistake in the keeper" in (tmp_path / "errors").read_text()
+    assert "a bug in the node supervisor" in (tmp_path / "errors").read_text()
     assert marked(mark) == []
     ours.close()
