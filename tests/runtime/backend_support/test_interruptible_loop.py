@@ -8,7 +8,7 @@ import sys
 
 WAITING = """
 import asyncio, os, signal, threading, time
-from planc_runtime.backends import interrupts
+from planc_runtime.backend_support import interruptible_loop
 
 waiting = f"/proc/self/task/{threading.get_native_id()}/status"
 
@@ -29,7 +29,7 @@ def interrupt():
         seen, before = open(waiting).read(), seen
     os.kill(os.getpid(), signal.SIGINT)
 
-interrupts.run(main)
+interruptible_loop.run(main)
 """
 
 
@@ -44,7 +44,7 @@ def test_an_interrupt_on_another_thread_wakes_the_loop() -> None:
 def test_the_previous_wakeup_socket_is_restored() -> None:
     code = """
 import signal, socket
-from planc_runtime.backends import interrupts
+from planc_runtime.backend_support import interruptible_loop
 ours, theirs = socket.socketpair()
 theirs.setblocking(False)
 signal.set_wakeup_fd(theirs.fileno())
@@ -52,7 +52,7 @@ signal.set_wakeup_fd(theirs.fileno())
 async def main():
     return signal.set_wakeup_fd(-1)
 
-assert interrupts.run(main) not in (-1, theirs.fileno())
+assert interruptible_loop.run(main) not in (-1, theirs.fileno())
 print(signal.set_wakeup_fd(-1) == theirs.fileno())
 """
     ended = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import planc_vocabulary
 from planc_runtime.errors import CannotRun
 
 STARTUP = Path(__file__).with_name("coverage_startup")
@@ -19,7 +20,7 @@ STARTUP = Path(__file__).with_name("coverage_startup")
 GO = "go"
 """The subdirectory of the coverage directory to which Go programs write."""
 
-_OWN_CODE = Path(__file__).resolve().parents[2]
+_OWN_CODE = (Path(__file__).resolve().parents[2], Path(planc_vocabulary.__file__).resolve().parent)
 
 _SETTINGS = """\
 # Written by planc for the processes of one node.
@@ -43,9 +44,10 @@ def measure(env: dict[str, str], directory: Path, node: str) -> None:
     """
     folder = directory.absolute() / "coverage"
     settings = folder / f"{node}.ini"
+    omit = "\n    ".join(str(package / "*") for package in _OWN_CODE)
     context = f"{directory.name}|{node}"
     # Coverage expands environment variables in its settings, so dollar signs must be escaped.
-    text = _SETTINGS.format(omit=_OWN_CODE / "*", context=context).replace("$", "$$")
+    text = _SETTINGS.format(omit=omit, context=context).replace("$", "$$")
     try:
         (folder / GO).mkdir(parents=True, exist_ok=True)
         settings.write_text(text, encoding="utf-8")

@@ -102,7 +102,7 @@ def test_an_absolute_file_or_a_link_out_is_refused(tmp_path: Path) -> None:
     (data / "link").symlink_to(tmp_path)
     for name in (str(tmp_path / "absolute"), "link/through"):
         launch, place = _launch(data, files={name: "text"})
-        with pytest.raises(CannotRun, match="outside its folder"):
+        with pytest.raises(CannotRun, match="outside its data directory"):
             write_files(launch, place)
 
 

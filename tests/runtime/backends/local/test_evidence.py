@@ -102,7 +102,7 @@ def test_a_supervisor_that_cannot_start_is_reported(
         raise AssertionError("must not begin")
 
     monkeypatch.setattr(sys, "executable", "/bin/false")
-    with pytest.raises(CannotRun, match=r"ended at its start \(status 1\)") as refused:
+    with pytest.raises(CannotRun, match=r"exited during its start \(status 1\)") as refused:
         LocalBackend().execute(Settings(1, tmp_path), main)
     assert "supervisor.log" in refused.value.help
 
@@ -145,7 +145,7 @@ def test_an_exit_before_the_request_counts_as_unexpected(run: Run, end: str) -> 
         os.kill(supervisor, signal.SIGCONT)
         evidence = await ending
         assert evidence.hold is InjectionStatus.SKIPPED
-        assert "by itself, with status -11" in evidence.proof
+        assert "already exited with status -11" in evidence.proof
         assert node.state is NodeState.CRASHED
 
     run(main)

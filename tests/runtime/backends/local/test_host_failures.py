@@ -35,14 +35,14 @@ def few_files() -> Iterator[None]:
 
 def test_a_folder_that_cannot_be_made_is_named(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("in the way")
-    with pytest.raises(CannotRun, match=r"cannot create the folder .*scenario/data: Not a dir"):
+    with pytest.raises(CannotRun, match=r"cannot create the directory .*scenario/data: Not a dir"):
         LocalBackend().execute(Settings(1, tmp_path / "file" / "scenario"), _never)
 
 
 def test_a_nodes_folder_that_cannot_be_made_is_named(run: Run) -> None:
     async def main(stage: Stage) -> None:
         (stage.world._settings.directory / "data" / "n1").write_text("in the way")
-        with pytest.raises(CannotRun, match=r"cannot create the folder .*data/n1"):
+        with pytest.raises(CannotRun, match=r"cannot create the directory .*data/n1"):
             stage.place("n1")
 
     run(main)

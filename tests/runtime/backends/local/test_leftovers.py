@@ -165,7 +165,7 @@ def test_the_scenario_learns_that_its_supervisor_died(run: Run, mark: str) -> No
         assert await asyncio.wait_for(waiting, LIMIT) == -9
         assert node.state is NodeState.CRASHED
         assert (await node.kill()).hold is InjectionStatus.SKIPPED
-        with pytest.raises(CannotRun, match="'n1': the process that watches over it was ended"):
+        with pytest.raises(CannotRun, match="'n1': its supervisor process was terminated"):
             await node.start(stage.launch("n1", "sleep", "1000"))
 
     run(main)
@@ -234,7 +234,7 @@ def test_a_process_that_survives_teardown_is_named_in_an_error(
         control._line.close()
         control._process.wait(LIMIT)
 
-    with pytest.raises(CannotRun, match=r"could not be ended: n1 \(pid \d+"):
+    with pytest.raises(CannotRun, match=r"could not be terminated: n1 \(pid \d+"):
         run(main)
     monkeypatch.setattr(SupervisorClient, "close", close)
     asyncio.run(disconnect(kept[0]))

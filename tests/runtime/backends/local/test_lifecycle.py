@@ -291,7 +291,7 @@ def test_an_unknown_stop_signal_is_reported_before_the_start(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = stage.place("n1")
         launch = replace(stage.launch("n1", "sleep", "1000"), stop=StopPolicy("SIGNONSENSE"))
-        with pytest.raises(CannotRun, match="no signal 'SIGNONSENSE'"):
+        with pytest.raises(CannotRun, match="signal 'SIGNONSENSE' does not exist"):
             await node.start(launch)
 
     run(main)

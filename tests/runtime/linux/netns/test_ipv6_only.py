@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.engine.startup.cluster_launcher import _is_named
+from planc_runtime.engine.startup.launch_settings import _is_named
 from planc_runtime.linux.detection import network_mode
 
 PLAN = """

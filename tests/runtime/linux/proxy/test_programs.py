@@ -249,7 +249,7 @@ def test_evidence_comes_from_probe_connections(play: Play) -> None:
         await scene.start("n1", "n2")
         await scene.request("n1", "hold n2")
         cut = await world.impair(BOTH, LinkRule(cut=True))
-        assert "connections get no answer" in (await cut.proven()).proof
+        assert "connections get no response" in (await cut.proven()).proof
         slow = await world.impair(FORTH, LinkRule(delay=0.05))
         assert (await slow.proven()).hold is InjectionStatus.INSTALLED
         healed = await cut.heal()
@@ -265,7 +265,7 @@ def test_a_rule_that_could_only_hold_in_part_is_refused(play: Play) -> None:
     async def main(scene: ClusterFixture) -> None:
         world: Any = scene.world
         await scene.start("n1", "n2")
-        with pytest.raises(NotSupported, match="streams, which have no packets"):
+        with pytest.raises(NotSupported, match="does not see packets"):
             await world.impair(FORTH, LinkRule(delay=0.2, loss=0.1))
         await scene.request("n1", "hold n2")
         assert await scene.fastest("n1", "held x", 0.2) < 0.2
