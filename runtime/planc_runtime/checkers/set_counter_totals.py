@@ -189,8 +189,8 @@ def counter_total(history: History, *, options: Mapping[str, Any], budget: Budge
     if unread:
         reason = f"{plural(len(unread), 'counter')} of {len(changes)} could not be read at the end"
         return inconclusive(wanted, f"{reason}: {_named(unread, 'the counter')}")
-    lie = "lies" if len(reads) == 1 else "lie"
-    return passed(wanted, f"{plural(len(reads), 'read')} {lie} within the possible range")
+    verb = "is" if len(reads) == 1 else "are"
+    return passed(wanted, f"{plural(len(reads), 'read')} {verb} within the possible range")
 
 
 def _check_without_initial(

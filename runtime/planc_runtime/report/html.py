@@ -90,7 +90,7 @@ def render_trends(
         .render(
             run=run,
             plans=drawn,
-            trouble=store_error(trends),
+            error=store_error(trends),
             gates=_gates_line(gates, ""),
         )
     )

@@ -1,8 +1,8 @@
-"""junit.xml: one suite per plan, in the subset of the format that Jenkins and Surefire accept.
+"""JUnit XML with one suite per plan, in the subset of the format that Jenkins and Surefire accept.
 
-The schema knows properties of a suite only. What belongs to one scenario is therefore a property
-of the suite under the scenario's name ("test_x.line"), and stands in its system-out once more,
-where people look. `inconclusive` is a failure of its own type: it must never turn a build green.
+The schema allows properties only on a suite. A scenario's properties are therefore prefixed with
+its name ("test_x.line"), and are repeated in its system-out, which build servers display.
+`inconclusive` is a failure of its own type, because it must never let a build pass.
 A skip for a missing program or capability has the type `unavailable`.
 """
 
@@ -36,17 +36,17 @@ def render(plan: PlanReport) -> str:
 
 
 def _names(scenarios: Sequence[ScenarioReport]) -> list[str]:
-    """Return a name of its own for each: its title, with its seed where it ran several times.
+    """Return a unique name for each scenario: its title, plus its seed if it ran several times.
 
-    Build servers keep one of those that share a name, and drop the others.
+    Build servers keep only one of several test cases with the same name.
     """
     titles = Counter(each.summary.title for each in scenarios)
     seeds = Counter((each.summary.title, each.summary.seed) for each in scenarios)
     names = []
     for each in scenarios:
         title, seed = each.summary.title, each.summary.seed
-        teller = f"seed {seed}" if seeds[title, seed] == 1 else each.name
-        names.append(title if titles[title] == 1 else f"{title} ({teller})")
+        suffix = f"seed {seed}" if seeds[title, seed] == 1 else each.name
+        names.append(title if titles[title] == 1 else f"{title} ({suffix})")
     return names
 
 
@@ -72,7 +72,7 @@ def _case(plan: PlanReport, scenario: ScenarioReport, name: str) -> TestCase:
 
 
 def _not_reached(plan: PlanReport, taken: set[str]) -> Iterator[TestCase]:
-    """Yield what was to run and did not as skipped: a test that is missing would go unnoticed."""
+    """Yield the selected scenarios that did not run as skipped, so that they are not overlooked."""
     for row in plan.not_reached:
         others = (f"{row.title} ({DID_NOT_RUN}, {number})" for number in count(1))
         name = next(name for name in chain([row.title], others) if name not in taken)
@@ -114,7 +114,7 @@ def _own(summary: ScenarioSummary) -> dict[str, str]:
 
 
 def _powers(summary: ScenarioSummary) -> Iterator[str]:
-    """Yield for each line of the plan how many invented violations it would have noticed."""
+    """Yield the number of injected anomalies that each expectation detected."""
     for expectation in summary.expectations:
         if power := power_of(expectation.data):
             yield f"{expectation.line} {power.noticed} of {power.invented}"

@@ -49,7 +49,7 @@ CREATE TABLE IF NOT EXISTS numbers (
 );
 CREATE TABLE IF NOT EXISTS ways (
     run TEXT PRIMARY KEY REFERENCES runs (id), conditions TEXT NOT NULL, planted TEXT NOT NULL,
-    anew INTEGER NOT NULL, seeds TEXT NOT NULL
+    "anew" INTEGER NOT NULL, seeds TEXT NOT NULL
 );
 """
 """A run from an earlier release has no row in `ways` and is comparable under any conditions."""
@@ -229,7 +229,7 @@ def _trend(db: sqlite3.Connection, plan: PlanReport) -> Trend:
     A run with a planted bug is compared with healthy runs, but never serves as their baseline.
     """
     rows = db.execute(
-        "SELECT id, coalesce(planted, ''), anew, coalesce(seeds, '{}'),"
+        """SELECT id, coalesce(planted, ''), "anew", coalesce(seeds, '{}'),"""
         " at, verdict, passed, scenarios, wall FROM runs LEFT JOIN ways ON ways.run = id"
         " WHERE plan = ? AND backend = ? AND (conditions IS NULL OR conditions = ?)"
         " ORDER BY runs.rowid",

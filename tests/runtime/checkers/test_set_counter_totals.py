@@ -146,9 +146,9 @@ def test_a_counter_without_a_conclusive_read_is_inconclusive() -> None:
 
 def test_a_counters_result_is_reported_verbatim() -> None:
     one = op(1, "increment", "c", at=(1, 2))
-    for value, told in ((None, "nothing"), ("many", "many")):
+    for value, text in ((None, "nothing"), ("many", "many")):
         verdict = run_check("counter-total", one, final(value, "c"))
-        assert verdict.measured == f"a read returned {told}, but only 1 was possible"
+        assert verdict.measured == f"a read returned {text}, but only 1 was possible"
 
 
 @settings(max_examples=100, deadline=None)

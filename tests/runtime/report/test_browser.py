@@ -134,10 +134,10 @@ def test_wheel_buttons_and_keys_zoom_and_move(page: Any, found: Path) -> None:
 def test_every_state_of_a_node_is_named_on_its_lane(page: Any, found: Path) -> None:
     plot = open_page(page, found)
     text = set(plot.locator("svg text.role").all_text_contents())
-    assert {"leader", "follower", "paused", "clock off"} <= text
+    assert {"leader", "follower", "paused", "clock skewed"} <= text
     assert plot.locator("svg rect.role.down").count() >= 1
     legend = page.locator("details[open] .legend").first.inner_text()
-    assert "links troubled" in legend
+    assert "network fault" in legend
 
 
 def test_the_item_under_the_pointer_is_described_and_a_click_pins_it(

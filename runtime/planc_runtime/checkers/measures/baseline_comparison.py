@@ -22,9 +22,7 @@ from planc_runtime.history.verdict import Result
 CONFIDENCE = 0.95
 MOST_BLOCKS = 20
 LEAST_BLOCKS = 4
-"""The minimum per side at which a difference can be significant: 1 of 70 orders arises by
-chance.
-"""
+"""The minimum per side that can show a significant difference, with a p-value of 1/70."""
 SPREAD = 0.25
 """The fraction by which runs of one plan may differ in duration or in operation count."""
 
@@ -32,7 +30,7 @@ SPREAD = 0.25
 class Answer(StrEnum):
     NO_WORSE = "no worse"
     WORSE = "worse"
-    UNKNOWN = "can't tell"
+    UNKNOWN = "inconclusive"
 
 
 _ANSWERS = {

@@ -32,7 +32,7 @@ class Measurement:
     within: Bounds | None = None
     """The interval of `value`, if it is not exact."""
     note: str = ""
-    """What was left out of the measurement. Every verdict reports it."""
+    """A note on the operations that were excluded. Every verdict reports it."""
 
     @property
     def interval(self) -> Bounds:

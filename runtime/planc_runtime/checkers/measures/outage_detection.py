@@ -30,9 +30,9 @@ _STARTUP = 2.0
 @dataclass(frozen=True, slots=True)
 class Outage:
     start: float
-    """When the first client began to wait."""
+    """The time at which the first client began to wait."""
     end: float
-    """When the next operation was served, or when the load ended."""
+    """The time at which the next operation was served, or the load ended."""
     earliest: float
     """The earliest moment at which it may have begun."""
     certain: Sequence[Span]
@@ -52,7 +52,7 @@ class Outage:
 
 
 class Service:
-    """When operations waited and when they were served."""
+    """An index of the times at which operations waited and were served."""
 
     def __init__(self, operations: Sequence[Operation], timeline: Timeline) -> None:
         self.operations = sorted(operations, key=lambda o: o.intended)
@@ -162,7 +162,7 @@ class KindService(Service):
         self.kind = kind
         names = {o.workload for o in operations}
         self.load_end = max(timeline.workloads.get(name, Load()).end for name in names)
-        """When the last workload that sends this kind ended."""
+        """The end of the last workload that sends this kind."""
         self._whole = whole
         if self._faults:
             # If most requests stalled, the median of the whole run would call that usual.

@@ -97,7 +97,7 @@ def _dequeues(drain: Operation, count: int, *, in_order: bool) -> Iterator[Opera
 
 
 class _Queues:
-    """When the operations on each queue began and ended."""
+    """The start and end times of the operations on each queue."""
 
     def __init__(self, operations: Sequence[Operation]) -> None:
         self._began: dict[str, list[float]] = defaultdict(list)

@@ -20,7 +20,7 @@ from planc_runtime.power.sampling import shuffled
 
 _AROUND = 20
 """The number of neighbouring transactions on each side that are checked with the modified one."""
-_NOWHERE = "what nobody wrote"
+_GARBAGE = "a value that was never written"
 
 
 class _Log:
@@ -134,5 +134,5 @@ def garbage_reads(recorded: RecordedRun) -> Iterator[InjectedAnomaly]:
     for place, at in log.reads(recorded):
         step = log.all[place].steps[at]
         listed = step.key in log.lists
-        wrong = step._replace(value=[_NOWHERE] if listed else _NOWHERE)
+        wrong = step._replace(value=[_GARBAGE] if listed else _GARBAGE)
         yield InjectedAnomaly("reads from nowhere", log.around(place, wrong, at), certain=False)

@@ -65,11 +65,11 @@ class Messages {
     const word = (column) => this.all.words[this.all[column][i]];
     const [from, to] = [x(word("source")), x(word("target"))];
     const lost = this.all.took[i] < 0;
-    const way = Math.sign(to - from);
+    const direction = Math.sign(to - from);
     const [left, room] = [Math.min(from, to), Math.abs(to - from)];
-    const end = to - way * 2;
+    const end = to - direction * 2;
     // The cross is drawn between two columns, so that it cannot be attributed to another node.
-    const cross = to - way * gap * 0.15;
+    const cross = to - direction * gap * 0.15;
     const line = y + 18;
     const title = `${word("source")} → ${word("target")} at ${this.sent[i].toFixed(6)} s: ${word("text")} (${lost ? "lost" : `arrived ${words(this.all.took[i] / MICRO)} later`})`;
     return svg("g", { class: `message${lost ? " lost" : ""}${this.sent[i] >= this.moment ? "" : " before"}` },
@@ -78,7 +78,7 @@ class Messages {
       svg("line", { x1: from, x2: end, y1: line, y2: line }),
       lost
         ? svg("path", { class: "cross", d: `M${cross - 5} ${line - 5}l10 10m0 -10l-10 10` })
-        : svg("path", { class: "head", d: `M${end} ${line}l${-way * 7} -4v8z` }),
+        : svg("path", { class: "head", d: `M${end} ${line}l${-direction * 7} -4v8z` }),
       svg("text", { x: left + room / 2, y: line - 4, "text-anchor": "middle" }, shorten(word("text"), room - 24, 7)));
   }
 

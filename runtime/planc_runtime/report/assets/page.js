@@ -70,8 +70,8 @@ function remembered(key, value) {
 }
 
 function startTheme() {
-  const kept = remembered("planc-theme");
-  setTheme(THEMES.includes(kept) ? kept : "auto");
+  const stored = remembered("planc-theme");
+  setTheme(THEMES.includes(stored) ? stored : "auto");
   for (const button of document.querySelectorAll("[data-theme-button]")) {
     button.hidden = false;
     button.addEventListener("click", () => {

@@ -38,7 +38,7 @@ class Timeline {
       "aria-label": `${this.data.alternative} Arrow keys move, plus and minus zoom, 0 shows all, `
         + "n and p go to the next and previous operation that was not ok.",
     }, this.lanes.element, this.operations.canvas, this.hover, this.pin, this.tip);
-    this.status = html("p", { class: "said", "aria-live": "polite" });
+    this.status = html("p", { class: "status", "aria-live": "polite" });
     this.hint = html("p", { class: "hint" }, this.hintText());
     host.replaceChildren(
       html("div", { class: "controls" }, this.legend(), this.buttons),
