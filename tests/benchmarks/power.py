@@ -69,8 +69,8 @@ def show(name: str, what: str, history: History, **options: Any) -> None:
     assert power is not None
     both = [(timed(judge), timed(ask)) for _ in range(TURNS)]
     judged, asked = (median(column) * 1000 for column in zip(*both, strict=True))
-    noticed = f"{power.noticed} of {power.invented}"
-    print(f"| {name} | {what} | {judged:,.0f} | {asked:,.0f} | {asked / judged:.0%} | {noticed} |")
+    detected = f"{power.detected} of {power.injected}"
+    print(f"| {name} | {what} | {judged:,.0f} | {asked:,.0f} | {asked / judged:.0%} | {detected} |")
 
 
 def timed(action: Callable[[], Any]) -> float:

@@ -55,6 +55,6 @@ def _weakest_first(summaries: Sequence[ScenarioSummary]) -> list[ExpectationPowe
             if (measured := power_of(each.data)) is not None:
                 key = (summary.plan, each.line, each.text)
                 total = totals.setdefault(key, ExpectationPower(each.line, each.text))
-                total.detected += measured.noticed
-                total.injected += measured.invented
+                total.detected += measured.detected
+                total.injected += measured.injected
     return sorted(totals.values(), key=lambda each: each.share)

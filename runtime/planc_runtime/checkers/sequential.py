@@ -55,7 +55,7 @@ def sequential(history: History, *, options: Mapping[str, Any], budget: Budget) 
         if orderable(calls, budget):
             if untested := vacuity_reason(history, options):
                 return inconclusive(_WANTED, untested, **{UNTESTED: True})
-            count = sum(not step.call.given for step in calls)
+            count = sum(not step.call.synthetic for step in calls)
             return passed(_WANTED, f"{plural(count, 'operation')} can be ordered")
     except ModelFailed as error:
         return inconclusive(_WANTED, str(error))
@@ -90,7 +90,7 @@ def orderable(steps: Sequence[Step], budget: Budget) -> bool:
     queues: dict[int, list[Step]] = defaultdict(list)
     first: dict[Hashable, Any] = {}
     for step in steps:
-        if step.call.given:
+        if step.call.synthetic:
             first[step.name] = step.model.step(first.get(step.name, step.model.initial), step.call)
         else:
             queues[step.operation.process].append(step)
@@ -169,7 +169,7 @@ def _choices(
 
 def _violated(steps: Sequence[Step], budget: Budget) -> Verdict:
     proof = _reduced(list(steps), budget) if len(steps) <= _LARGEST_TO_REDUCE else list(steps)
-    shown = [step.operation for step in proof if step.call.certain and not step.call.given]
+    shown = [step.operation for step in proof if step.call.certain and not step.call.synthetic]
     measured = (
         "no total order of the operations respects the order in which each client sent its own; "
         f"{len(shown)} of them show it"

@@ -19,13 +19,13 @@ from planc_runtime.power.history_prefixes import prefix_until
 from planc_runtime.power.inconclusive_reasons import reason_of
 from planc_runtime.power.order_checks import not_linearizable, not_sequential
 from planc_runtime.power.registry import InjectionMethod, method_of
-from planc_runtime.results.power import KEY, Noticed, Power
+from planc_runtime.results.power import KEY, DetectionCount, Power
 
 MAX_ANOMALIES = 50
 """The maximum number of anomalies that are counted."""
 _STATES = 20_000
 """The search budget for each anomaly."""
-_LEAST_WORK = 40_000
+_MIN_WORK = 40_000
 _SHARE_OF_WORK = 0.1
 """Work is counted in checked operations and never in time, so that a verdict on the simulator
 depends only on the seed. The allowance grows in proportion to the history.
@@ -61,13 +61,13 @@ def with_power(
     if verdict.result is not Result.PASSED or method is None:
         return verdict
     power = measure(name, method, history, options, rng, budget or Budget())
-    if options.get("faults") and not power.invented:
+    if options.get("faults") and not power.injected:
         # No final read spans a fault. `durability_evidence` decides whether another read does.
         return verdict
     data = {**verdict.data, KEY: power.data()}
-    if power.noticed:
+    if power.detected:
         return replace(verdict, measured=f"{verdict.measured}; {power}", data=data)
-    reason = str(power) if power.invented else reason_of(history, method.no_position)
+    reason = str(power) if power.injected else reason_of(history, method.no_position)
     measured = f"{verdict.measured}, which is inconclusive: {reason}"
     return Verdict(Result.INCONCLUSIVE, measured, wanted=verdict.wanted, data=data)
 
@@ -87,13 +87,13 @@ def measure(
     if method.early and len(history) > 2 * _BEGINNING:
         first = history.operations[:_BEGINNING]
         parts.insert(0, History(prefix_until(first, invocation(first[-1]))))
-    work = max(_LEAST_WORK, _SHARE_OF_WORK * len(history))
+    work = max(_MIN_WORK, _SHARE_OF_WORK * len(history))
     power = Power(())
     for part in parts:
         recorded = RecordedRun(form(part).operations, options, rng)
         for generators in filter(None, (method.generators, method.otherwise)):
             power = _measure(name, generators, recorded, budget, work)
-            if power.noticed:
+            if power.detected:
                 return power
     return power
 
@@ -105,8 +105,8 @@ def _measure(
     budget: Budget,
     work: float,
 ) -> Power:
-    noticed: Counter[str] = Counter()
-    invented: Counter[str] = Counter()
+    detected: Counter[str] = Counter()
+    injected: Counter[str] = Counter()
     collects = gc.isenabled()
     # The copies are short-lived, and each collection would traverse the whole history.
     gc.disable()
@@ -115,15 +115,17 @@ def _measure(
             states = budget.part(_STATES)
             seen = detects(name, anomaly, recorded.options, states)
             work -= _EACH + len(anomaly.operations) + _STATE * states.spent
-            noticed[anomaly.kind] += seen
+            detected[anomaly.kind] += seen
             # An anomaly that may be valid counts only if the checker shows it to be invalid.
-            invented[anomaly.kind] += seen or anomaly.certain
-            if invented.total() >= MAX_ANOMALIES or work <= 0:
+            injected[anomaly.kind] += seen or anomaly.certain
+            if injected.total() >= MAX_ANOMALIES or work <= 0:
                 break
     finally:
         if collects:
             gc.enable()
-    return Power(tuple(Noticed(kind, noticed[kind], n) for kind, n in invented.items() if n))
+    return Power(
+        tuple(DetectionCount(kind, detected[kind], n) for kind, n in injected.items() if n)
+    )
 
 
 def generate_anomalies(

@@ -27,7 +27,7 @@ from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, S
 ROWS = 100
 """The maximum number of rows. The other cases appear in the scenarios' own summaries."""
 COLUMNS = 10
-LONGEST = 120
+MAX_LENGTH = 120
 """The maximum length of a value, a title or a column heading."""
 _WORST_FIRST = (Result.FAILED, Result.INCONCLUSIVE, Result.PASSED)
 _Key = tuple[str, int]
@@ -296,4 +296,4 @@ def _cell(cell: Measured, unit: str) -> Shown:
 
 
 def _cut(text: str) -> str:
-    return text if len(text) <= LONGEST else f"{text[: LONGEST - 1].rstrip()}…"
+    return text if len(text) <= MAX_LENGTH else f"{text[: MAX_LENGTH - 1].rstrip()}…"

@@ -20,7 +20,7 @@ from planc_runtime.results.summary import FaultSummary
 
 LETTER = 7.0
 """The width of one character of a label, in pixels."""
-LONGEST = 52
+MAX_LENGTH = 52
 """The maximum number of characters in a bar. The tooltip has the full text."""
 LEFT, TOP, LANE, BAR = 150.0, 56.0, 46.0, 28.0
 GAP = 18.0
@@ -147,7 +147,7 @@ def _bar(o: Mapping[str, Any], places: Mapping[float, float], top: float, right:
     x = places[_time(o["start"])]
     end = right - 10 if is_open else places[_time(o["end"])]
     full = str(o.get("text", ""))
-    text = full if len(full) <= LONGEST else full[: LONGEST - 1] + "…"
+    text = full if len(full) <= MAX_LENGTH else full[: MAX_LENGTH - 1] + "…"
     until = "with unknown outcome" if is_open else f"to {float(o['end']):.4f} s"
     on = f" on {o['node']}" if o.get("node") else ""
     title = f"client {o.get('process')}: {full}{on}, from {float(o['start']):.4f} s {until}"
@@ -187,7 +187,7 @@ def _places(operations: Sequence[Mapping[str, Any]]) -> dict[float, float]:
     needed: dict[float, list[tuple[float, float]]] = {}
     widths: dict[float, float] = {}
     for operation in operations:
-        width = min(len(str(operation.get("text", ""))), LONGEST) * LETTER + 22
+        width = min(len(str(operation.get("text", ""))), MAX_LENGTH) * LETTER + 22
         start = _time(operation["start"])
         if operation.get("end") is None:
             widths[start] = max(widths.get(start, 0.0), width)

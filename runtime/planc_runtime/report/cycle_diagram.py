@@ -12,7 +12,7 @@ WIDTH, LINE, LETTER = 250.0, 17.0, 6.9
 LETTERS, LINES = 34, 5
 LONGEST_KEY = 26
 EDGE = 22.0
-WIDEST = 440.0
+MAX_WIDTH = 440.0
 """Half of the available page width, which fits six transactions."""
 MEANING = {
     "ww": "wrote first",
@@ -80,7 +80,7 @@ def _layout(operations: Sequence[Any], edges: Sequence[Any], middle: float) -> G
     # Leave room between two boxes for an arrow and its label.
     words = max(len(f"{edge.get('kind', '')} {edge.get('key', '')}") for edge in edges)
     apart = (WIDTH + min(words, LONGEST_KEY) * LETTER + 100) / 2
-    across = max(apart, 84.0 * number if number > 6 else min(84.0 * number, WIDEST))
+    across = max(apart, 84.0 * number if number > 6 else min(84.0 * number, MAX_WIDTH))
     longest = max(len(_lines(operation)) for operation in operations)
     height = LINE * (longest + 1) + 18
     down = max(height, 44.0 * number) if number > 2 else 0.0

@@ -43,7 +43,7 @@ def group_failures(scenarios: Iterable[ScenarioReport]) -> list[FailureGroup]:
     """Group the scenarios that did not pass, sorted by verdict, then severity, then group size."""
     groups: dict[tuple[ScenarioVerdict, str], list[ScenarioReport]] = {}
     for each in scenarios:
-        if not each.green:
+        if not each.is_success:
             reason = _NUMBER.sub("0", in_short(each.summary))
             groups.setdefault((each.summary.verdict, reason), []).append(each)
     found = [FailureGroup(tuple(group)) for group in groups.values()]

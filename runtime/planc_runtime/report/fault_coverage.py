@@ -69,16 +69,16 @@ class FaultCoverage:
         return sum(cell.hits > 0 for cell in self.cells.values())
 
 
-def hits(summary: ScenarioSummary, scene: ScenarioEvents) -> list[Hit]:
+def hits(summary: ScenarioSummary, scenario_events: ScenarioEvents) -> list[Hit]:
     """Return one hit per target of each applied fault, with the target's role at that time."""
     found = []
     for fault in summary.faults:
         if fault.hold is not InjectionStatus.INSTALLED:
             continue
         kind = fault.kind or fault.name.split(" ", 1)[0]
-        loaded = _loaded(scene, fault.start)
+        loaded = _loaded(scenario_events, fault.start)
         for target in fault.targets or [LINKS]:
-            lane = scene.lane(target)
+            lane = scenario_events.lane(target)
             segment = lane.at(fault.start) if lane else None
             role = segment.role if segment else LINKS if lane is None else "down"
             role = NO_ROLE if role == UNKNOWN else role
@@ -86,10 +86,10 @@ def hits(summary: ScenarioSummary, scene: ScenarioEvents) -> list[Hit]:
     return found
 
 
-def _loaded(scene: ScenarioEvents, at: float) -> bool:
+def _loaded(scenario_events: ScenarioEvents, at: float) -> bool:
     """Return whether a workload was running at a time."""
     running = 0
-    for moment in scene.moments:
+    for moment in scenario_events.moments:
         if moment.kind == "workload" and moment.at <= at:
             running += 1 if moment.text.endswith(": start") else -1
     return running > 0

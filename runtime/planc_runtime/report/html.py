@@ -48,7 +48,7 @@ def render_index(
     of = {each.plan.key: each for each in views}
     groups = [
         [of[plan.key] for plan in plans if plan.key in of]
-        for plans in (run.gravest_first, run.earlier)
+        for plans in (run.worst_first, run.earlier)
     ]
     known = trends or {}
     sparks = {

@@ -117,7 +117,7 @@ def _powers(summary: ScenarioSummary) -> Iterator[str]:
     """Yield the number of injected anomalies that each expectation detected."""
     for expectation in summary.expectations:
         if power := power_of(expectation.data):
-            yield f"{expectation.line} {power.noticed} of {power.invented}"
+            yield f"{expectation.line} {power.detected} of {power.injected}"
 
 
 def _system_out(summary: ScenarioSummary) -> str:

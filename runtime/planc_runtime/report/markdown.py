@@ -22,7 +22,7 @@ from planc_runtime.results.manifest import DID_NOT_RUN
 from planc_runtime.results.summary import ScenarioVerdict
 from planc_vocabulary.text_sanitizer import sanitize
 
-LONGEST = 56_000
+MAX_LENGTH = 56_000
 """The maximum number of characters, which leaves room for the gates above."""
 GATE_DETAILS = 20
 """The maximum number of detail lines per gate. The index page has all of them."""
@@ -38,7 +38,7 @@ LEFT_OUT = 20
 """The maximum number of listed scenarios that did not run."""
 LINES = 60
 """The maximum number of detail lines per scenario."""
-WIDEST = 400
+MAX_WIDTH = 400
 """The maximum number of characters per detail line."""
 SPECIAL = re.compile(r"([\\`*_{}\[\]<>()#+\-.!|~&])")
 MENTION = re.compile(r"([@#])(?=\w)")
@@ -52,19 +52,19 @@ class DetailLevel:
 
     detailed: int
     """The number of failure groups whose first scenario is shown in detail."""
-    green: bool
+    is_success: bool
     """Whether each passed or skipped scenario has a row."""
     tables: bool
     """Whether the tables of measurements per case are included."""
 
 
 DETAIL_LEVELS = (
-    DetailLevel(1_000_000, green=True, tables=True),
-    DetailLevel(20, green=True, tables=True),
-    DetailLevel(20, green=False, tables=True),
-    DetailLevel(20, green=False, tables=False),
-    DetailLevel(5, green=False, tables=False),
-    DetailLevel(0, green=False, tables=False),
+    DetailLevel(1_000_000, is_success=True, tables=True),
+    DetailLevel(20, is_success=True, tables=True),
+    DetailLevel(20, is_success=False, tables=True),
+    DetailLevel(20, is_success=False, tables=False),
+    DetailLevel(5, is_success=False, tables=False),
+    DetailLevel(0, is_success=False, tables=False),
 )
 
 
@@ -93,9 +93,9 @@ def _body(run: RunReport) -> str:
     """Render all verdicts and the details of scenarios that did not pass, as far as they fit."""
     for level in DETAIL_LEVELS:
         text = _render(run, level)
-        if len(text) <= LONGEST:
+        if len(text) <= MAX_LENGTH:
             return text
-    whole_lines = text[:LONGEST].rpartition("\n")[0]
+    whole_lines = text[:MAX_LENGTH].rpartition("\n")[0]
     return f"{whole_lines}\n\nThere is more: see index\\.html\n"
 
 
@@ -109,7 +109,7 @@ def _render(run: RunReport, level: DetailLevel) -> str:
     if len(found) > level.detailed:
         lines += ["The details of all others are in index\\.html", ""]
     lines += _overview(run)
-    for plan in run.gravest_first:
+    for plan in run.worst_first:
         lines += _plan(plan, level)
     lines += _left_out(run)
     return "\n".join(lines).rstrip() + "\n"
@@ -147,7 +147,7 @@ def _severity(severity: str) -> str:
 
 def _plan(plan: PlanReport, level: DetailLevel) -> Iterator[str]:
     yield from (f"### {escape(plan.title)}", "", f"{code(plan.source)}", "")
-    shown = [each for each in plan.scenarios if level.green or not each.green]
+    shown = [each for each in plan.scenarios if level.is_success or not each.is_success]
     if shown:
         yield from (
             "| | scenario | backend, seed | time | because |",
@@ -200,7 +200,9 @@ def _row(scenario: ScenarioReport) -> str:
 def _details(cause: FailureGroup) -> list[str]:
     scenario, *others = cause.scenarios
     lines = describe(scenario.summary).splitlines()
-    text = "\n".join(line if len(line) <= WIDEST else f"{line[:WIDEST]}…" for line in lines[:LINES])
+    text = "\n".join(
+        line if len(line) <= MAX_WIDTH else f"{line[:MAX_WIDTH]}…" for line in lines[:LINES]
+    )
     more = "\n..." if len(lines) > LINES else ""
     # A backslash escape would be visible inside an HTML element.
     title = as_markup(_on_one_line(scenario.summary.title))

@@ -36,7 +36,7 @@ class ScenarioReport:
         return self.folder.name
 
     @property
-    def green(self) -> bool:
+    def is_success(self) -> bool:
         return self.summary.verdict in GREEN
 
 
@@ -106,7 +106,7 @@ class RunReport:
         return tuple(plan for plan in self.plans if known is None or plan.key in known)
 
     @property
-    def gravest_first(self) -> list[PlanReport]:
+    def worst_first(self) -> list[PlanReport]:
         """The plans of the last run, worst verdict first."""
         return sorted(self.current, key=lambda plan: WORST_FIRST.index(plan.verdict))
 

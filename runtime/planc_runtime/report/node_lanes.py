@@ -89,17 +89,19 @@ def read_events(folder: Path, summary: ScenarioSummary) -> ScenarioEvents:
     events = list(read_records(folder / "events.jsonl", "t"))
     times = [float(event["t"]) for event in events]
     ends = [fault.end or fault.start for fault in summary.faults]
-    scene = ScenarioEvents(max([summary.duration, *times, *ends], default=0.0))
+    scenario_events = ScenarioEvents(max([summary.duration, *times, *ends], default=0.0))
     named = {node.name: node.service for node in summary.nodes}
     mentioned = {e["node"]: "" for e in events if isinstance(e.get("node"), str)}
     pauses = [f for f in summary.faults if _is_pause(f)]
     for name, service in {**mentioned, **named}.items():
         own = [e for e in events if e.get("node") == name]
-        scene.lanes.append(Lane(name, service, _segments(own, pauses, name, scene.length)))
-    scene.lanes.sort(key=lambda lane: list({**named, **mentioned}).index(lane.node))
-    scene.moments = [moment for event in events if (moment := _moment(event)) is not None]
-    scene.reached = {e["line"] for e in events if isinstance(e.get("line"), str)}
-    return scene
+        scenario_events.lanes.append(
+            Lane(name, service, _segments(own, pauses, name, scenario_events.length))
+        )
+    scenario_events.lanes.sort(key=lambda lane: list({**named, **mentioned}).index(lane.node))
+    scenario_events.moments = [moment for event in events if (moment := _moment(event)) is not None]
+    scenario_events.reached = {e["line"] for e in events if isinstance(e.get("line"), str)}
+    return scenario_events
 
 
 def _is_pause(fault: FaultSummary) -> bool:

@@ -16,7 +16,7 @@ from planc_vocabulary.text_sanitizer import strip_escapes
 HEAD = 64 * 1024
 TAIL = 192 * 1024
 """The number of bytes that a page holds from the start (HEAD) and the end (TAIL) of each log."""
-WIDEST = 2_000
+MAX_WIDTH = 2_000
 """The maximum number of characters per line."""
 
 
@@ -71,5 +71,5 @@ def _add(log: Log, data: bytes, offset: int, noted: LogSizes) -> None:
     for line in data.splitlines(keepends=True):
         offset += len(line)
         text = strip_escapes(line.decode("utf-8", "replace").rstrip("\r\n"))
-        log.lines.append(text if len(text) <= WIDEST else text[:WIDEST] + "…")
+        log.lines.append(text if len(text) <= MAX_WIDTH else text[:MAX_WIDTH] + "…")
         log.times.append(noted.when(offset))

@@ -33,17 +33,17 @@ def read_messages(
     if len(rows) > limit:
         moments = sorted(around) or [rows[-1]["t"]]
         nearest = sorted(rows, key=lambda row: _distance(row["t"], moments))[:limit]
-        kept = sorted(nearest, key=lambda row: row["t"])
+        selected = sorted(nearest, key=lambda row: row["t"])
     else:
-        kept = rows
+        selected = rows
     words = StringTable()
     return {
         "total": len(rows),
-        "sent": [round(row["t"] * _MICRO) for row in kept],
-        "took": [_took(row) for row in kept],
-        "source": [words.number(row["from"]) for row in kept],
-        "target": [words.number(row["to"]) for row in kept],
-        "text": [words.number(_text(row)) for row in kept],
+        "sent": [round(row["t"] * _MICRO) for row in selected],
+        "took": [_took(row) for row in selected],
+        "source": [words.number(row["from"]) for row in selected],
+        "target": [words.number(row["to"]) for row in selected],
+        "text": [words.number(_text(row)) for row in selected],
         "words": words.texts,
     }
 

@@ -26,7 +26,7 @@ BINS = 600
 """The number of time bins for the throughput bands."""
 SLOWEST = 0.02
 """The fraction of the shown operations that is reserved for the slowest."""
-LONGEST = 200
+MAX_LENGTH = 200
 """The maximum length of an argument, a value or an error."""
 OUTCOMES = ("ok", "fail", "unknown")
 MICRO = 1_000_000
@@ -110,12 +110,12 @@ def count_rows(path: Path) -> int:
 
 def _call(row: dict[str, Any]) -> str:
     args = ", ".join(_shown(each) for each in row.get("args") or ())
-    return f"{row.get('f', '')}({args})"[:LONGEST]
+    return f"{row.get('f', '')}({args})"[:MAX_LENGTH]
 
 
 def _answer(row: dict[str, Any]) -> str:
     if row.get("error"):
-        return str(row["error"])[:LONGEST]
+        return str(row["error"])[:MAX_LENGTH]
     return _shown(row.get("value"))
 
 
@@ -123,7 +123,7 @@ def _shown(value: Any) -> str:
     if value is None:
         return "nothing"
     text = value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
-    return text if len(text) <= LONGEST else text[: LONGEST - 1] + "…"
+    return text if len(text) <= MAX_LENGTH else text[: MAX_LENGTH - 1] + "…"
 
 
 def chosen(columns: Columns, evidence: Collection[int], limit: int) -> Sequence[int]:
@@ -131,14 +131,14 @@ def chosen(columns: Columns, evidence: Collection[int], limit: int) -> Sequence[
     order = sorted(range(len(columns)), key=lambda i: (columns.due[i], columns.index[i]))
     if len(order) <= limit:
         return order
-    kept = {i for i in order if columns.index[i] in evidence}
-    notable = [i for i in order if columns.outcome[i] != 0 and i not in kept]
-    kept.update(_spread(notable, max(0, limit // 2 - len(kept))))
+    selected = {i for i in order if columns.index[i] in evidence}
+    notable = [i for i in order if columns.outcome[i] != 0 and i not in selected]
+    selected.update(_spread(notable, max(0, limit // 2 - len(selected))))
     slowest = sorted(order, key=lambda i: columns.took[i], reverse=True)
-    kept.update(slowest[: math.ceil(limit * SLOWEST)])
-    rest = [i for i in order if i not in kept]
-    kept.update(_spread(rest, max(0, limit - len(kept))))
-    return [i for i in order if i in kept]
+    selected.update(slowest[: math.ceil(limit * SLOWEST)])
+    rest = [i for i in order if i not in selected]
+    selected.update(_spread(rest, max(0, limit - len(selected))))
+    return [i for i in order if i in selected]
 
 
 def _spread(positions: Sequence[int], most: int) -> Sequence[int]:

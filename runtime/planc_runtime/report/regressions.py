@@ -12,13 +12,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from math import isfinite
 from statistics import median
 
-from planc_runtime.checkers.measures.baseline_comparison import LEAST_BLOCKS, compare
+from planc_runtime.checkers.measures.baseline_comparison import MIN_BLOCKS, compare
 from planc_runtime.report.model import RunReport
 from planc_runtime.report.plain_text import format_value
 from planc_runtime.report.trend_store import RECENT, Point, Series, Trend
 from planc_runtime.results.trends import Comparison, MeasureTrend
 
-NEEDED = RECENT + LEAST_BLOCKS
+NEEDED = RECENT + MIN_BLOCKS
 """The minimum number of runs for a comparison."""
 _IN_A_ROW = 3
 
@@ -87,7 +87,7 @@ def _compared(before: Sequence[Point], now: Sequence[Point], unit: str) -> Compa
     # One side has a single seed, and the other has too few seeds to show their variation.
     seeds = [{point.seeds for point in side} for side in (before, now)]
     fewer, more = sorted(map(len, seeds))
-    beyond = more >= LEAST_BLOCKS and (max(old) < min(new) or max(new) < min(old))
+    beyond = more >= MIN_BLOCKS and (max(old) < min(new) or max(new) < min(old))
     known = "" not in seeds[0] | seeds[1]
     return Comparison(
         before=median(old),

@@ -18,7 +18,7 @@ from planc_runtime.power import power_of
 from planc_runtime.report.model import PlanReport
 from planc_runtime.results.summary import ScenarioSummary
 
-MOST_TIMES = 12
+MAX_TIMES = 12
 """An expectation that is evaluated more often than this is reduced to the median of its values."""
 _LIMIT = re.compile(r"\s*[<>]=?\s*\d[^\s)]*|(?<=than baseline) by \S+| \(#\d+\)$")
 """The parts of an expectation that do not identify its measure: the limit and the occurrence
@@ -90,7 +90,7 @@ def _numbered(found: Iterable[MeasuredValue]) -> Iterator[MeasuredValue]:
     times, seen = Counter(each.text for each in found), Counter[str]()
     for each in found:
         seen[each.text] += 1
-        if times[each.text] <= MOST_TIMES:
+        if times[each.text] <= MAX_TIMES:
             first = seen[each.text] == 1
             yield each if first else replace(each, text=f"{each.text} (#{seen[each.text]})")
         elif seen[each.text] == 1:

@@ -50,9 +50,9 @@ def spark(trend: Trend) -> Spark:
     if len(trend.runs) < 2:
         return Spark()
     marks = [_mark(number, run) for number, run in enumerate(trend.runs)]
-    green = sum(run.verdict == "passed" for run in trend.runs)
+    passed = sum(run.verdict == "passed" for run in trend.runs)
     skipped = sum(run.verdict == "skipped" for run in trend.runs)
-    words = f"{green} of the last {len(trend.runs)} runs passed"
+    words = f"{passed} of the last {len(trend.runs)} runs passed"
     words += f", {skipped} skipped" if skipped else ""
     lines = [line(series) for series in trend.series if len(series.points) > 1]
     return Spark(STEP * len(marks), marks, lines, words)

@@ -54,11 +54,11 @@ class PageShares:
 
 def shares_of(plan: PlanReport) -> PageShares:
     """Divide the page among a plan's scenarios."""
-    gravest = sorted(plan.scenarios, key=lambda each: each.green)
-    drawn = gravest[:DRAWN]
+    worst_first = sorted(plan.scenarios, key=lambda each: each.is_success)
+    drawn = worst_first[:DRAWN]
     operations = sum(min(count_rows(each.folder / HISTORY), LIMIT) for each in drawn)
     logs = sum(len(each.summary.nodes) for each in drawn) * (HEAD + TAIL)
-    opened = [each for each in gravest[:OPENED] if not each.green] or gravest[:1]
+    opened = [each for each in worst_first[:OPENED] if not each.is_success] or worst_first[:1]
     return PageShares(
         operations=min(1.0, PAGE / max(1, operations)),
         logs=min(1.0, LOGS / max(1, logs)),
@@ -67,13 +67,15 @@ def shares_of(plan: PlanReport) -> PageShares:
     )
 
 
-def timeline_data(scenario: ScenarioReport, scene: ScenarioEvents, shares: PageShares) -> str:
+def timeline_data(
+    scenario: ScenarioReport, scenario_events: ScenarioEvents, shares: PageShares
+) -> str:
     """Return the packed data of one scenario's timeline."""
     columns = read_columns(scenario.folder / HISTORY)
     limit = max(FEWEST, int(shares.operations * min(len(columns), LIMIT)))
     logs = read_logs(scenario.folder, scenario.summary.nodes, shares.logs)
-    data = _data(scenario.summary, scene, columns, limit, logs)
-    around = _around(scenario.summary, scene, columns)
+    data = _data(scenario.summary, scenario_events, columns, limit, logs)
+    around = _around(scenario.summary, scenario_events, columns)
     if messages := read_messages(scenario.folder, around, 1 / len(shares.drawn)):
         data |= {"messages": messages, "around": around[0] if around else 0.0}
     return inline_assets.packed(data)
@@ -81,7 +83,7 @@ def timeline_data(scenario: ScenarioReport, scene: ScenarioEvents, shares: PageS
 
 def _data(
     summary: ScenarioSummary,
-    scene: ScenarioEvents,
+    scenario_events: ScenarioEvents,
     columns: Columns,
     limit: int,
     logs: Sequence[Log],
@@ -89,25 +91,26 @@ def _data(
     """Return the data that the timeline script draws, as JSON values."""
     evidence, culprits = _evidence(summary)
     return {
-        "length": scene.length,
+        "length": scenario_events.length,
         "unit": "virtual s" if summary.backend == "sim" else "seconds",
-        "alternative": _alternative(summary, scene, len(columns)),
+        "alternative": _alternative(summary, scenario_events, len(columns)),
         "lanes": [
             {
                 "node": lane.node,
                 "service": lane.service,
                 "segments": [[s.start, s.end, s.role, s.detail] for s in lane.segments],
             }
-            for lane in scene.lanes
+            for lane in scenario_events.lanes
         ],
         "faults": [
             fault.model_dump(mode="json") | {"family": class_of(fault)} for fault in summary.faults
         ],
         "moments": [
-            {"at": m.at, "kind": m.kind, "text": m.text, "line": m.line} for m in scene.moments
+            {"at": m.at, "kind": m.kind, "text": m.text, "line": m.line}
+            for m in scenario_events.moments
         ],
         "operations": encoded(columns, evidence, limit),
-        "bands": bands(columns, scene.length),
+        "bands": bands(columns, scenario_events.length),
         "evidence": sorted(evidence),
         "culprits": sorted(culprits),
         "logs": [
@@ -123,7 +126,9 @@ def _data(
     }
 
 
-def _around(summary: ScenarioSummary, scene: ScenarioEvents, columns: Columns) -> list[float]:
+def _around(
+    summary: ScenarioSummary, scenario_events: ScenarioEvents, columns: Columns
+) -> list[float]:
     """Return the times of interest in order of priority: counterexample operations, faults,
     failures.
     """
@@ -133,7 +138,7 @@ def _around(summary: ScenarioSummary, scene: ScenarioEvents, columns: Columns) -
     found = [due[index] for index in sorted(culprits) if index in due]
     found += [due[index] for index in sorted(evidence - culprits) if index in due]
     found += [fault.start for fault in summary.faults]
-    return found + [moment.at for moment in scene.moments if moment.kind == "failed"]
+    return found + [moment.at for moment in scenario_events.moments if moment.kind == "failed"]
 
 
 def _evidence(summary: ScenarioSummary) -> tuple[set[int], set[int]]:
@@ -149,10 +154,10 @@ def _evidence(summary: ScenarioSummary) -> tuple[set[int], set[int]]:
     return all_of, culprits
 
 
-def _alternative(summary: ScenarioSummary, scene: ScenarioEvents, operations: int) -> str:
+def _alternative(summary: ScenarioSummary, scenario_events: ScenarioEvents, operations: int) -> str:
     """Return the text alternative of the timeline for screen readers."""
-    nodes = ", ".join(lane.node for lane in scene.lanes) or "no nodes"
+    nodes = ", ".join(lane.node for lane in scenario_events.lanes) or "no nodes"
     return (
-        f"Timeline of {summary.title!r}: {scene.length:.1f} s, {nodes}, {len(summary.faults)} "
+        f"Timeline of {summary.title!r}: {scenario_events.length:.1f} s, {nodes}, {len(summary.faults)} "
         f"faults, {operations} operations."
     )

@@ -152,8 +152,8 @@ def _add(db: sqlite3.Connection, plans: Sequence[PlanReport], new_baseline: bool
         if db.execute("SELECT 1 FROM runs WHERE id = ?", (run,)).fetchone():
             continue
         wall = sum(each.summary.wall for each in plan.scenarios)
-        green = sum(each.green for each in plan.scenarios)
-        row = (run, plan.key, _moment(plan), _backend(plan), plan.verdict.value, green)
+        is_success = sum(each.is_success for each in plan.scenarios)
+        row = (run, plan.key, _moment(plan), _backend(plan), plan.verdict.value, is_success)
         bug = _planted(plan)
         conditions = (
             run,

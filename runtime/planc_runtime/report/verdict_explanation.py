@@ -38,14 +38,14 @@ class Explanation:
     """The other failed expectations."""
 
 
-def explain_verdict(summary: ScenarioSummary, scene: ScenarioEvents) -> Explanation:
+def explain_verdict(summary: ScenarioSummary, scenario_events: ScenarioEvents) -> Explanation:
     """Explain a scenario's verdict by the first expectation that decided it."""
     deciding = deciding_expectation(summary)
     match summary.verdict:
         case ScenarioVerdict.PASSED:
             return _passed(summary)
         case ScenarioVerdict.FAILED if deciding is not None:
-            why = _why(deciding, summary, scene)
+            why = _why(deciding, summary, scenario_events)
             also = tuple(
                 each
                 for each in summary.expectations
@@ -102,7 +102,9 @@ def _wanted(expectation: ExpectationSummary) -> str:
     return expectation.text.removeprefix("expect ") or expectation.wanted
 
 
-def _why(expectation: ExpectationSummary, summary: ScenarioSummary, scene: ScenarioEvents) -> str:
+def _why(
+    expectation: ExpectationSummary, summary: ScenarioSummary, scenario_events: ScenarioEvents
+) -> str:
     """Explain a failure by its culprit operation and the state of that operation's node."""
     culprit = culprit_of(expectation)
     cycle = _describe_cycle(expectation)
@@ -114,7 +116,7 @@ def _why(expectation: ExpectationSummary, summary: ScenarioSummary, scene: Scena
     if culprit is not None and expectation.data["evidence"].get("mark") == "lost":
         return _loss(culprit, summary)
     if culprit is not None:
-        return _circumstances(culprit, summary, scene)
+        return _circumstances(culprit, summary, scenario_events)
     if cycle:
         return cycle
     if deaths:
@@ -145,13 +147,15 @@ def _loss(write: dict[str, Any], summary: ScenarioSummary) -> str:
     return "; ".join([text, *(named[:LINKS] or ["no fault was injected"]), *more])
 
 
-def _circumstances(culprit: dict[str, Any], summary: ScenarioSummary, scene: ScenarioEvents) -> str:
+def _circumstances(
+    culprit: dict[str, Any], summary: ScenarioSummary, scenario_events: ScenarioEvents
+) -> str:
     at = float(culprit.get("start") or 0.0)
     node = culprit.get("node")
     who = f"client {culprit.get('process')}"
     if not node:
         return f"{who}: {culprit.get('text')} at {at:.3f} s"
-    lane = scene.lane(node)
+    lane = scenario_events.lane(node)
     segment = lane.at(at) if lane else None
     known = segment is not None and segment.role != UNKNOWN
     role = f", which was {segment.role} at that time" if known and segment else ""

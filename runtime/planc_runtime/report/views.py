@@ -25,7 +25,7 @@ from planc_runtime.report.timeline_data import PageShares, shares_of, timeline_d
 from planc_runtime.report.verdict_explanation import Explanation, explain_verdict
 from planc_runtime.results.summary import ExpectationSummary, FaultSummary, ScenarioSummary
 
-MOST_PICTURES = 12
+MAX_PICTURES = 12
 LARGEST_PICTURE = 2 * 1024 * 1024
 """The maximum size in bytes of an embedded image. Larger files are only linked."""
 
@@ -138,8 +138,8 @@ def _scenario(
     plan: PlanReport, scenario: ScenarioReport, shares: PageShares, number: int
 ) -> ScenarioView:
     summary, folder = scenario.summary, scenario.folder
-    scene = read_events(folder, summary)
-    states = annotated_source.states(summary, scene.reached)
+    scenario_events = read_events(folder, summary)
+    states = annotated_source.states(summary, scenario_events.reached)
     virtual = summary.backend == "sim" and summary.duration > 0
     return ScenarioView(
         summary=summary,
@@ -148,17 +148,19 @@ def _scenario(
         open=scenario.name in shares.opened,
         wall=seconds(summary.wall),
         simulated=seconds(summary.duration) if virtual else "",
-        sentences=explain_verdict(summary, scene),
+        sentences=explain_verdict(summary, scenario_events),
         proofs=[_counterexample(each, summary) for each in summary.expectations if each.evidence],
-        charts=metric_chart.charts(summary.expectations, summary.faults, scene.length),
-        faults=[_fault_row(fault, scene) for fault in summary.faults],
+        charts=metric_chart.charts(summary.expectations, summary.faults, scenario_events.length),
+        faults=[_fault_row(fault, scenario_events) for fault in summary.faults],
         source=_excerpt(folder, summary, states),
         states=states,
-        packed=timeline_data(scenario, scene, shares) if scenario.name in shares.drawn else "",
+        packed=timeline_data(scenario, scenario_events, shares)
+        if scenario.name in shares.drawn
+        else "",
         logs=[(node.name, _log(plan, scenario, node.log)) for node in summary.nodes],
         pictures=_pictures(folder / "files"),
         links=[*_present(plan.folder, folder, _SCENARIO_FILES), *_left(plan.folder, folder)],
-        hits=hits(summary, scene),
+        hits=hits(summary, scenario_events),
     )
 
 
@@ -173,10 +175,10 @@ def _counterexample(
     return CounterexampleView(expectation, bars, graph)
 
 
-def _fault_row(fault: FaultSummary, scene: ScenarioEvents) -> FaultRow:
+def _fault_row(fault: FaultSummary, scenario_events: ScenarioEvents) -> FaultRow:
     roles = []
     for target in fault.targets:
-        lane = scene.lane(target)
+        lane = scenario_events.lane(target)
         segment = lane.at(fault.start) if lane else None
         roles.append(segment.role if segment else "")
     known = dict.fromkeys(role for role in roles if role not in ("", UNKNOWN))
@@ -254,7 +256,7 @@ def _left(base: Path, folder: Path) -> list[Link]:
 def _pictures(folder: Path) -> list[Link]:
     found = (path for path in sorted(folder.glob("*")) if path.suffix.lower() in PICTURES)
     small = (path for path in found if path.is_file() and path.stat().st_size <= LARGEST_PICTURE)
-    return [Link(path.stem, embedded(path)) for path in islice(small, MOST_PICTURES)]
+    return [Link(path.stem, embedded(path)) for path in islice(small, MAX_PICTURES)]
 
 
 def _has(path: Path) -> bool:

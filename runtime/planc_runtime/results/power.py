@@ -13,37 +13,37 @@ KEY = "power"
 
 
 @dataclass(frozen=True, slots=True)
-class Noticed:
+class DetectionCount:
     kind: str
     """The kind of anomaly, such as "stale reads"."""
-    noticed: int
-    invented: int
+    detected: int
+    injected: int
 
 
 @dataclass(frozen=True, slots=True)
 class Power:
-    kinds: tuple[Noticed, ...]
+    kinds: tuple[DetectionCount, ...]
 
     @property
-    def noticed(self) -> int:
-        return sum(kind.noticed for kind in self.kinds)
+    def detected(self) -> int:
+        return sum(kind.detected for kind in self.kinds)
 
     @property
-    def invented(self) -> int:
-        return sum(kind.invented for kind in self.kinds)
+    def injected(self) -> int:
+        return sum(kind.injected for kind in self.kinds)
 
     @property
     def share(self) -> float:
-        return self.noticed / self.invented if self.invented else 0.0
+        return self.detected / self.injected if self.injected else 0.0
 
     @property
     def interval(self) -> tuple[float, float]:
         """The 95 % Wilson score interval (1927), which is informative even for 50 of 50."""
-        return wilson(self.noticed, self.invented)
+        return wilson(self.detected, self.injected)
 
     def __str__(self) -> str:
         """Return a sentence such as "47 of 50 stale reads would have been detected (...)"."""
-        counted = [f"{each.noticed} of {each.invented} {each.kind}" for each in self.kinds]
+        counted = [f"{each.detected} of {each.injected} {each.kind}" for each in self.kinds]
         *some, last = counted or ["nothing"]
         listed = f"{', '.join(some)} and {last}" if some else last
         low, high = (f"{100 * bound:.0f} %" for bound in self.interval)
@@ -53,11 +53,11 @@ class Power:
         """Return the form that is stored in `summary.json`."""
         low, high = self.interval
         return {
-            "noticed": self.noticed,
-            "invented": self.invented,
+            "noticed": self.detected,
+            "invented": self.injected,
             "share": round(self.share, 4),
             "interval": [round(low, 4), round(high, 4)],
-            "kinds": {each.kind: [each.noticed, each.invented] for each in self.kinds},
+            "kinds": {each.kind: [each.detected, each.injected] for each in self.kinds},
             "text": str(self),
         }
 
@@ -69,6 +69,8 @@ def power_of(data: Mapping[str, Any]) -> Power | None:
     if not isinstance(kinds, Mapping):
         return None
     try:
-        return Power(tuple(Noticed(str(kind), int(a), int(b)) for kind, (a, b) in kinds.items()))
+        return Power(
+            tuple(DetectionCount(str(kind), int(a), int(b)) for kind, (a, b) in kinds.items())
+        )
     except (TypeError, ValueError):
         return None

@@ -34,7 +34,7 @@ SEEDS = st.integers(0, 2**32)
 MOST = 12
 
 
-def invented(
+def injected(
     name: str, made: History, seed: int, **options: Any
 ) -> Iterator[tuple[InjectedAnomaly, History]]:
     """Yield the anomalies that count: those that are detected or invalid by construction."""
@@ -81,7 +81,7 @@ def test_counted_anomalies_are_not_linearizable(
     number_events(made)
     if not keys:
         made = History([replace(operation, args=operation.args[1:]) for operation in made])
-    for invention, copy in invented("linearizable", made, seed):
+    for invention, copy in injected("linearizable", made, seed):
         assert not orderable(copy, **invention.options), invention
 
 
@@ -90,7 +90,7 @@ def test_counted_anomalies_are_not_linearizable(
 def test_a_wrong_read_is_wrong_in_the_whole_history_too(seed: int, values: int | None) -> None:
     shape = Shape(operations=12, keys=2, values=values, unknown=0.1, hits=0.5)
     made = valid_history(random.Random(seed), MODELS["register"], shape)
-    for _, copy in invented("linearizable", made, seed):
+    for _, copy in injected("linearizable", made, seed):
         wrong = {o.index: o.value for o in copy if o.f == "read"}
         whole = [replace(o, value=wrong.get(o.index, o.value)) for o in made]
         assert not orderable(History(whole))
@@ -101,7 +101,7 @@ def test_a_wrong_read_is_wrong_in_the_whole_history_too(seed: int, values: int |
 def test_counted_anomalies_are_not_sequentially_consistent(seed: int, values: int | None) -> None:
     shape = Shape(operations=8, values=values, unknown=0.1, kinds=("read", "read", "write"))
     made = valid_history(random.Random(seed), MODELS["register"], shape)
-    for _, copy in invented("sequential", made, seed):
+    for _, copy in injected("sequential", made, seed):
         assert not any(
             _keeps_sessions(order) and _explained(order) for order in permutations(copy.operations)
         )
@@ -136,7 +136,7 @@ def test_an_injected_session_read_is_older_than_required(
 ) -> None:
     shape = Shape(operations=25, keys=2, values=values, unknown=0.05, kinds=("read", "write"))
     made = valid_history(random.Random(seed), MODELS["register"], shape)
-    for _, copy in invented(guarantee, made, seed):
+    for _, copy in injected(guarantee, made, seed):
         wrong = next(o for o in reversed(copy.operations) if made[o.index].value != o.value)
         writes = [o for o in made if o.f == "write" and o.key == wrong.key]
         writers = [
@@ -184,7 +184,7 @@ def test_counted_anomalies_violate_their_isolation_level(
 ) -> None:
     made = scribbled_transactions(random.Random(seed), lists=lists)
     if HISTORY_CHECKS[level](made, options={}, budget=Budget()).result is Result.PASSED:
-        for _, copy in invented(level, made, seed):
+        for _, copy in injected(level, made, seed):
             assert not IsolationOracle(History([*map(_comparable, copy)]), lists=lists).allows(
                 level
             )

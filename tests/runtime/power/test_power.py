@@ -11,7 +11,7 @@ import pytest
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
-from planc_runtime.power import Noticed, Power, power_of, with_power
+from planc_runtime.power import DetectionCount, Power, power_of, with_power
 from support.histories import failed, history, op
 
 Made = list[Operation]
@@ -139,7 +139,7 @@ def test_every_property_reports_its_power(name: str) -> None:
     power = power_of(verdict.data)
     assert verdict.result is Result.PASSED, verdict
     assert power is not None
-    assert power.noticed
+    assert power.detected
     assert str(power) in verdict.measured
 
 
@@ -206,7 +206,7 @@ def test_a_custom_model_is_run_on_swapped_responses() -> None:
     booked = [op(n, "book", n // 2, at=(n, n + 0.5), value=("yes", "no")[n % 2]) for n in range(8)]
     power = power_of(checked("linearizable", history(*booked), model=seats).data)
     assert power is not None
-    assert power.noticed
+    assert power.detected
 
 
 def test_a_model_that_allows_everything_is_inconclusive() -> None:
@@ -217,7 +217,7 @@ def test_a_model_that_allows_everything_is_inconclusive() -> None:
 
 
 def test_power_as_a_sentence_and_as_data() -> None:
-    power = Power((Noticed("stale reads", 47, 50), Noticed("lost writes", 31, 50)))
+    power = Power((DetectionCount("stale reads", 47, 50), DetectionCount("lost writes", 31, 50)))
     assert str(power) == (
         "47 of 50 stale reads and 31 of 50 lost writes would have been detected "
         "(95 % interval 69 % to 85 %)"

@@ -28,7 +28,7 @@ class Call:
     start: Moment
     end: Moment
     """The time by which the call had taken effect. It is infinite for an indeterminate call."""
-    given: bool = False
+    synthetic: bool = False
     """Whether this is a synthetic call that sets up the object's initial state."""
 
 

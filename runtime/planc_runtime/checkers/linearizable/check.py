@@ -48,7 +48,7 @@ def linearizable(history: History, *, options: Mapping[str, Any], budget: Budget
     objects = partition_history(history, options, rest) if proven.rest.operations else {}
     if isinstance(objects, str):
         return inconclusive(_WANTED, objects)
-    certain = sum(c.certain and not c.given for _, calls in objects.values() for c in calls)
+    certain = sum(c.certain and not c.synthetic for _, calls in objects.values() for c in calls)
     certain += sum(proven.counts.values())
     if not certain:
         return _nothing_certain(history)
@@ -61,9 +61,9 @@ def linearizable(history: History, *, options: Mapping[str, Any], budget: Budget
         if isinstance(answer, Violation):
             answer = with_culprit(model, answer, budget)
             culprits = {answer.culprit.operation.index} if answer.culprit is not None else None
-            proof = [call.operation for call in answer.calls if not call.given]
+            proof = [call.operation for call in answer.calls if not call.synthetic]
             against = answer.against
-            newer = None if against is None or against.given else against.operation.index
+            newer = None if against is None or against.synthetic else against.operation.index
             return violated(_WANTED, answer.reason, proof, culprits=culprits, against=newer)
         if isinstance(answer, Undecided):
             undecided.append(answer.reason)

@@ -40,7 +40,7 @@ def with_culprit(model: Model, found: Violation, budget: Budget | None = None) -
 def find_culprit(model: Model, calls: Sequence[Call], budget: Budget | None = None) -> Call | None:
     """Return a call whose removal makes the others linearizable, preferring a read."""
     budget = budget or Budget()
-    certain = [call for call in calls if call.certain and not call.given]
+    certain = [call for call in calls if call.certain and not call.synthetic]
     if not certain or len(calls) > MAX_CANDIDATES:
         return max(certain, key=lambda call: call.end, default=None)
     pure = [call for call in certain if model.pure(call)]
@@ -100,7 +100,7 @@ def explain_invalid_read(read: Call, newer: Call) -> str:
     if read.end < newer.start:
         before = duration(newer.start[0] - read.end[0])
         return f"{who}, which completed {before} before {other} began to write that value"
-    if newer.given:
+    if newer.synthetic:
         return f"{who} although{_key(newer) or ' it'} was initially {value_text(newer.args[0])}"
     before = duration(read.start[0] - newer.end[0])
     key = _key(newer)

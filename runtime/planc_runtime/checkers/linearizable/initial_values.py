@@ -68,4 +68,4 @@ def _calls(model: Model, named: tuple[Hashable, ...], first: Any) -> Iterator[Ca
         )
         known = model.call(operation)
         assert known is not None, "a model defines its own verbs"
-        yield replace(known[1], given=True)
+        yield replace(known[1], synthetic=True)

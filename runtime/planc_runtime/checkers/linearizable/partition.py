@@ -69,7 +69,7 @@ def _parts(objects: Objects) -> Iterator[tuple[Hashable, tuple[Model, list[Call]
         for call in calls:
             elements.setdefault(call.args[0], []).append(call)
         for element, part in elements.items():
-            if not all(call.given for call in part):
+            if not all(call.synthetic for call in part):
                 yield (name, element), (_ELEMENT, part)
 
 

@@ -20,8 +20,8 @@ from planc_runtime.checkers.measures.bounds import Bounds, decide
 from planc_runtime.history.verdict import Result
 
 CONFIDENCE = 0.95
-MOST_BLOCKS = 20
-LEAST_BLOCKS = 4
+MAX_BLOCKS = 20
+MIN_BLOCKS = 4
 """The minimum per side that can show a significant difference, with a p-value of 1/70."""
 SPREAD = 0.25
 """The fraction by which runs of one plan may differ in duration or in operation count."""
@@ -147,13 +147,13 @@ def block_length(stretches: Sequence[tuple[float, int]], least_operations: int) 
     for seconds, operations in stretches:
         if seconds <= 0 or not operations:
             return BlockLength(reason="nothing was measured in one of the two parts")
-        needs += [seconds / MOST_BLOCKS, least_operations * seconds / operations]
+        needs += [seconds / MAX_BLOCKS, least_operations * seconds / operations]
     length = max(needs)
     shortest, count = min(stretches)
-    if shortest / length < LEAST_BLOCKS:
-        wanted = LEAST_BLOCKS * least_operations
+    if shortest / length < MIN_BLOCKS:
+        wanted = MIN_BLOCKS * least_operations
         return BlockLength(
             reason=f"{count:,} operations in {shortest:.3g} s make too few blocks:"
-            f" {LEAST_BLOCKS} of {least_operations:,} operations are needed, {wanted:,} in all"
+            f" {MIN_BLOCKS} of {least_operations:,} operations are needed, {wanted:,} in all"
         )
     return BlockLength(length)

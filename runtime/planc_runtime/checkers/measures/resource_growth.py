@@ -21,7 +21,7 @@ from planc_runtime.checkers.measures.measurement import Measurement, no_measurem
 from planc_runtime.checkers.measures.registry import MeasureInput, Reading, per_window
 from planc_runtime.history import Intervals
 
-_LEAST_READINGS = 5
+_MIN_READINGS = 5
 _Z = 1.959963984540054
 """Quantile of the normal distribution for a two-sided interval of 95 %."""
 
@@ -62,10 +62,8 @@ def growth(
     count, length = 0, spans.duration
     for node, series in readings.items():
         inside = [(moment, value) for moment, value in series if spans.contains(moment)]
-        if len(inside) < _LEAST_READINGS:
-            reason = (
-                f"{node} was read {len(inside)} times, but {_LEAST_READINGS} readings are needed"
-            )
+        if len(inside) < _MIN_READINGS:
+            reason = f"{node} was read {len(inside)} times, but {_MIN_READINGS} readings are needed"
             return no_measurement(unit, reason, len(inside))
         slopes[node] = slope_between(inside)
         bounds[node] = _rise(slopes[node], inside, length)

@@ -27,7 +27,7 @@ _UNCONDITIONAL = frozenset({"read", "write", "add", "append", "increment", "enqu
 """Verbs that have no precondition. A healthy service may refuse every cas, but not every write."""
 _CONFLICTS = ("40001 ", "40P01 ", "1213 ")
 """The error prefixes of serialization failures and deadlocks."""
-_LEAST_STREAK = 10
+_MIN_STREAK = 10
 """Consecutive refusals that are never suspicious by themselves."""
 
 
@@ -91,7 +91,7 @@ def _doubtful(kind: Sequence[Operation], faults: Intervals, any_success: bool) -
         return last if verb in _UNCONDITIONAL or not any_success else []
     usual = max((len(run) for refused, run in streaks[:-1] if refused), default=0)
     began_in_fault = faults.touches(streaks[-2][1][-1].intended, last[0].intended)
-    return last if began_in_fault and len(last) > _LEAST_STREAK + 3 * usual else []
+    return last if began_in_fault and len(last) > _MIN_STREAK + 3 * usual else []
 
 
 def without_recent(operations: Sequence[Operation], now: float) -> Sequence[Operation]:

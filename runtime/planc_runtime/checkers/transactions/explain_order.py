@@ -13,7 +13,7 @@ from planc_runtime.checkers.transactions.order_search import CaseSplit, CycleRef
 from planc_runtime.checkers.transactions.saturation import Inference, Step
 from planc_runtime.checkers.transactions.transaction import Transaction
 
-_MOST_LINES = 40
+_MAX_LINES = 40
 
 
 class OrderExplanation:
@@ -51,7 +51,7 @@ class OrderExplanation:
         steps = list(dict.fromkeys(self._explain(self._why)))
         who = [f"{label}: {describe(self.txns[n].operation)}" for n, label in self._labels.items()]
         lines = [*who, *steps]
-        return [*lines[:_MOST_LINES], "..."] if len(lines) > _MOST_LINES else lines
+        return [*lines[:_MAX_LINES], "..."] if len(lines) > _MAX_LINES else lines
 
     def _explain(self, why: Refutation) -> Iterator[str]:
         if isinstance(why, CycleRefutation):

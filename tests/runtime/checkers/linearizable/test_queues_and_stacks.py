@@ -255,7 +255,7 @@ def test_popped_values_do_not_slow_down_the_deadline_search(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Each value is moved past only the values that are on the stack with it."""
-    monkeypatch.setattr(indeterminate_pops, "_MOST_MOVED", 1_000)
+    monkeypatch.setattr(indeterminate_pops, "_MAX_MOVED", 1_000)
     shape = Shape(processes=10, operations=4_000, unknown=0.05, kinds=("push", "pop"))
     made = valid_history(random.Random(1), MODELS["stack"], shape)
     assert isinstance(checked("stack", list(made)), Linearizable)

@@ -11,8 +11,8 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from planc_runtime.checkers.measures.baseline_comparison import (
-    LEAST_BLOCKS,
-    MOST_BLOCKS,
+    MAX_BLOCKS,
+    MIN_BLOCKS,
     Answer,
     block_length,
     compare,
@@ -60,7 +60,7 @@ def test_sides_exchanged_give_the_reciprocal(a: list[float], b: list[float]) -> 
     assert one.high == pytest.approx(1 / other.low)
 
 
-@given(st.floats(0.001, 10), st.integers(LEAST_BLOCKS, 9), st.integers(LEAST_BLOCKS, 9))
+@given(st.floats(0.001, 10), st.integers(MIN_BLOCKS, 9), st.integers(MIN_BLOCKS, 9))
 def test_what_never_differs_is_no_slower_and_more_is_slower(x: float, m: int, n: int) -> None:
     assert compare([x] * m, [x] * n).answer(0.0) is Answer.NO_WORSE
     assert compare([x] * m, [x * 1.2] * n).answer(0.1) is Answer.WORSE
@@ -77,7 +77,7 @@ def test_few_blocks_and_zeros() -> None:
         compare([], [1.0])
 
 
-@pytest.mark.parametrize("blocks", [LEAST_BLOCKS, 8, MOST_BLOCKS])
+@pytest.mark.parametrize("blocks", [MIN_BLOCKS, 8, MAX_BLOCKS])
 @pytest.mark.parametrize("spread", [0.05, 0.5])
 def test_the_error_rate_is_as_stated(blocks: int, spread: float) -> None:
     """Exactly at the limit, each wrong answer has a nominal rate of 2.5 %."""
@@ -93,8 +93,8 @@ def test_the_error_rate_is_as_stated(blocks: int, spread: float) -> None:
 
 def test_a_large_difference_is_detected_and_an_outlier_is_not() -> None:
     random = Random(1)
-    then = [random.lognormvariate(0, 0.1) for _ in range(MOST_BLOCKS)]
-    now = [random.lognormvariate(0, 0.1) for _ in range(MOST_BLOCKS)]
+    then = [random.lognormvariate(0, 0.1) for _ in range(MAX_BLOCKS)]
+    now = [random.lognormvariate(0, 0.1) for _ in range(MAX_BLOCKS)]
     assert compare(then, [1.5 * value for value in now]).answer(0.1) is Answer.WORSE
     assert compare(then, now).answer(0.2) is Answer.NO_WORSE
     assert compare(then, [*now[1:], 1e6]).answer(0.2) is Answer.NO_WORSE
@@ -108,11 +108,11 @@ def test_a_large_difference_is_detected_and_an_outlier_is_not() -> None:
 def test_blocks_hold_enough_operations(stretches: list[tuple[float, int]], least: int) -> None:
     cut = block_length(stretches, least)
     if cut.reason:
-        longest_need = max(max(s / MOST_BLOCKS, least * s / n) for s, n in stretches)
-        assert longest_need > min(s for s, _ in stretches) / LEAST_BLOCKS - 1e-9
+        longest_need = max(max(s / MAX_BLOCKS, least * s / n) for s, n in stretches)
+        assert longest_need > min(s for s, _ in stretches) / MIN_BLOCKS - 1e-9
         return
     for seconds, operations in stretches:
-        assert LEAST_BLOCKS <= seconds / cut.length + 1e-9 <= MOST_BLOCKS + 1e-6
+        assert MIN_BLOCKS <= seconds / cut.length + 1e-9 <= MAX_BLOCKS + 1e-6
         assert operations * cut.length / seconds >= least - 1e-6
 
 

@@ -22,7 +22,7 @@ await s.expect(planc.history().is_("read-your-writes"), planc.before_faults())
     for expectation in first.expectations:
         power = power_of(expectation.data)
         assert power is not None
-        assert power.noticed
+        assert power.detected
         assert str(power) in expectation.measured
     assert first.expectations == again.expectations, "the same seed invents the same"
 

@@ -107,10 +107,12 @@ def left_before(found: ContainerHistory, moment: float) -> list[int]:
     return sorted(left, key=lambda p: found.lifetimes[p][PUT_BY])
 
 
-def empty_take_violation(name: str, found: ContainerHistory, look: int, take: str) -> Violation:
+def empty_take_violation(
+    name: str, found: ContainerHistory, empty_take: int, take: str
+) -> Violation:
     """Explain that a take returned nothing although the container cannot have been empty."""
-    begin, end = found.empty_spans[look]
-    call = found.empty[look]
+    begin, end = found.empty_spans[empty_take]
+    call = found.empty[empty_take]
     reason = f"a {take} found nothing in {name}, which was not empty"
     if not found.unknown_starts:
         return Violation(reason, [call, *found.calls(covering(found.lifetimes, begin, end))], call)

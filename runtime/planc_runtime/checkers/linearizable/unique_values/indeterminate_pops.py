@@ -34,7 +34,7 @@ from planc_runtime.checkers.linearizable.unique_values.stack_nesting import find
 
 _ROUNDS = 12
 """The maximum number of assignments. Each costs as much as checking a stack without such pops."""
-_MOST_MOVED = 1_000_000_000
+_MAX_MOVED = 1_000_000_000
 """The limit on list entries moved in total, about two seconds. A stack that behaves like a queue
 reaches it. Omitting deadlines is always sound.
 """
@@ -109,7 +109,7 @@ class _LowerValues:
 
     def add(self, taken_from: float, taken_by: float, position: int) -> None:
         end = bisect_right(self._from, -taken_from)
-        if (end and -self._by[end - 1] <= taken_by) or self._moved > _MOST_MOVED:
+        if (end and -self._by[end - 1] <= taken_by) or self._moved > _MAX_MOVED:
             return
         start = bisect_left(self._from, -taken_from)
         end = bisect_right(self._by, -taken_by, start)

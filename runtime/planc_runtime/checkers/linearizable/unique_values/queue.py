@@ -57,8 +57,12 @@ def check_unique_messages(name: str, calls: Sequence[Call]) -> CheckResult | Non
     late = overtook_unseen(lifetimes, unknown_starts)
     if late is not None:
         return _overtook_unseen(name, found, late)
-    look = invalid_empty_take(lifetimes, found.empty_spans, unknown_starts)
-    return Linearizable() if look is None else empty_take_violation(name, found, look, "dequeue")
+    empty_take = invalid_empty_take(lifetimes, found.empty_spans, unknown_starts)
+    return (
+        Linearizable()
+        if empty_take is None
+        else empty_take_violation(name, found, empty_take, "dequeue")
+    )
 
 
 def overtaken(

@@ -71,7 +71,7 @@ def _missed_for_ever(
     missed: Sequence[Call], shown: Call, adds: Sequence[Call], what: str, name: str
 ) -> Violation | None:
     """Find a contains that missed an element which was already present and never removed."""
-    late = next((look for look in missed if look.start > shown.end), None)
+    late = next((empty_take for empty_take in missed if empty_take.start > shown.end), None)
     if late is None:
         return None
     how = "had been added to" if shown in adds else "had been found in"
@@ -82,7 +82,7 @@ def _missed_for_ever(
 def _removed(element: _Element, shown: Call, what: str, name: str) -> Violation | None:
     """Try to linearize one add, which takes effect by the end of `shown`, and one remove."""
     added, removal = shown.end, element.removes[0]
-    late = next((look for look in element.missed if look.start > added), None)
+    late = next((empty_take for empty_take in element.missed if empty_take.start > added), None)
     if late is None and (not removal.certain or removal.start <= added):
         return None
     last = max(element.found, key=lambda call: call.start, default=None)

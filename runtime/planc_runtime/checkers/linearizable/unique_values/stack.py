@@ -60,8 +60,12 @@ def _check_known(name: str, found: ContainerHistory) -> CheckResult:
     chain = find_unnestable(found.lifetimes)
     if chain is not None:
         return _nesting_violation(name, found, chain)
-    look = invalid_empty_take(found.lifetimes, found.empty_spans, found.unknown_starts)
-    return Linearizable() if look is None else empty_take_violation(name, found, look, "pop")
+    empty_take = invalid_empty_take(found.lifetimes, found.empty_spans, found.unknown_starts)
+    return (
+        Linearizable()
+        if empty_take is None
+        else empty_take_violation(name, found, empty_take, "pop")
+    )
 
 
 def _check_indeterminate(name: str, found: ContainerHistory) -> CheckResult | None:
@@ -76,8 +80,8 @@ def _check_indeterminate(name: str, found: ContainerHistory) -> CheckResult | No
     short = shortage(urgent, found.unknown_starts)
     if short is not None:
         return _shortage_violation(name, found, short)
-    look = invalid_empty_take(found.lifetimes, found.empty_spans, found.unknown_starts)
-    return None if look is None else empty_take_violation(name, found, look, "pop")
+    empty_take = invalid_empty_take(found.lifetimes, found.empty_spans, found.unknown_starts)
+    return None if empty_take is None else empty_take_violation(name, found, empty_take, "pop")
 
 
 def _seen(found: ContainerHistory) -> ContainerHistory:
