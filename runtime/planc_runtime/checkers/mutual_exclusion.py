@@ -149,8 +149,8 @@ def _held_twice(wanted: str, name: Hashable, one: Holding, other: Holding) -> Ve
     proof = [each for each in (one.acquire, other.acquire, one.release) if each is not None]
     until = "onwards" if one.end[0] == inf else f"until {one.end[0]:.3f} s"
     measured = (
-        f"{_owner_name(other)} acquired {value_text(name)} at {other.start[0]:.3f} s, which {_owner_name(one)} "
-        f"held from {one.start[0]:.3f} s {until}"
+        f"{_owner_name(other)} acquired {value_text(name)} at {other.start[0]:.3f} s, "
+        f"which {_owner_name(one)} held from {one.start[0]:.3f} s {until}"
     )
     return violated(wanted, measured, proof, culprits={other.acquire.index})
 

@@ -181,7 +181,7 @@ class Timeline:
                 return history.where(lambda o: first <= o.intended < last)
 
     def lacks_responses(self, operations: Iterable[Operation], window: Window) -> bool:
-        """Return whether no request was both sent and served inside a window that the plan names."""
+        """Return whether no request was both sent and served inside a named window."""
         spans = self.intervals(window)
         named = window.kind is not WindowKind.ALL
         return named and not any(o.served and spans.covers(o) for o in operations)

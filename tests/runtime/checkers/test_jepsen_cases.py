@@ -41,7 +41,8 @@ def test_a_counter_that_begins_at_zero_shows_nothing_else() -> None:
 def test_a_read_among_increments_may_show_any_of_them(found: int, result: str) -> None:
     increments = [op(n, "increment", "c", 2**n, at=(n, 20 + n)) for n in range(4)]
     first = op(8, "increment", "c", 0, at=(-2, -1))
-    assert run_check("counter-total", first, *increments, op(9, "read", "c", at=(5, 6), value=found)) \
+    read = op(9, "read", "c", at=(5, 6), value=found)
+    assert run_check("counter-total", first, *increments, read) \
         == result  # fmt: skip
 
 

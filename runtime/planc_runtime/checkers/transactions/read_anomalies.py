@@ -68,7 +68,8 @@ def future_reads(txns: Sequence[Transaction], keys: Sequence[Key]) -> Iterator[A
             if step.f == "r":
                 seen.setdefault(step.key, set()).update(key.listed(step.value))
             elif step.value in seen.get(step.key, ()) and key.sole_writer(step.value) == number:
-                sentence = f"{format_version(key, step.value)} was read before the same transaction wrote it"
+                version = format_version(key, step.value)
+                sentence = f"{version} was read before the same transaction wrote it"
                 yield Anomaly("future-read", sentence, [number])
 
 

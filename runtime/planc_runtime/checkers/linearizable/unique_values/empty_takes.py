@@ -120,7 +120,8 @@ def empty_take_violation(
     lost = found.lost[: bisect_right(found.unknown_starts, end)]
     left = left_before(found, end)[: len(lost) + 1]
     if left:
-        reason += f": {format_values(found, left)} never came out, and {describe_unknown_takes(lost, take)}"
+        reason += f": {format_values(found, left)} never came out, "
+        reason += f"and {describe_unknown_takes(lost, take)}"
     proof = found.calls((*covering(seen, begin, end), *left))
     return Violation(reason, [call, *proof, *lost], call)
 
