@@ -5,6 +5,7 @@ records the result in the generated module, where workloads and checkers read it
 imports no other planc package, so both sides can import it.
 """
 
+from planc_vocabulary import aliases
 from planc_vocabulary.operation_semantics import VALUES, Meaning, infer_from_names, parse_meaning
 from planc_vocabulary.operation_verbs import STEPS, VERBS, Verb, canonical_verb
 from planc_vocabulary.parameter_roles import CERTAIN_KEYS, ROLES, Role, implied_role
@@ -27,3 +28,5 @@ __all__ = [
     "infer_from_names",
     "parse_meaning",
 ]
+
+aliases.install()

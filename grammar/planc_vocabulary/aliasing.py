@@ -24,9 +24,9 @@ if TYPE_CHECKING:
 class AliasFinder:
     """Finder and loader for the aliases of one package. Every table maps former to current names.
 
-    `modules` has dotted names, and a package's entry covers its modules. `names` has top-level names by current module; a name that
-    moved is written `module:name`. `members` has attributes and keyword parameters by current
-    module, and then by class, function or `Class.method`.
+    `modules` has dotted names, and a package's entry covers its modules. `names` has top-level
+    names by current module; a name that moved is written `module:name`. `members` has attributes
+    and keyword parameters by current module, and then by class, function or `Class.method`.
     """
 
     def __init__(
@@ -42,6 +42,8 @@ class AliasFinder:
     def install(self) -> None:
         # It goes first, or a leftover `__pycache__` folder would pass for a former package.
         sys.meta_path.insert(0, self)
+        for name in {*self.names, *self.members} & sys.modules.keys():
+            self._add_aliases(sys.modules[name])
 
     def find_spec(
         self, name: str, path: Sequence[str] | None = None, target: ModuleType | None = None

@@ -6,6 +6,7 @@
 from planc_vocabulary.aliasing import AliasFinder
 
 MODULES: dict[str, str] = {
+    "planc_runtime.clients.route": "planc_runtime.clients.routing",
     "planc_runtime.clusters": "planc_runtime.backends",
     "planc_runtime.history.summary": "planc_runtime.results.summary",
     "planc_runtime.protocols": "planc_runtime.interfaces",
@@ -21,18 +22,46 @@ MODULES: dict[str, str] = {
 }
 
 NAMES: dict[str, dict[str, str]] = {
+    "planc_runtime.checkers.linearizable": {"judge_object": "check_object"},
+    "planc_runtime.clients": {"Words": "RedisCommand"},
+    "planc_runtime.clients.outcome": {
+        "NoAnswer": "planc_runtime.clients.errors:NoResponse",
+        "NotSent": "planc_runtime.clients.errors:NotSent",
+        "PLANS_WORDS": "DECLARED_ERRORS",
+        "is_named": "is_declared",
+        "judged": "build_reply",
+        "of_answer": "outcome_of_response",
+        "of_status": "outcome_of_status",
+        "of_trouble": "reply_for_error",
+    },
+    "planc_runtime.clients.routing": {
+        "Led": "RedirectingTransport",
+        "Prepared": "PreparableTransport",
+        "PromptWire": "FastPathTransport",
+        "Routed": "RoutedConnection",
+        "Wire": "Transport",
+        "Sharded": "ShardedTransport",
+    },
+    "planc_runtime.clients.spec": {
+        "Compiled": "CompiledOperation",
+        "Form": "HttpTemplate",
+        "Steps": "TransactionSteps",
+        "Unusual": "SlowPathRequired",
+        "Words": "RedisCommand",
+    },
+    "planc_runtime.history.jsonl": {"HALVES": "SURROGATE_ERRORS"},
     "planc_runtime.interfaces.backend": {
-        "BringsPrograms": "HasImages",
+        "BringsPrograms": "planc_runtime.backends.legacy:BringsPrograms",
         "Errand": "HostCommand",
         "ExplainsLacks": "ReportsMissing",
-        "HostsAuthors": "RunsUserCodeInProcess",
+        "HostsAuthors": "planc_runtime.backends.legacy:HostsAuthors",
         "KeepsMessages": "RecordsMessages",
         "Lease": "FaultHandle",
         "MayBreak": "ReportsBreakage",
         "MayRefuse": "ReportsUnsupported",
         "Remarks": "HasRemarks",
         "Running": "RunningCommand",
-        "RunsErrands": "CanExec",
+        "RunsErrands": "planc_runtime.backends.legacy:RunsErrands",
         "TellsListeners": "ReportsListeners",
         "TimesOutput": "TimestampsOutput",
     },
@@ -54,7 +83,63 @@ NAMES: dict[str, dict[str, str]] = {
 }
 
 MEMBERS: dict[str, dict[str, dict[str, str]]] = {
-    "planc_runtime.interfaces.backend": {"Settings": {"troubles": "faults"}}
+    "planc_runtime.backends.docker.world": {
+        "DockerWorld": {"abilities": "capabilities", "brings_programs": "uses_image"}
+    },
+    "planc_runtime.backends.local.world": {
+        "LocalWorld": {
+            "abilities": "capabilities",
+            "run_errand": "exec_command",
+            "seats": "open_socket_channel",
+        }
+    },
+    "planc_runtime.backends.sim.world": {
+        "SimWorld": {"abilities": "capabilities", "expect_authors": "prepare_user_code"}
+    },
+    "planc_runtime.checkers.budget": {"Budget": {"look_at_clock": "check_deadline"}},
+    "planc_runtime.clients.routing": {
+        "RoutedConnection": {
+            "wire": "transport",
+            "look": "handle_slow_result",
+            "stay": "keep_node",
+        },
+        "RoutedConnection.handle_slow_result": {
+            "answer": "response",
+            "shape": "operation_spec",
+            "asker": "observer",
+        },
+        "RoutedConnection.sender": {"asker": "observer"},
+    },
+    "planc_runtime.clients.spec": {
+        "ClientSpec": {"wire": "transport"},
+        "OperationSpec": {
+            "looks": "used_names",
+            "form": "template",
+            "answers": "value_statuses",
+            "brings": "fast_returns",
+        },
+        "HttpTemplate": {"begins": "prefixes"},
+    },
+    "planc_runtime.errors": {"NotSupported": {"ability": "capability"}},
+    "planc_runtime.interfaces.backend": {"Settings": {"troubles": "faults"}},
+    "planc_runtime.interfaces.fault_evidence": {"Effect": {"told": "summary"}},
+    "planc_runtime.plan.actions": {"Action": {"spot": "location"}},
+    "planc_runtime.plan.entities": {
+        "Plan": {"spot": "location"},
+        "Service": {"spot": "location"},
+        "Client": {"spot": "location"},
+        "Workload": {"spot": "location"},
+    },
+    "planc_runtime.plan.expr": {
+        "NamedValue": {"spot": "location"},
+        "CallResult": {"beside": "metadata"},
+        "AsyncExpr": {"question": "query"},
+    },
+    "planc_runtime.plan.requests": {"Python": {"spot": "location"}},
+    "planc_runtime.plan.scenario": {"ScenarioDeclaration": {"spot": "location"}},
+    "planc_runtime.testing.cluster_fixture": {
+        "ClusterFixture": {"ask": "request", "again": "restart", "silent": "is_unresponsive"}
+    },
 }
 
 

@@ -32,7 +32,8 @@ def rejected(function, parameters):
     if not parameters:
         return []
     target = function.__init__ if inspect.isclass(function) else function
-    accepted = {*inspect.signature(function).parameters, *getattr(target, "former_keywords", ())}
+    current = getattr(function, "model_fields", None) or inspect.signature(function).parameters
+    accepted = {*current, *getattr(target, "former_keywords", ())}
     return [name for name in parameters if name not in accepted]
 
 
@@ -47,6 +48,9 @@ def test_names_attributes_and_keywords_are_available(module):
             continue
         value = getattr(loaded, name)
         missing += [f"{name}({keyword}=)" for keyword in rejected(value, parameters)]
+        if getattr(value, "_is_protocol", False):
+            # Plug-ins implement these members. test_second_release.py runs such plug-ins.
+            continue
         for attribute, keywords in map(split, members):
             if not has_attribute(value, attribute):
                 missing.append(f"{name}.{attribute}")
