@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from planc_vocabulary import ROLES, VERBS
+from planc_vocabulary.operation_verbs import VERBS
+from planc_vocabulary.parameter_roles import ROLES
 
 PAGE = Path(__file__).parents[2] / "docs/how-to/name-operations.md"
 

@@ -6,11 +6,11 @@ import pytest
 
 from planc.vocabulary.expectations import HISTORY_PROPERTIES, NO_LOST_WRITES
 from planc_runtime.controls.defects import DEFECTS
-from planc_vocabulary import VERBS
 from planc_vocabulary.controls.catalog import CONTROLS
 from planc_vocabulary.controls.declarations import PROPERTY_CONTROLS
 from planc_vocabulary.controls.settings import ControlSettings, parse_control
 from planc_vocabulary.measures import MEASURES
+from planc_vocabulary.operation_verbs import VERBS
 
 MANUAL = (Path(__file__).parents[2] / "docs/controls.md").read_text()
 

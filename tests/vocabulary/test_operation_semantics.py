@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from planc_vocabulary import ROLES, VERBS, Meaning, canonical_verb, infer_from_names, parse_meaning
+from planc_vocabulary.operation_semantics import Meaning, infer_from_names, parse_meaning
+from planc_vocabulary.operation_verbs import VERBS, canonical_verb
+from planc_vocabulary.parameter_roles import ROLES
 
 
 @pytest.mark.parametrize("verb", VERBS.values(), ids=str)

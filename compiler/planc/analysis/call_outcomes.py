@@ -7,7 +7,7 @@ from planc.analysis.calls import EXEC_RESULT, EXEC_TYPES, HTTP_RESULT, HTTP_TYPE
 from planc.analysis.operators import condition
 from planc.analysis.scope import Local, Scope
 from planc.syntax import nodes as n
-from planc_vocabulary import get_protocol
+from planc_vocabulary.protocols import get_protocol
 
 _OUTCOME_FIELDS = ("outcome", "error")
 

@@ -10,8 +10,8 @@ from planc.analysis.settings_block import SettingsBlock
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.vocabulary import HTTP_METHODS
-from planc_vocabulary import get_protocol
 from planc_vocabulary.host_names import HOST_HELP, HOST_NAME
+from planc_vocabulary.protocols import get_protocol
 
 HTTP_RESULT = ("status", "headers", "json", "text", "latency")
 EXEC_RESULT = ("exit", "output", "errors")

@@ -24,8 +24,7 @@ from planc.analysis.tls import client_tls, tls_words
 from planc.syntax import nodes as n
 from planc.vocabulary import OUTCOME_WORDS, ROUTES
 from planc.vocabulary.plugins import plugin_names
-from planc_vocabulary import PROTOCOLS, get_protocol
-from planc_vocabulary.protocols import GROUP
+from planc_vocabulary.protocols import GROUP, PROTOCOLS, get_protocol
 
 _TARGET_WORDS = ("name", "ip", "ip6", "port")
 _TARGET = {"node": Local("word", "any", fields=_TARGET_WORDS, what="field of the target node")}

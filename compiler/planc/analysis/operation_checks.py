@@ -9,7 +9,9 @@ from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.diagnostics import Severity
 from planc.source.span import Span
 from planc.syntax import nodes as n
-from planc_vocabulary import ROLES, VALUES, VERBS, Meaning, implied_role, parse_meaning
+from planc_vocabulary.operation_semantics import VALUES, Meaning, parse_meaning
+from planc_vocabulary.operation_verbs import VERBS
+from planc_vocabulary.parameter_roles import ROLES, implied_role
 
 _VERB_NAMES = [name for verb in VERBS.values() for name in verb.names]
 

@@ -13,7 +13,9 @@ from dataclasses import dataclass, field
 
 from planc.analysis.protocols.base import ParameterPositions
 from planc.syntax import nodes as n
-from planc_vocabulary import CERTAIN_KEYS, VALUES, VERBS, Meaning, canonical_verb, implied_role
+from planc_vocabulary.operation_semantics import VALUES, Meaning
+from planc_vocabulary.operation_verbs import VERBS, canonical_verb
+from planc_vocabulary.parameter_roles import CERTAIN_KEYS, implied_role
 
 _NUMBERS = frozenset({"amount", "sequence"})
 _OPTIONAL_ROLES = frozenset({"client", "sequence", "ttl", "token", "other"})

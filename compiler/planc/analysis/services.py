@@ -14,7 +14,7 @@ from planc.analysis.symbols import Symbol
 from planc.analysis.tls import tls_words
 from planc.syntax import nodes as n
 from planc.vocabulary import HOOKS, SIGNALS
-from planc_vocabulary import PROTOCOLS
+from planc_vocabulary.protocols import PROTOCOLS
 
 NODE_WORDS = ("name", "ip", "ip6", "data", "index", "zone", "cluster", "log")
 Pairs = tuple[tuple[str, m.Expression], ...]

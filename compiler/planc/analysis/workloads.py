@@ -13,8 +13,9 @@ from planc.analysis.settings_block import SettingsBlock
 from planc.analysis.symbols import Symbol
 from planc.diagnostics import Severity
 from planc.syntax import nodes as n
-from planc_vocabulary import STEPS, VERBS, canonical_verb, get_protocol, parse_meaning
-from planc_vocabulary.operation_semantics import GENERATED_ROLES
+from planc_vocabulary.operation_semantics import GENERATED_ROLES, parse_meaning
+from planc_vocabulary.operation_verbs import STEPS, VERBS, canonical_verb
+from planc_vocabulary.protocols import get_protocol
 
 
 def workload(resolver: ExpressionResolver, symbol: Symbol) -> m.Workload | None:

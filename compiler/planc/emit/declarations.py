@@ -24,7 +24,7 @@ from planc.emit.python_tree import (
 )
 from planc.emit.source_marks import SourceMarks
 from planc.emit.units import literal
-from planc_vocabulary import infer_from_names
+from planc_vocabulary.operation_semantics import infer_from_names
 
 Pairs = tuple[tuple[str, m.Expression], ...]
 Assigned = (

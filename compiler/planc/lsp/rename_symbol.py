@@ -13,7 +13,8 @@ from planc.lsp.document import Document
 from planc.lsp.navigation import symbol_at
 from planc.lsp.project import Project, ResolvedSymbol, Site
 from planc.syntax import nodes as n
-from planc_vocabulary import VERBS, implied_role
+from planc_vocabulary.operation_verbs import VERBS
+from planc_vocabulary.parameter_roles import implied_role
 
 _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 _RENAMABLE_KINDS = frozenset(

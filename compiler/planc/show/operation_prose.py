@@ -6,7 +6,8 @@ from collections.abc import Iterator
 
 from planc import model as m
 from planc.show.source_text import join_words
-from planc_vocabulary import VERBS, parse_meaning
+from planc_vocabulary.operation_semantics import parse_meaning
+from planc_vocabulary.operation_verbs import VERBS
 
 
 def explain_operations(plan: m.Plan) -> Iterator[str]:

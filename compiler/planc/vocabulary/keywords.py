@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from planc_vocabulary import PROTOCOLS
+from planc_vocabulary.protocols import PROTOCOLS
 from planc_vocabulary.severities import SEVERITIES as SEVERITIES
 
 CLIENT_PROTOCOLS = tuple(PROTOCOLS)

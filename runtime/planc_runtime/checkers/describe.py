@@ -8,7 +8,7 @@ from typing import Any
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.interfaces.text_conversion import printable
-from planc_vocabulary import canonical_verb
+from planc_vocabulary.operation_verbs import canonical_verb
 
 _LONGEST_VALUE = 60
 _LONGEST_LIST = 4

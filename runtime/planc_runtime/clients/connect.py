@@ -13,8 +13,7 @@ from planc_runtime.clients.spec import ClientSpec, Endpoint
 from planc_runtime.clients.transport import Transport
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Connection
-from planc_vocabulary import PROTOCOLS
-from planc_vocabulary.protocols import GROUP
+from planc_vocabulary.protocols import GROUP, PROTOCOLS
 
 TRANSPORTS = {name: each.transport for name, each in PROTOCOLS.items()}
 """The built-in transport of each protocol. Plug-ins use the entry point group `planc.clients`."""

@@ -7,7 +7,8 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.clients.tls.config import TlsConfig
-from planc_vocabulary import Meaning, canonical_verb
+from planc_vocabulary.operation_semantics import Meaning
+from planc_vocabulary.operation_verbs import canonical_verb
 
 Scope = Mapping[str, Any]
 """The names that an operation's expressions can use: its parameters and the response fields."""

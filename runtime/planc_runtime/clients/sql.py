@@ -28,7 +28,7 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.sql_row import Row
-from planc_vocabulary import STEPS
+from planc_vocabulary.operation_verbs import STEPS
 
 DRIVER = f"{Driver.__module__}:{Driver.__name__}"
 _CALLS = {

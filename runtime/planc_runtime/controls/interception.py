@@ -10,7 +10,7 @@ from typing import Any
 from planc_runtime.controls.key_matching import PATH
 from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_vocabulary import Meaning
+from planc_vocabulary.operation_semantics import Meaning
 
 Arguments = tuple[Any, ...]
 

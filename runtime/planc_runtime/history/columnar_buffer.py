@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.value_padding import LARGE, InternTable
-from planc_vocabulary import Meaning
+from planc_vocabulary.operation_semantics import Meaning
 
 
 class Invocation(NamedTuple):

@@ -14,8 +14,7 @@ from bisect import bisect_right
 from dataclasses import replace
 
 from planc_runtime.history.operation import READS, Operation, Outcome
-from planc_vocabulary import canonical_verb
-from planc_vocabulary.operation_verbs import VERBS
+from planc_vocabulary.operation_verbs import VERBS, canonical_verb
 
 NOT_FOUND = frozenset({"404", "410"})
 CREATING_VERBS = frozenset(

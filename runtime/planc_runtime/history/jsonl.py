@@ -13,8 +13,8 @@ from typing import Any
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.value_padding import LARGE, restored, shortened
 from planc_runtime.interfaces.text_conversion import bytes_text
-from planc_vocabulary import parse_meaning
 from planc_vocabulary.format_versions import HISTORY, PADDED
+from planc_vocabulary.operation_semantics import parse_meaning
 
 SURROGATE_ERRORS = "backslashreplace"
 """The codec error handler for lone surrogates, which UTF-8 cannot encode. Python's escape for them

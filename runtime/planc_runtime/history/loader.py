@@ -18,8 +18,8 @@ from planc_runtime.history.history import History
 from planc_runtime.history.importers import Import, events_in, history_of, is_importable
 from planc_runtime.history.jsonl import of_row
 from planc_runtime.history.operation import Operation, Outcome
-from planc_vocabulary import parse_meaning
 from planc_vocabulary.format_versions import HISTORY, PADDED, require_known
+from planc_vocabulary.operation_semantics import parse_meaning
 
 _FIELDS = ("index", "process", "f", "args", "intended", "invoked", "completed", "outcome", "value",
            "error", "workload", "node")  # fmt: skip

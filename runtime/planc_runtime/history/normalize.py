@@ -11,7 +11,7 @@ from planc_runtime.history.collection_reads import ADDS, normalize_collections
 from planc_runtime.history.history import History
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.operation import Operation
-from planc_vocabulary import canonical_verb
+from planc_vocabulary.operation_verbs import canonical_verb
 
 
 def normalize_history(history: History) -> History:

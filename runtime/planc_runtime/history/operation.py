@@ -7,7 +7,7 @@ from typing import Any
 
 from planc_runtime.interfaces.operation_outcome import UNCONFIRMED
 from planc_runtime.interfaces.operation_outcome import Outcome as Outcome
-from planc_vocabulary import Meaning
+from planc_vocabulary.operation_semantics import Meaning
 
 REFUSALS = frozenset({None, "the plan calls it failed", "absent", "409", "412"})
 """The errors by which a healthy service rejects a request: a match of the plan's `fails when` or

@@ -41,8 +41,8 @@ from planc_runtime.plan.entities import (
 from planc_runtime.plan.expr import Expr, Var
 from planc_runtime.plan.location import caller_location
 from planc_runtime.plan.requests import Request
-from planc_vocabulary import parse_meaning
 from planc_vocabulary.format_versions import MODULE, require_known
+from planc_vocabulary.operation_semantics import parse_meaning
 
 
 def plan(

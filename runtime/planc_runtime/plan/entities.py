@@ -11,7 +11,7 @@ from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.requests import Request
 from planc_runtime.plan.scope import Scope
-from planc_vocabulary import Meaning, infer_from_names
+from planc_vocabulary.operation_semantics import Meaning, infer_from_names
 
 
 @dataclass(frozen=True, slots=True)

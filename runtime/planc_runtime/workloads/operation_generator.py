@@ -28,8 +28,8 @@ from planc_runtime.workloads.queue_backlog import Backlog
 from planc_runtime.workloads.reserved_keys import ReservedElements, ReservedKeys
 from planc_runtime.workloads.spec import KeySpace, LoadSpec, OperationShape, ValueShape
 from planc_runtime.workloads.value_pool import ValuePool
-from planc_vocabulary import STEPS, Meaning, canonical_verb
-from planc_vocabulary.operation_semantics import GENERATED_ROLES
+from planc_vocabulary.operation_semantics import GENERATED_ROLES, Meaning
+from planc_vocabulary.operation_verbs import STEPS, canonical_verb
 
 _MAX_CACHED_KEYS = 1 << 16
 """Maximum number of precomputed key names."""

@@ -8,7 +8,7 @@ from typing import Any
 
 from planc_runtime.history.columnar_buffer import Invocation
 from planc_runtime.interfaces.client import Reply
-from planc_vocabulary import Meaning
+from planc_vocabulary.operation_semantics import Meaning
 
 
 @dataclass(frozen=True, slots=True)

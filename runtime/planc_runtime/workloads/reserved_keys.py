@@ -23,7 +23,7 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.workloads.operation_rules import GeneratedOperation, Rule, key_of, with_key
 from planc_runtime.workloads.spec import LoadSpec, Reservation
-from planc_vocabulary import VALUES, Meaning
+from planc_vocabulary.operation_semantics import VALUES, Meaning
 
 _ADDS = frozenset({"add", "append"})
 _OVERWRITES = frozenset({"write", "cas", "delete"})

@@ -8,7 +8,7 @@ from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from planc_vocabulary import Meaning, infer_from_names
+from planc_vocabulary.operation_semantics import Meaning, infer_from_names
 
 
 @dataclass(frozen=True, slots=True)

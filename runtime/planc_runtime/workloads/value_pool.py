@@ -13,7 +13,8 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.workloads.spec import LoadSpec
-from planc_vocabulary import VALUES, VERBS, Meaning
+from planc_vocabulary.operation_semantics import VALUES, Meaning
+from planc_vocabulary.operation_verbs import VERBS
 
 _ELEMENT = "element of a set"
 _OF_SETS = frozenset({"remove", "contains"})

@@ -8,7 +8,7 @@ import pytest
 
 from planc_runtime.checkers.describe import action
 from planc_runtime.history.normalize import normalize_operation
-from planc_vocabulary import Meaning
+from planc_vocabulary.operation_semantics import Meaning
 from support.histories import op, unknown
 
 

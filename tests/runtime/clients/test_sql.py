@@ -21,7 +21,7 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.compiled_expr import compile_expr
-from planc_vocabulary import parse_meaning
+from planc_vocabulary.operation_semantics import parse_meaning
 
 
 def query(*pieces: str, of: tuple[str, ...] = ()) -> Callable[[Scope], Statement]:

@@ -11,7 +11,7 @@ import pytest
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.history import History, Operation, Outcome, Result
 from planc_runtime.history.normalize import normalize_operation
-from planc_vocabulary import parse_meaning
+from planc_vocabulary.operation_semantics import parse_meaning
 
 
 def recorded(f: str, args: tuple[object, ...], value: object = None, means: str = "") -> Operation:

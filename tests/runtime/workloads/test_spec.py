@@ -15,7 +15,7 @@ from planc_runtime.workloads.operation_generator import (
     OperationGenerator,
     padded_value,
 )
-from planc_vocabulary import parse_meaning
+from planc_vocabulary.operation_semantics import parse_meaning
 
 rates = st.floats(0.1, 1000)
 

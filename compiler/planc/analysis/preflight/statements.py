@@ -24,7 +24,8 @@ from planc.analysis.preflight.values import (
 from planc.analysis.preflight.workloads import check_amount, check_run
 from planc.source.span import Span
 from planc.vocabulary import FAULTS
-from planc_vocabulary import get_protocol, limits
+from planc_vocabulary import limits
+from planc_vocabulary.protocols import get_protocol
 
 BUDGET = 200_000
 """The work budget for one scenario. Statements beyond it are checked at run time."""

@@ -14,7 +14,8 @@ from planc.analysis.scope import Scope
 from planc.analysis.settings_block import SettingsBlock
 from planc.analysis.sql_clients import text_of
 from planc.syntax import nodes as n
-from planc_vocabulary import PROTOCOLS, STEPS, canonical_verb
+from planc_vocabulary.operation_verbs import STEPS, canonical_verb
+from planc_vocabulary.protocols import PROTOCOLS
 
 _PLACEHOLDER = re.compile(r"%s|%\(\w+\)s|\$\d+|\?|(?<![:\w]):[A-Za-z]\w*")
 """The placeholders that database drivers use for bound parameters."""

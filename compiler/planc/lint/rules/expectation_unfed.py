@@ -13,7 +13,8 @@ from planc import model as m
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
 from planc.lint.timeline import StaticTimeline
-from planc_vocabulary import VERBS, canonical_verb, parse_meaning
+from planc_vocabulary.operation_semantics import parse_meaning
+from planc_vocabulary.operation_verbs import VERBS, canonical_verb
 
 _WRITES = ("write", "cas", "append", "add", "increment", "enqueue", "push", "txn", "delete",
            "remove")  # fmt: skip

@@ -17,7 +17,7 @@ from planc.diagnostics import Related
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
 from planc.lint.timeline import Load, StaticTimeline
-from planc_vocabulary import Meaning, parse_meaning
+from planc_vocabulary.operation_semantics import Meaning, parse_meaning
 
 _PURE = ("read", "contains")
 _READ_PROPERTIES = frozenset({

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable
 
 from planc_runtime.history import Operation
-from planc_vocabulary import VERBS, canonical_verb
+from planc_vocabulary.operation_verbs import VERBS, canonical_verb
 
 _TAKEN = frozenset({"value", "old", "new"})
 _VALUES = {

@@ -9,8 +9,8 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from planc_runtime.history import Operation
-from planc_vocabulary import VERBS
 from planc_vocabulary.operation_semantics import VALUES
+from planc_vocabulary.operation_verbs import VERBS
 
 
 def payload(operation: Operation) -> int:

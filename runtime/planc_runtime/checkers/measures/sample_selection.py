@@ -12,7 +12,7 @@ from statistics import median
 from planc_runtime.history import History, Intervals, Operation, Outcome, Timeline, Window
 from planc_runtime.history.http_not_found import is_assumed_absent
 from planc_runtime.history.operation import REDIRECTS
-from planc_vocabulary import canonical_verb
+from planc_vocabulary.operation_verbs import canonical_verb
 
 GRACE = 0.5
 """Seconds without service that do not yet count as downtime."""

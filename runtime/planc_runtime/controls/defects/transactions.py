@@ -13,8 +13,8 @@ from planc_runtime.controls.interception import Request
 from planc_runtime.controls.run_interface import Run
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_vocabulary import STEPS
 from planc_vocabulary.controls.settings import ControlSettings
+from planc_vocabulary.operation_verbs import STEPS
 
 _LONGEST_PAUSE = 0.02
 """Seconds between two steps of a split transaction, in which other clients can interleave."""

@@ -15,7 +15,8 @@ from typing import Any
 
 from planc_runtime.history.importers.edn import EdnSet
 from planc_runtime.history.operation import Operation, Outcome
-from planc_vocabulary import Meaning, canonical_verb
+from planc_vocabulary.operation_semantics import Meaning
+from planc_vocabulary.operation_verbs import canonical_verb
 
 DRAIN = "drain"
 _NOTHING = (None, "exhausted", "empty")

@@ -18,7 +18,7 @@ from planc_runtime.history.importers.drains import with_drains_expanded
 from planc_runtime.history.importers.edn import text_of
 from planc_runtime.history.importers.value_decoding import Encoding, infer_encoding
 from planc_runtime.history.operation import Operation, Outcome
-from planc_vocabulary import VERBS, canonical_verb
+from planc_vocabulary.operation_verbs import VERBS, canonical_verb
 
 _ENDINGS = {"ok": Outcome.OK, "fail": Outcome.FAIL, "info": Outcome.UNKNOWN}
 TYPES = ("invoke", *_ENDINGS)

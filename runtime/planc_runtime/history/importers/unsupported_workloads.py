@@ -9,7 +9,7 @@ from typing import Any
 from planc_runtime.history.importers.drains import DRAIN
 from planc_runtime.history.importers.value_decoding import is_transaction
 from planc_runtime.history.operation import Operation, Outcome
-from planc_vocabulary import VERBS, canonical_verb
+from planc_vocabulary.operation_verbs import VERBS, canonical_verb
 
 GENERATE = "generate"
 """The operation of Jepsen's unique-ids workload."""

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.history.importers.edn import EdnSet, text_of
-from planc_vocabulary import VERBS, canonical_verb
+from planc_vocabulary.operation_verbs import VERBS, canonical_verb
 
 if TYPE_CHECKING:
     from planc_runtime.history.importers.events import Event

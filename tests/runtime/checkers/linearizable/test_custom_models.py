@@ -7,7 +7,7 @@ from typing import Any
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.history import Operation, Result, Verdict
-from planc_vocabulary import parse_meaning
+from planc_vocabulary.operation_semantics import parse_meaning
 from support.histories import history, op
 
 

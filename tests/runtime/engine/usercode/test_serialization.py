@@ -19,7 +19,7 @@ from planc_runtime.engine.usercode.worker_client import WorkerClient
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.interfaces.node import NodeState
-from planc_vocabulary import infer_from_names
+from planc_vocabulary.operation_semantics import infer_from_names
 
 Row = collections.namedtuple("Row", "name size")
 
