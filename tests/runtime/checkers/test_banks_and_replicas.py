@@ -116,7 +116,7 @@ def test_replicas_that_hold_the_same_pass() -> None:
 
 
 @pytest.mark.parametrize(
-    ("one", "other", "said"),
+    ("one", "other", "text"),
     [
         (1, 2, "x is 1 on n1, but 2 on n2"),
         ([1, 2, 3], [1, 4], "x differs on n1 and n2: n2 lacks 2, 3, n1 lacks 4"),

@@ -35,13 +35,13 @@ def test_one_after_the_other_is_exclusive() -> None:
         "mutually-exclusive", acquire(1, 0), release(1, 2), acquire(2, 2.2), release(2, 5)
     )
     assert verdict.result is Result.PASSED
-    assert verdict.measured == "2 holdings never overlapped"
+    assert verdict.measured == "2 critical sections never overlapped"
 
 
 def test_two_holders_at_once_are_named() -> None:
     verdict = run_check("mutually-exclusive", acquire(1, 0), acquire(2, 1), release(1, 3))
     assert verdict.result is Result.FAILED
-    measured = "client 2 got l at 1.500 s, which client 1 held from 0.500 s until 3.000 s"
+    measured = "client 2 acquired l at 1.500 s, which client 1 held from 0.500 s until 3.000 s"
     assert verdict.measured == measured
     assert verdict.data["operations"] == [0, 1, 2]
 
@@ -77,7 +77,7 @@ def test_a_lease_that_was_renewed_lasts_longer() -> None:
 
 def test_owners_are_identified_by_name() -> None:
     verdict = run_check("mutually-exclusive", acquire(1, 0, "ann"), acquire(2, 1, "ben"))
-    assert verdict.measured == "ben got l at 1.500 s, which ann held from 0.500 s for good"
+    assert verdict.measured == "ben acquired l at 1.500 s, which ann held from 0.500 s onwards"
 
 
 def test_different_locks_do_not_exclude_each_other() -> None:

@@ -101,7 +101,7 @@ def test_a_stale_read_is_pointed_at_by_what_it_missed(page: Callable[..., Any]) 
         "client 3 read x = 7 although client 2 had written x = 9, "
         "acknowledged 220 ms before the read began"
     )
-    assert words["Because"].startswith("client 3 asked n3 at 4.120 s")
+    assert words["Because"].startswith("client 3 sent the request to n3 at 4.120 s")
 
 
 @pytest.mark.parametrize(

@@ -424,7 +424,7 @@ def test_the_quiescence_walk_proves_only_linearizable_registers(seed: int, numbe
         assert good == set(counts)
 
 
-@pytest.mark.parametrize("tell", [in_python, with_numpy])
+@pytest.mark.parametrize("fast_path", [in_python, with_numpy])
 def test_the_quiescence_walk_tries_overlapping_operations_in_every_order(fast_path: Any) -> None:
     meeting = [
         op(1, "write", "x", 2, at=(0, 3)),
@@ -437,7 +437,7 @@ def test_the_quiescence_walk_tries_overlapping_operations_in_every_order(fast_pa
     assert _counts_and_good(fast_path, [*meeting, late]) == ({"x": 5}, set())
 
 
-@pytest.mark.parametrize("tell", [in_python, with_numpy])
+@pytest.mark.parametrize("fast_path", [in_python, with_numpy])
 @pytest.mark.parametrize(("seen", "fine"), [("7", True), (7, True), ("07", False), ("7.0", False)])
 def test_a_number_equals_only_its_canonical_string(
     fast_path: Any, seen: object, fine: bool
