@@ -7,37 +7,37 @@ branding:
 
 inputs:
   paths:
-    description: Plans or folders of plans, with blanks between; empty means the project's.
+    description: Plans or folders of plans, separated by spaces. The default is all plans of the project.
     default: ''
   working-directory:
     description: The folder of the project.
     default: .
   against:
-    description: What the plans are compared with; empty means the base of the pull request, and no comparison without one.
+    description: The git ref to compare the plans with. The default is the base of the pull request, if there is one.
     default: ''
   fail-on:
     description: Verdicts of the comparison that fail the job, for instance `weaker`.
     default: ''
   lint:
-    description: Whether what lint finds fails the job.
+    description: Whether lint findings fail the job.
     default: 'true'
   drift:
     description: Whether plans that are not formatted and modules that are not up to date fail the job.
     default: 'true'
   run:
-    description: Whether the plans are run. What they name is executed; say false where plans of strangers are checked.
+    description: Whether the plans are run. A run executes code from the plans, so set this to false for untrusted plans.
     default: 'true'
   'on':
     description: The backend to run them on; empty means the one of planc.yaml.
     default: ''
   arguments:
-    description: Further arguments of `planc run`, with blanks between.
+    description: Further arguments of `planc run`, separated by spaces.
     default: ''
   inconclusive:
-    description: What a run does that proves nothing though nothing failed (a scenario is inconclusive, or the plans skip all of them), `fail` or `pass`.
+    description: The result, `fail` or `pass`, if nothing failed but a scenario was inconclusive or all were skipped.
     default: fail
   unavailable:
-    description: What a run does that skips a scenario because a program or a capability is missing, `fail` or `pass`.
+    description: The result, `fail` or `pass`, if a scenario is skipped because a program or a capability is missing.
     default: fail
   upload:
     description: Whether the reports are kept as an artifact.
@@ -46,10 +46,10 @@ inputs:
     description: The name of that artifact.
     default: planc-reports
   python-version:
-    description: The Python to install planc into; empty means the one that is there.
+    description: The Python to install planc into; empty means the runner's own.
     default: '3.11'
   install:
-    description: What pip installs; empty means planc as of this action.
+    description: The argument of pip install. The default is the version of planc that contains this action.
     default: ''
 
 outputs:
@@ -66,7 +66,7 @@ outputs:
     description: How the run ended, `passed`, `failed`, `inconclusive`, `skipped` (all of it); empty when nothing was run.
     value: ${{ steps.run.outputs.status }}
 
-# Inputs reach the scripts as variables, never as text of the scripts: what a pull request can write must not be executed.
+# Inputs reach the scripts only as environment variables, so that text from a pull request is never executed.
 runs:
   using: composite
   steps:
@@ -191,7 +191,7 @@ runs:
         esac
         echo "status=$verdict" >>"$GITHUB_OUTPUT"
         if { [ "$status" = 3 ] || [ "$status" = 4 ]; } && [ "$INCONCLUSIVE" = pass ]; then
-          echo "::warning title=planc::nothing failed, but a scenario proved nothing; the summary says which"
+          echo "::warning title=planc::nothing failed, but the run was inconclusive; see the summary"
           exit 0
         fi
         exit "$status"

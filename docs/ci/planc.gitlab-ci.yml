@@ -1,11 +1,11 @@
-# planc in GitLab CI: findings beside the lines of a merge request, verdicts in its test tab, reports as artifacts.
+# A GitLab CI template for planc. It annotates merge requests, publishes JUnit results and keeps the reports.
 #
 #   include:
-#     - remote: https://.../planc.gitlab-ci.yml
+#     - local: vendor/planc/docs/ci/planc.gitlab-ci.yml
 #   variables:
 #     PLANC_ON: local
 #
-# What a plan names is executed by `planc:run` alone; all other jobs read and compare.
+# Only `planc:run` executes code from the plans. The other jobs only read them.
 
 # Without these rules a merge request's pipeline has only `planc:diff`, and failing plans can be merged.
 # If your project has `workflow: rules` of its own, they replace these and must allow `merge_request_event`.
@@ -17,7 +17,7 @@ workflow:
     - when: always
 
 variables:
-  PLANC_INSTALL: git+https://git.example.com/planc.git   # what pip installs; where this repository lives, or a wheel
+  PLANC_INSTALL: ./vendor/planc   # the argument of pip install: a copy of planc's source, a wheel or a URL
   PLANC_PATHS: ''             # plans or folders of plans; empty means the project's
   PLANC_ON: ''                # the backend; empty means the one of planc.yaml
   PLANC_FAIL_ON: ''           # verdicts of the comparison that fail the job, for instance weaker
@@ -36,7 +36,7 @@ variables:
     reports:
       codequality: gl-code-quality-report.json
 
-# The report is for the merge request, the second call for who reads the log.
+# The report is for the merge request, and the second call is for the job's log.
 planc:check:
   extends: .planc-findings
   script:
@@ -56,7 +56,7 @@ planc:diff:
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
   variables:
-    GIT_DEPTH: 0              # the history back to where the branch left its target
+    GIT_DEPTH: 0              # planc diff needs the merge base
   script:
     - git fetch --quiet --no-tags origin "+refs/heads/$CI_MERGE_REQUEST_TARGET_BRANCH_NAME:refs/remotes/origin/$CI_MERGE_REQUEST_TARGET_BRANCH_NAME"
     - target="origin/$CI_MERGE_REQUEST_TARGET_BRANCH_NAME"
@@ -67,7 +67,8 @@ planc:diff:
     paths:
       - planc-diff.md
 
-# Status 3: nothing failed, but a scenario proved nothing; 4: the plans skip all of them. `allow_failure: {exit_codes: [3, 4]}` makes that a warning.
+# Status 3: nothing failed, but a scenario was inconclusive. Status 4: every scenario was skipped.
+# `allow_failure: {exit_codes: [3, 4]}` makes that a warning.
 planc:run:
   extends: .planc
   script:

@@ -1,5 +1,6 @@
-# A workflow with the action of this repository: .github/workflows/plans.yml of a project with plans.
-# `pull_request` and not `pull_request_target`: a run executes what plans name, so plans of strangers get no secrets.
+# A workflow that uses planc's action. Save it as .github/workflows/plans.yml.
+# It uses `pull_request` and not `pull_request_target`, because a run executes code from the plans,
+# and plans from forks must not get secrets.
 name: plans
 on: [pull_request]
 
@@ -15,10 +16,10 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          fetch-depth: 0              # the comparison is with where the branch left its base
+          fetch-depth: 0              # planc diff needs the merge base
 
       - id: planc
-        uses: planc/planc@main        # where this repository lives
+        uses: planc/planc@main        # replace with your copy of planc: OWNER/REPO@REF, or ./vendor/planc
         with:
           'on': sim
           fail-on: weaker

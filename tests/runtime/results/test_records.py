@@ -15,7 +15,7 @@ from planc_runtime.results.manifest import RunManifest, begin_run, read_manifest
 from planc_runtime.results.record import read_record
 from planc_runtime.results.run_summary import RunSummary
 from planc_runtime.results.summary import ScenarioSummary
-from planc_vocabulary.format_versions import RUN, TooNew
+from planc_vocabulary.format_versions import RUN, UnsupportedVersion
 
 RELEASES = Path(__file__).parents[2] / "compatibility"
 
@@ -65,7 +65,7 @@ def test_the_manifest_keeps_its_stored_keys(tmp_path: Path) -> None:
 
 def test_a_later_version_is_refused_before_its_fields_are_read(tmp_path: Path) -> None:
     (tmp_path / "run.json").write_text(json.dumps({"version": RUN + 1, "plans": 3}))
-    with pytest.raises(TooNew, match="newer planc"):
+    with pytest.raises(UnsupportedVersion, match="newer planc"):
         read_record(tmp_path / "run.json", RunManifest, RUN)
 
 
