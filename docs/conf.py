@@ -56,12 +56,12 @@ _TITLED = re.compile(r'^```(\w+) title="([^"]+)"$', re.MULTILINE)
 _OUTSIDE = re.compile(r"\[([^\]]+)\]\((?:\.\./)+(?:plans|tests|grammar|generated)[^)]*\)")
 _PARTS = {
     "Start": ["tutorial", "concepts", "install"],
-    "How to": ["how-to/*", "hunt", "controls", "ci/*"],
+    "How to": ["how-to/*", "hunt", "mutation", "controls", "ci/*"],
     "Look up": ["reference/README", "reference/properties", "reference/measures",
                 "reference/evidence", "reference/http",
                 "reference/functions", "reference/python", "command-line", "gates",
                 "reference/run-files", "reference/backends", "reference/lint", "reference/limits",
-                "reference/diagnostics"],
+                "reference/changes", "reference/diagnostics"],
     "More": ["accuracy", "catalogue", "track-record", "performance", "*"],
     "Inside": ["internals/README", "decisions/README"],
 }  # fmt: skip

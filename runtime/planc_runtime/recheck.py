@@ -158,7 +158,7 @@ def _require_understood(
 
 
 def _jepsen_defaults(history: History) -> dict[str, dict[str, Any]]:
-    """Return by property what Jepsen's checkers assume: no overdrafts, and counters from zero."""
+    """Return Jepsen's defaults by property: no overdrafts, and counters that start at zero."""
     counts = any(operation.f in ("increment", "decrement") for operation in history)
     from_zero = ["counter-total", *(("linearizable", "sequential") if counts else ())]
     return {"bank-total": {"overdraft": False}, **{name: {"initial": 0} for name in from_zero}}

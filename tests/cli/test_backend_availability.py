@@ -50,9 +50,9 @@ def test_a_capability_that_the_network_mode_lacks_is_named_with_its_fix(
 
     assert done.status == 1
     assert "PLC0605" in done.out
-    assert "connections are led as streams" in done.out
+    assert "the proxy forwards TCP streams" in done.out
     assert "uses the network mode `redirect` here" in done.out
-    assert "leave PLANC_LOCAL_RUNG unset" in done.out
+    assert "unset PLANC_LOCAL_RUNG" in done.out
 
 
 def test_other_backends_do_not_probe_the_host(

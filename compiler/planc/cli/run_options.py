@@ -40,7 +40,7 @@ def _processes(text: str) -> str:
 
 
 def _require_xdist() -> None:
-    """Raise UsageError where tests can't be run in several processes."""
+    """Raise UsageError if pytest-xdist is missing from the environment."""
     if importlib.util.find_spec("xdist") is None:
         raise UsageError("`-n` needs pytest-xdist", "python -m pip install pytest-xdist")
 

@@ -184,7 +184,7 @@ def show_missed(bug: str, outcomes: Sequence[ScenarioResult]) -> None:
     for runs in verdicts.values():
         if {each.verdict for each in runs} == {"passed"}:
             print(f"finding: {runs[0].line}  `{runs[0].title}` claims to catch `{bug}`,")
-            print("  and passes although it is planted: nothing shows that it would notice")
+            print("  and passes although it is planted, so it does not detect that bug")
 
 
 def show_differences(differences: Sequence[Difference], count: int) -> None:
