@@ -1,4 +1,4 @@
-"""planc run --watch: what an edit touches is run, until Ctrl-C."""
+"""Tests of `planc run --watch`, which reruns the edited scenarios until Ctrl-C."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ scenario "something of ours happens" {
 """
 
 
-def look(project: Path) -> PlanFingerprint:
+def fingerprint(project: Path) -> PlanFingerprint:
     return fingerprint_plans(Project(project, Project.find().config).generate([]))[
         "plans/small.plan"
     ]
@@ -30,28 +30,28 @@ def edit(path: Path, old: str, new: str) -> None:
     path.write_text(text.replace(old, new))
 
 
-def test_an_edit_touches_what_it_changes(project: Path) -> None:
+def test_an_edit_changes_only_the_fingerprints_of_affected_tests(project: Path) -> None:
     plan, code, helper = (project / "plans" / name for name in ("small.plan", "ours.py", "help.py"))
     plan.write_text(plan.read_text() + THIRD)
     code.write_text("import help\n\ndef happen():\n    help.me()\n")
     helper.write_text("def me(): ...\n")
     every = ["test_a_moment_passes", "test_this_is_so", "test_something_of_ours_happens"]
-    first = look(project)
+    first = fingerprint(project)
     assert first.changed(None) == every
 
     edit(plan, 'scenario "this is so"', '# Really.\n\nscenario "this is so"')
-    moved = look(project)
+    moved = fingerprint(project)
     assert moved.changed(first) == []
 
     edit(plan, "expect one == 1", "expect one == 2")
-    changed = look(project)
+    changed = fingerprint(project)
     assert changed.changed(moved) == ["test_this_is_so"]
 
     edit(helper, "...", "print()")
-    assert look(project).changed(changed) == every
+    assert fingerprint(project).changed(changed) == every
 
 
-def test_tests_that_were_named_stay_the_only_ones(project: Path) -> None:
+def test_watch_is_restricted_to_the_named_tests(project: Path) -> None:
     source = "plans/small.plan"
     whole = compiled_plans(Project(project, Project.find().config).generate([]))
 
@@ -67,35 +67,35 @@ def test_tests_that_were_named_stay_the_only_ones(project: Path) -> None:
     assert left([this], [moment]) == (0, ())
 
 
-def test_a_watch_runs_edits_shows_mistakes_and_ends(project: Path) -> None:
+def test_watch_reruns_edits_reports_errors_and_stops(project: Path) -> None:
     plan = project / "plans/small.plan"
     command = [sys.executable, "-m", "planc", "run", "--watch"]
     with subprocess.Popen(
         command, cwd=project, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
     ) as process:
 
-        def turn() -> str:
-            """Return what is said until it waits for the next edit."""
+        def read_until_idle() -> str:
+            """Return what is output until it waits for the next edit."""
             assert process.stdout is not None
-            said = []
+            output = []
             for line in process.stdout:
-                said.append(line)
+                output.append(line)
                 if line.startswith("watching"):
                     break
-            return "".join(said)
+            return "".join(output)
 
         try:
-            assert "2 passed" in turn()
+            assert "2 passed" in read_until_idle()
             edit(plan, "expect one == 1", "expect one == 2")
-            said = turn()
-            assert "[1/1] failed" in said
-            assert "measured" in said
+            output = read_until_idle()
+            assert "[1/1] failed" in output
+            assert "measured" in output
             edit(plan, "expect one == 2", "expct one == 2")
-            assert "error[PLC" in turn()
+            assert "error[PLC" in read_until_idle()
             edit(plan, "expct one == 2", "expect one == 1")
-            assert "[1/1] passed" in turn()
+            assert "[1/1] passed" in read_until_idle()
             process.send_signal(signal.SIGINT)
-            assert turn() == ""
+            assert read_until_idle() == ""
         except BaseException:
             process.kill()
             raise

@@ -1,3 +1,3 @@
-"""The cases are projects of their own: their plans are read, not collected."""
+"""Configuration that keeps pytest from collecting the plans of the cases, which are only read."""
 
 collect_ignore = ["cases"]

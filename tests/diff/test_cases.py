@@ -1,6 +1,6 @@
-"""Each folder below cases/ is a project before and after a change, with what the diff says of it.
+"""Golden tests of `planc diff`. Each folder in cases/ holds two revisions and the expected changes.
 
-PLANC_UPDATE_GOLDEN=1 writes `changes` anew; read the difference before committing it.
+PLANC_UPDATE_GOLDEN=1 rewrites each `changes` file. Review the difference before committing it.
 """
 
 from __future__ import annotations
@@ -44,11 +44,11 @@ def test_case(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_read_backwards_weaker_is_stronger(name: str) -> None:
+def test_the_reverse_diff_swaps_weaker_and_stronger(name: str) -> None:
     old, new = sides(name)
     forwards, backwards = compare(old, new), compare(new, old)
 
-    def told(comparison: Comparison, *, mirrored: bool) -> Counter[tuple[str, str]]:
+    def changes(comparison: Comparison, *, mirrored: bool) -> Counter[tuple[str, str]]:
         return Counter(
             (str(verdict.mirrored if mirrored else verdict), each.kind)
             for each in comparison.changes
@@ -56,7 +56,7 @@ def test_read_backwards_weaker_is_stronger(name: str) -> None:
             if each.kind != "allow"
         )
 
-    assert told(forwards, mirrored=True) == told(backwards, mirrored=False)
+    assert changes(forwards, mirrored=True) == changes(backwards, mirrored=False)
 
 
 @pytest.mark.parametrize("name", NAMES)
@@ -64,7 +64,7 @@ def test_read_backwards_weaker_is_stronger(name: str) -> None:
 def test_nothing_differs_from_itself(name: str, side: str) -> None:
     root = str(CASES / name / side)
     plans = sorted(path.relative_to(root).as_posix() for path in Path(root).rglob("*.plan"))
-    # Read in full, as if every byte were new: what is the same would not be read at all.
+    # Load every plan, because the diff would skip files that are unchanged.
     one = whole(root, plans)
 
     assert compare(one, one).changes == ()
@@ -75,7 +75,7 @@ def whole(root: str, plans: list[str]) -> Snapshot:
 
 
 @pytest.mark.parametrize("name", MEANT_TO_BE_EQUAL)
-def test_what_means_the_same_is_no_change(name: str) -> None:
+def test_equivalent_plans_have_no_changes(name: str) -> None:
     assert compare(*sides(name)).changes == ()
 
 

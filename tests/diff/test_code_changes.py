@@ -1,4 +1,4 @@
-"""The Python that plans name is compared, too: as text, whatever it would do."""
+"""Tests of changes in the Python code that plans refer to. The code is parsed and never run."""
 
 from __future__ import annotations
 
@@ -86,7 +86,7 @@ def changes(tmp_path: Path, changed: dict[str, str]) -> list[Change]:
         ("plans/sums.py", "def model(:\n", "sums", 1),
     ],
 )
-def test_python_behind_a_plan_is_different(
+def test_changed_python_is_different(
     tmp_path: Path, path: str, text: str, named: str, scenarios: int
 ) -> None:
     [change] = changes(tmp_path, {path: text})
@@ -103,13 +103,11 @@ def test_python_behind_a_plan_is_different(
         ("plans/shops/goods/prices.py", "# Since the flood.\nBREAD=(3)\n"),
     ],
 )
-def test_what_is_the_same_program_or_nobodys_is_no_change(
-    tmp_path: Path, path: str, text: str
-) -> None:
+def test_reformatted_or_unused_python_is_not_a_change(tmp_path: Path, path: str, text: str) -> None:
     assert changes(tmp_path, {path: text}) == []
 
 
-def test_a_script_of_a_command(tmp_path: Path) -> None:
+def test_a_script_in_a_command_is_compared(tmp_path: Path) -> None:
     command = LIBRARY.replace(
         'python "server:main"', 'command "python3 tools/serve.py {port.http}"'
     )

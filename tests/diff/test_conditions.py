@@ -1,6 +1,7 @@
-"""Weaker is what accepts a value that was refused, and refuses none that was accepted.
+"""Property tests of condition comparison.
 
-Expectations are made up with a predicate each, in plain Python; both are tried with many values.
+A weaker condition accepts a value that was rejected before, and rejects none that was accepted.
+Each generated expectation has an equivalent Python predicate, which is evaluated on many values.
 """
 
 from __future__ import annotations
@@ -21,7 +22,7 @@ from planc.pipeline.diff_snapshots import snapshot
 
 Predicate = Callable[[Any], bool]
 Made = tuple[str, Predicate]
-"""An expectation as a plan says it, and what it says."""
+"""An expectation in plan syntax, with its predicate."""
 
 HEAD = """plan "Made up"
 
@@ -91,7 +92,7 @@ def around(limits: list[tuple[str, float]]) -> list[float]:
 
 
 def of_number(chance: random.Random, depth: int = 2) -> Made:
-    """Make a condition about the number `reply.status`."""
+    """Generate a condition on the number `reply.status`."""
     kind = chance.choice(["plain", "plain", "in", "not", "and", "or"] if depth else ["plain", "in"])
     if kind == "plain":
         op, limit = chance.choice(list(ORDERS)), chance.choice(CODES)
@@ -105,7 +106,7 @@ def of_number(chance: random.Random, depth: int = 2) -> Made:
 
 
 def of_text(chance: random.Random, depth: int = 2) -> Made:
-    """Make a condition about the text `reply.text`."""
+    """Generate a condition on the string `reply.text`."""
     kinds = ["plain", "matches", "matches", "contains", "in"]
     kind = chance.choice([*kinds, "not", "and", "or"] if depth else kinds)
     word = chance.choice([each for each in WORDS if "\n" not in each])
@@ -169,8 +170,8 @@ def resolved(expectations: Sequence[str]) -> Snapshot:
     return found
 
 
-def told(old: Sequence[str], new: Sequence[str]) -> list[str]:
-    """Return what the diff calls the step from each expectation to its successor."""
+def diff_verdicts(old: Sequence[str], new: Sequence[str]) -> list[str]:
+    """Return the verdict of changing each expectation to its successor."""
     changes = compare(resolved(old), resolved(new)).changes
     return [
         str(joined_verdict(each.verdict for each in changes if each.scenario == str(i)))
@@ -188,12 +189,12 @@ def expected(old: Predicate, new: Predicate, values: Sequence[Any]) -> str:
 
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.parametrize("seed", range(3))
-def test_what_is_weaker_accepts_more(kind: str, seed: int) -> None:
+def test_a_weaker_condition_accepts_more_values(kind: str, seed: int) -> None:
     make, values = KINDS[kind]
     chance = random.Random(f"{kind} {seed}")
     old, new = ([make(chance) for _ in range(40)] for _ in range(2))
 
-    verdicts = told([text for text, _ in old], [text for text, _ in new])
+    verdicts = diff_verdicts([text for text, _ in old], [text for text, _ in new])
     wrong = [
         (one[0], other[0], verdict, wanted)
         for one, other, verdict in zip(old, new, verdicts, strict=True)
@@ -233,22 +234,26 @@ def test_what_is_weaker_accepts_more(kind: str, seed: int) -> None:
          'reply.json matches schema { properties: { a: "string" } }', "weaker"),
     ],
 )  # fmt: skip
-def test_what_is_accepted_counts_and_not_how_it_is_said(old: str, new: str, verdict: str) -> None:
+def test_conditions_are_compared_by_accepted_values_not_by_syntax(
+    old: str, new: str, verdict: str
+) -> None:
     mirrored = {"weaker": "stronger", "stronger": "weaker"}.get(verdict, verdict)
 
-    assert told([old], [new]) == [verdict]
-    assert told([new], [old]) == [mirrored]
+    assert diff_verdicts([old], [new]) == [verdict]
+    assert diff_verdicts([new], [old]) == [mirrored]
 
 
-def test_a_pattern_that_would_take_long_is_not_tried() -> None:
+def test_an_expensive_pattern_is_not_evaluated() -> None:
     slow = "(a+)+(a+)+(a+)+(a+)+$"
 
-    assert told([f'reply.text matches "{slow}"'], ['reply.text matches "b"']) == ["different"]
+    assert diff_verdicts([f'reply.text matches "{slow}"'], ['reply.text matches "b"']) == [
+        "different"
+    ]
 
 
-def test_conditions_with_many_parts_are_compared_by_what_they_do_not_share() -> None:
+def test_large_conditions_are_compared_by_their_unshared_operands() -> None:
     parts = [f"reply.json.f{i} < {i}" for i in range(14)]
     looser = [*parts[:-1], "reply.json.f13 < 99"]
 
-    assert told([" and ".join(parts)], [" and ".join(looser)]) == ["weaker"]
-    assert told([" or ".join(parts[:-1])], [" or ".join(parts)]) == ["weaker"]
+    assert diff_verdicts([" and ".join(parts)], [" and ".join(looser)]) == ["weaker"]
+    assert diff_verdicts([" or ".join(parts[:-1])], [" or ".join(parts)]) == ["weaker"]

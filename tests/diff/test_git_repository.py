@@ -1,4 +1,4 @@
-"""`planc diff --against REF`: what git has, read without touching anything that is there."""
+"""Tests of `planc diff --against REF`, which reads git without modifying the repository."""
 
 from __future__ import annotations
 
@@ -21,7 +21,9 @@ WEAKER = "the limit of `availability`: >= 95% -> >= 90%"
 
 
 class Git:
-    """A repository with plans; HEAD is on `work`, which left `main` at its first commit."""
+    """A repository with plans. HEAD is on `work`, which branched from the first commit of
+    `main`.
+    """
 
     def __init__(self, root: Path) -> None:
         self.root = root
@@ -77,10 +79,10 @@ def test_the_work_tree_is_compared(git: Git, capfd: pytest.CaptureFixture[str]) 
     assert "1 weaker against main (" in out
 
 
-def test_nothing_in_the_repository_is_touched(
+def test_the_repository_is_not_modified(
     git: Git, capfd: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
-    """Neither hooks nor filters nor the monitor of a stranger's settings are run."""
+    """No hook, filter or file system monitor from an untrusted configuration runs."""
     trap = tmp_path / "trapped"
     git("config", "core.fsmonitor", f"touch {trap}")
     git("config", "filter.bad.smudge", f"touch {trap}")
@@ -105,7 +107,7 @@ def snapshot(root: Path) -> dict[str, tuple[int, bytes]]:
     }
 
 
-def test_what_others_did_meanwhile_is_not_this_works_doing(
+def test_later_commits_on_the_base_branch_are_ignored(
     git: Git, capfd: pytest.CaptureFixture[str]
 ) -> None:
     git("checkout", "--quiet", "main")
@@ -120,12 +122,12 @@ def test_what_others_did_meanwhile_is_not_this_works_doing(
 
 
 @pytest.mark.parametrize("name", ["nope", "--output=x", "-x", "a\nb", "HEAD:plans", ""])
-def test_a_commit_that_is_not_there(git: Git, capfd: pytest.CaptureFixture[str], name: str) -> None:
+def test_an_unknown_commit(git: Git, capfd: pytest.CaptureFixture[str], name: str) -> None:
     status, out, err = diff(capfd, f"--against={name}")
 
     assert status == 2
     assert out == ""
-    assert "no commit" in err or "no name of a commit" in err
+    assert "no commit" in err or "not a valid commit name" in err
     assert not (git.root / "x").exists()
 
 
@@ -150,18 +152,18 @@ def test_a_shallow_clone(
     git("fetch", "--quiet", "--depth=1", "origin", "main:main", at=clone)
     status, out, _ = diff(capfd, "--against", "main")
     assert WEAKER in out
-    assert "no commit in common" in out
+    assert "no common ancestor" in out
     assert "the clone is shallow" in out
 
 
-def test_histories_that_have_nothing_in_common(git: Git, capfd: pytest.CaptureFixture[str]) -> None:
+def test_unrelated_histories(git: Git, capfd: pytest.CaptureFixture[str]) -> None:
     git("checkout", "--quiet", "--orphan", "other")
     git.write("plans/store.plan", LOOSER)
     git.commit("from nowhere")
 
     out = diff(capfd, "--against", "main")[1]
     assert WEAKER in out
-    assert "no commit in common" in out
+    assert "no common ancestor" in out
 
 
 def test_outside_of_any_repository(
@@ -172,7 +174,7 @@ def test_outside_of_any_repository(
 
     status, _, err = diff(capfd, "--against", "main")
     assert status == 2
-    assert "no git repository" in err
+    assert "not in a readable git repository" in err
     assert "planc diff OLD NEW" in err
 
 
@@ -198,7 +200,7 @@ def test_one_plan_of_a_project_below_the_repositorys_root(
     assert "on either side" in err
 
 
-def test_a_plan_that_is_gone_can_be_named(git: Git, capfd: pytest.CaptureFixture[str]) -> None:
+def test_a_deleted_plan_can_be_named(git: Git, capfd: pytest.CaptureFixture[str]) -> None:
     (git.root / "plans/store.plan").unlink()
 
     status, out, _ = diff(capfd, "--against", "main", "plans/store.plan", "--fail-on", "weaker")
@@ -299,15 +301,15 @@ def test_sarif_and_gitlab(changed: Git, capfd: pytest.CaptureFixture[str]) -> No
     (run,) = require_sarif(diff(capfd, "--against", "main", "--format", "sarif")[1])["runs"]
     issues = require_gitlab(diff(capfd, "--against", "main", "--format", "gitlab")[1])
 
-    told = [(each["ruleId"], each["level"]) for each in run["results"]]
-    assert sorted(told) == [("PLC0801", "warning"), ("PLC0802", "note"), ("PLC0803", "note")]
+    results = [(each["ruleId"], each["level"]) for each in run["results"]]
+    assert sorted(results) == [("PLC0801", "warning"), ("PLC0802", "note"), ("PLC0803", "note")]
     assert len(issues) == 3
 
 
 def test_markdown_is_folded_plan_by_plan(changed: Git, capfd: pytest.CaptureFixture[str]) -> None:
     out = diff(capfd, "--against", "main", "--format", "markdown")[1]
 
-    assert out.startswith("<!-- planc diff -->\n### What has changed in the plans\n")
+    assert out.startswith("<!-- planc diff -->\n### Changes in the plans\n")
     assert out.count("<details open>") == 1, "what is weaker is open"
     assert out.count("<details>") == 1
     assert "`>= 95%` → `>= 90%`" in out
@@ -347,7 +349,7 @@ def test_a_comment_is_never_too_long_for_github(
 
     out = diff(capfd, "--against", "main", "--format", "markdown")[1]
     assert len(out) < 65_536
-    assert "further plans: run `planc diff`" in out
+    assert "more plans: run `planc diff`" in out
 
 
 @pytest.mark.parametrize(
@@ -360,7 +362,7 @@ def test_fail_on(
     assert diff(capfd, "--against", "main", "--fail-on", failing)[0] == status
 
 
-def test_what_is_allowed_does_not_fail(git: Git, capfd: pytest.CaptureFixture[str]) -> None:
+def test_an_allowed_weakening_does_not_fail(git: Git, capfd: pytest.CaptureFixture[str]) -> None:
     allow = '  catches ack_early\n  allow weaker "the disks are slower"\n'
     git.write("plans/store.plan", LOOSER.replace("  catches ack_early\n", allow))
 
@@ -384,7 +386,7 @@ def test_what_is_allowed_does_not_fail(git: Git, capfd: pytest.CaptureFixture[st
         (["--against", "main", "/etc"], "no `main`"),
     ],
 )
-def test_what_cannot_be_is_said(
+def test_invalid_arguments_are_reported(
     git: Git, capfd: pytest.CaptureFixture[str], arguments: list[str], message: str
 ) -> None:
     status, out, err = diff(capfd, *arguments)
@@ -420,7 +422,7 @@ class Terminal(io.StringIO):
         return True
 
 
-def test_a_terminal_is_told_how_far_it_is(git: Git, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_terminal_shows_progress(git: Git, monkeypatch: pytest.MonkeyPatch) -> None:
     for number in range(50):
         git.write(
             f"plans/many/{number}.plan", f'plan "{number}"\n\nscenario "a" {{\n  wait 1s\n}}\n'
@@ -436,7 +438,7 @@ def test_a_terminal_is_told_how_far_it_is(git: Git, monkeypatch: pytest.MonkeyPa
 
 
 def test_python_of_another_commit(git: Git, capfd: pytest.CaptureFixture[str]) -> None:
-    """Only what plans name is brought out of the store, with what it imports."""
+    """Only the files that plans name, and their imports, are extracted."""
     library = LIBRARY.replace('library "', 'library "With a model: ')
     plan = PLAN.replace(
         "history is linearizable", 'history is linearizable as python "own.kv:step"'

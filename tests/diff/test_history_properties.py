@@ -1,4 +1,4 @@
-"""A level of isolation exchanged for another one: the diff knows which is weaker."""
+"""Tests that the diff orders isolation levels by strength."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What must hold of the diff of any two plans, not only of those in cases/."""
+"""Property tests of the diff of any two plans."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ EDITS = [
 
 
 def resolve(plan: str, library: str = LIBRARY) -> Snapshot:
-    """Resolve two files as a project; nothing of them is left on the disk."""
+    """Resolve two files as a temporary project."""
     with tempfile.TemporaryDirectory() as folder:
         root = Path(folder)
         (root / "systems").mkdir()
@@ -77,7 +77,7 @@ def edited(chosen: set[int]) -> str:
 chosen = st.sets(st.integers(0, len(EDITS) - 1), max_size=6)
 
 
-def told(comparison: Comparison, *, mirrored: bool = False) -> Counter[tuple[str, str]]:
+def changes(comparison: Comparison, *, mirrored: bool = False) -> Counter[tuple[str, str]]:
     return Counter(
         (str(verdict.mirrored if mirrored else verdict), each.kind)
         for each in comparison.changes
@@ -104,7 +104,7 @@ def real() -> Snapshot:
 @QUICK
 @given(st.data())
 def test_any_two_real_plans_are_each_others_mirror(data: st.DataObject) -> None:
-    """Plans that have nothing to do with each other, compared all the same."""
+    """The symmetry also holds for unrelated plans."""
     found = real()
     paths = st.sampled_from(sorted(found.plans))
     one, other = data.draw(paths), data.draw(paths)
@@ -115,7 +115,7 @@ def test_any_two_real_plans_are_each_others_mirror(data: st.DataObject) -> None:
 
     forwards, backwards = compare(old, new), compare(new, old)
     assert bool(forwards.changes) == (one != other)
-    assert told(forwards) == told(backwards, mirrored=True)
+    assert changes(forwards) == changes(backwards, mirrored=True)
 
 
 @QUICK
@@ -125,12 +125,12 @@ def test_weaker_and_stronger_are_each_others_mirror(one: set[int], other: set[in
 
     assert not old.broken
     assert not new.broken
-    assert told(compare(old, new)) == told(compare(new, old), mirrored=True)
+    assert changes(compare(old, new)) == changes(compare(new, old), mirrored=True)
 
 
 @QUICK
 @given(chosen)
-def test_every_edit_is_told(picked: set[int]) -> None:
+def test_every_edit_is_reported(picked: set[int]) -> None:
     comparison = compare(resolve(PLAN), resolve(edited(picked)))
 
     assert bool(comparison.changes) == bool(picked)
@@ -154,12 +154,14 @@ NAMES = {
     "lifecycle": "life", "reply": "answer", "load": "size", "kv_client": "web", "chaos": "mayhem",
     "kv": "keyvalue", "patience": "endurance",
 }  # fmt: skip
-"""Every name that is a plan's own affair; roles, operations and params are the system's."""
+"""Rename every name that the plan defines. Roles, operations and parameters belong to the
+system.
+"""
 
 
 def renamed(text: str, names: set[str]) -> str:
     for name in names:
-        # Neither within a text that is sent, nor the name of a file.
+        # Exclude names inside strings and file names.
         text = re.sub(rf"(?<![\w/\"{{.]){name}(?![\w/\".])", NAMES[name], text)
         text = re.sub(rf"(?<=\(){name}\.", f"{NAMES[name]}.", text)
         text = re.sub(rf"(?<=expect ){name}\.", f"{NAMES[name]}.", text)
@@ -179,7 +181,7 @@ def test_renaming_changes_nothing(picked: set[int], names: set[str]) -> None:
 
 @QUICK
 @given(chosen, st.randoms(use_true_random=False))
-def test_the_order_of_what_has_none_changes_nothing(picked: set[int], chance: object) -> None:
+def test_reordering_unordered_items_changes_nothing(picked: set[int], chance: object) -> None:
     text = edited(picked)
     head, *parts = re.split(r"(?m)^(?=let |cluster |workload |machine |mock |scenario )", text)
     chance.shuffle(parts)  # type: ignore[attr-defined]
@@ -188,8 +190,8 @@ def test_the_order_of_what_has_none_changes_nothing(picked: set[int], chance: ob
 
 
 @pytest.mark.parametrize("index", range(len(EDITS)))
-def test_one_edit_is_one_story(index: int) -> None:
-    """A single edit is told in few lines, and read backwards in as many."""
+def test_a_single_edit_gives_few_changes(index: int) -> None:
+    """The reverse diff has the same number of changes."""
     old, new = resolve(PLAN), resolve(edited({index}))
     forwards = compare(old, new).changes
 

@@ -1,4 +1,4 @@
-"""For each clause, edits that let a defect pass: `--fail-on weaker` has to stop every one."""
+"""Tests that `--fail-on weaker` stops every edit that lets a defect pass, for each clause."""
 
 from __future__ import annotations
 

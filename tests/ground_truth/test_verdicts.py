@@ -2,9 +2,9 @@
 
 import pytest
 
-from planc.hunt.statement_filter import walk
 from planc.source import SourceFile
 from planc.syntax import nodes, parse
+from planc.syntax.traversal import walk
 from planc.vocabulary import MEASURES
 from planc.vocabulary.expectations import HISTORY_PROPERTIES, NO_LOST_WRITES, WINDOWS
 

@@ -1,4 +1,4 @@
-"""What a hunt makes of a plan: which promises it keeps, and which cases it draws."""
+"""Tests of base scenarios: the checks that they keep, and the trials generated from them."""
 
 import shutil
 from collections import Counter
@@ -6,22 +6,25 @@ from pathlib import Path
 from random import Random
 
 import pytest
+from tests.hunt.schedules import fault
 
-from planc.hunt import summary
 from planc.hunt.confirmation import Confirmer
-from planc.hunt.executor import Trying, trying_here
-from planc.hunt.findings import Finds
-from planc.hunt.parameter_variation import ranges
-from planc.hunt.plan_printer import Case, write
-from planc.hunt.scenario_loader import starts_of
-from planc.hunt.schedule import Strike
-from planc.hunt.search import Score
-from planc.hunt.state_coverage import Failover
-from planc.hunt.trial_generator import Drawer
-from planc.hunt.trial_result import Tried
+from planc.hunt.executor import compile_plan, local_executor
+from planc.hunt.failover import Failover
+from planc.hunt.findings import FindingStore
+from planc.hunt.parameter_variation import parse_ranges
+from planc.hunt.plan_printer import print_plan
+from planc.hunt.scenario_loader import load_base_scenarios
+from planc.hunt.stats import HuntStats
+from planc.hunt.summary import exit_status
+from planc.hunt.syntax_nodes import GENERATED, any_one_of, call, name
+from planc.hunt.syntax_printer import SyntaxPrinter
+from planc.hunt.trial import PlanFile, Trial
+from planc.hunt.trial_generator import TrialGenerator
+from planc.hunt.trial_result import TrialResult, TrialViolation
 from planc.project.project import Project
 from planc.runner.report_dir import scratch_dir
-from planc.runner.violations import Violation
+from planc.syntax import nodes as n
 
 ROOT = Path(__file__).parents[2]
 HEAD = """plan "Raft"
@@ -33,7 +36,7 @@ workload traffic on store {
   rate    10/s
 }
 """
-STRUCK = "run traffic for 5s { at 1s crash n1 for 1s }\nexpect history is linearizable\n"
+LOAD_WITH_CRASH = "run traffic for 5s { at 1s crash n1 for 1s }\nexpect history is linearizable\n"
 
 
 @pytest.fixture
@@ -42,14 +45,14 @@ def read(project):
 
     def read(body, title="", backend="sim"):
         (project / "plans/small.plan").write_text(f'{HEAD}scenario "it" {title} {{\n{body}\n}}\n')
-        assert Project.find().compile([], "full")
-        return starts_of(Project.find(), ["plans/small.plan"], backend=backend)
+        assert not Project.find().check([]).has_errors
+        return load_base_scenarios(Project.find(), ["plans/small.plan"], backend=backend)
 
     return read
 
 
 @pytest.mark.parametrize(
-    ("asked", "held_to"),
+    ("check", "inferred"),
     [
         ("expect same(nodes(store).status.digest)", "eventually within 30s same("),
         ("eventually within 2s count(leaders(store)) == 1", "eventually within 30s count("),
@@ -62,96 +65,108 @@ def read(project):
         ('crash n2\nlet a = call kv.read("a")\nexpect a == []', None),
     ],
 )
-def test_after_the_load_nodes_must_agree_but_need_not_have_done_as_much(read, asked, held_to):
-    [start] = read(f"let before = n1.status.term\n{STRUCK}{asked}")
-    assert [each.startswith(held_to or "?") for each in start.guessed] == [True] * bool(held_to)
+def test_only_fault_independent_checks_after_the_load_are_kept(read, check, inferred):
+    [base] = read(f"let before = n1.status.term\n{LOAD_WITH_CRASH}{check}")
+    texts = map(SyntaxPrinter(base.sources).text, base.inferred_checks)
+    assert [text.startswith(inferred or "?") for text in texts] == [True] * bool(inferred)
 
 
-def test_each_case_of_a_scenario_is_a_start(read):
+def test_each_case_of_a_scenario_is_a_base_scenario(read):
     cluster = "  cluster store {\nnodes size of raft_kv\nset batch = batch\n}\n"
-    starts = read(f"cases\n| batch |\n| 2 |\n{cluster}{STRUCK}", "for size in [3, 5]")
-    assert [len(each.arenas[0].nodes) for each in starts] == [3, 5]
+    bases = read(f"cases\n| batch |\n| 2 |\n{cluster}{LOAD_WITH_CRASH}", "for size in [3, 5]")
+    assert [len(each.fault_models[0].nodes) for each in bases] == [3, 5]
     assert all(
-        "set batch = 2" in " ".join(write(Case(each, (), 1000, 1)).split()) for each in starts
+        "set batch = 2" in " ".join(print_plan(Trial(each, (), 1000, 1)).split()) for each in bases
     )
 
 
-def test_a_scenario_is_a_start_where_it_runs(read):
-    assert not read(f"only on local\n{STRUCK}")
-    assert read(f"only on local\n{STRUCK}", backend="local")
+def test_a_scenario_is_used_only_on_its_backends(read):
+    assert not read(f"only on local\n{LOAD_WITH_CRASH}")
+    assert read(f"only on local\n{LOAD_WITH_CRASH}", backend="local")
 
 
-def test_whatever_is_drawn_is_a_plan(read, project):
-    [start] = read(f"lose unsynced writes of all of store for 1s\nskew n1 by 1s for 1s\n{STRUCK}")
-    varied = list(ranges({"nodes": "3..5", "heartbeat": "10ms..1s"}, [start]))
-    drawer = Drawer(None, varied, lambda case: Tried("passed", failover=Failover(400, ("term",))))
-    trying = Trying(Project.find(), None, project)
+def test_every_generated_trial_compiles(read, project):
+    [base] = read(
+        f"lose unsynced writes of all of store for 1s\nskew n1 by 1s for 1s\n{LOAD_WITH_CRASH}"
+    )
+    ranges = list(parse_ranges({"nodes": "3..5", "heartbeat": "10ms..1s"}, [base]))
+    generator = TrialGenerator(None, ranges, lambda trial: Failover(400, ("term",)))
 
-    texts = [write(drawer.draw(start, Random(seed))) for seed in range(40)]
+    texts = [print_plan(generator.generate(base, Random(seed))) for seed in range(40)]
 
     for text in texts:
-        assert "def test_" in trying._module("plans/hunt.plan", text, project / "test_it.py")
+        assert "def test_" in compile_plan(
+            Project.find(), PlanFile("plans/hunt.plan", text), project / "test_it.py"
+        )
     for words in ("nodes 5 of", "heartbeat = 100ms", '"term") for', "crash n1 for 1s"):
         assert any(words in text for text in texts), words
 
 
 @pytest.mark.parametrize(
-    ("said", "told"),
+    ("entry", "expected"),
     [
         ("bach: 1..4", "did you mean `batch`?"),
-        ("batch: 4..1", "is no range"),
-        ("nodes: 1s..2s", "is no range"),
+        ("batch: 4..1", "is not a valid range"),
+        ("nodes: 1s..2s", "is not a valid range"),
     ],
 )
-def test_a_wrong_range_has_a_way_out(read, project, planc, said, told):
-    read(STRUCK)
-    (project / "planc.yaml").write_text(f"hunt: {{vary: {{{said}}}}}")
+def test_an_invalid_range_is_reported_with_a_fix(read, project, planc, entry, expected):
+    read(LOAD_WITH_CRASH)
+    (project / "planc.yaml").write_text(f"hunt: {{vary: {{{entry}}}}}")
     done = planc("hunt", "--runs", "1")
-    assert (done.status, told in done.err) == (2, True), done
+    assert (done.status, expected in done.err) == (2, True), done
 
 
-def test_a_fault_waits_for_the_node_that_changes_and_a_failover_is_timed(read):
-    [start] = read("never count(leaders(store)) == 1\n" + STRUCK)
-    heir = 'pause any 1 of changed(leaders(store), "term")'
-    strikes = (Strike(900, 100, heir), Strike(1000, 1500, "pause leader(store)"))
-    two = (Strike(1000, 500, "crash n1", down=1), Strike(1200, 500, "crash n2", down=1))
-
-    with trying_here(Project.find()) as trying:
-        tried = trying.run(Case(start, strikes, 3000, 1, start.promises))
-        unfair = trying.run(Case(start, two, 2000, 1, start.promises))
-
-    _, _, elected, struck = (each.split() for each in tried.story[:4])
-    assert struck == [elected[0], "s", "pause", elected[2], "(leader)"]
-    assert tried.failover.fields == ("term",)
-    assert 300 <= tried.failover.takes <= 700
-    assert (unfair.verdict, unfair.broken) == ("inconclusive", ())
-
-
-@pytest.mark.parametrize("exact", [True, False])
-def test_what_fails_now_and_then_is_a_find_on_real_servers_only(read, exact):
-    [start] = read(STRUCK)
-    broken, replays = (
-        Violation("", "expect history is linearizable", "a stale read"),
-        iter(range(99)),
+def test_a_fault_waits_for_the_changed_node_and_the_failover_is_measured(read):
+    [base] = read("never count(leaders(store)) == 1\n" + LOAD_WITH_CRASH)
+    store, term = name("store"), n.Text(GENERATED, ("term",))
+    successor = any_one_of(call("changed", call("leaders", store), term))
+    pauses = (
+        fault(900, 100, "pause", successor),
+        fault(1000, 1500, "pause", call("leader", store)),
+    )
+    crashes = tuple(
+        fault(at, 500, "crash", node, nodes_down=1) for at, node in ((1000, "n1"), (1200, "n2"))
     )
 
-    def run(case, text=None, path=None):
-        return Tried("failed", (broken,)) if text and next(replays) % 2 else Tried("passed")
+    with local_executor(Project.find()) as executor:
+        result = executor.run(Trial(base, pauses, 3000, 1, base.invariants))
+        excessive = executor.run(Trial(base, crashes, 2000, 1, base.invariants))
 
-    confirmer = Confirmer(run, Finds(Project.find(), None, "", "local"), exact)
-    found = confirmer.confirmed(Case(start, (Strike(500, 500, "crash n1"),), 2000, 1), broken)
+    _, _, elected, paused = (each.split() for each in result.timeline[:4])
+    assert paused == [elected[0], "s", "pause", elected[2], "(leader)"]
+    assert result.violations[0].check == base.invariants[0]
+    assert result.failover.epoch_fields == ("term",)
+    assert 300 <= result.failover.duration <= 700
+    assert (excessive.verdict, excessive.violations) == ("inconclusive", ())
 
-    assert found is None if exact else "It failed in 5 of 10 runs" in found.text
+
+@pytest.mark.parametrize("deterministic", [True, False])
+def test_an_intermittent_failure_is_a_finding_only_on_real_servers(read, deterministic):
+    [base] = read(LOAD_WITH_CRASH)
+    violation = TrialViolation("expect history is linearizable", "a stale read", base.steps[-1])
+    replays = iter(range(99))
+
+    def run(trial, plan):
+        fails = plan and next(replays) % 2
+        return TrialResult("failed", (violation,)) if fails else TrialResult("passed")
+
+    confirmer = Confirmer(run, FindingStore(Project.find(), None, "", "local"), deterministic)
+    finding = confirmer.confirm(Trial(base, (fault(500, 500, "crash", "n1"),), 2000, 1), violation)
+
+    assert finding is None if deterministic else "It failed in 5 of 10 runs" in finding.plan.text
 
 
 @pytest.mark.parametrize(
     ("verdicts", "status"), [("passed error", 0), ("error skipped", 2), ("inconclusive error", 3)]
 )
-def test_the_exit_status_says_whether_anything_was_proved(verdicts, status):
-    assert summary.status(Score(Counter(verdicts.split()), reasons={"error": "why"})) == status
+def test_the_exit_status_reflects_whether_any_run_was_conclusive(verdicts, status):
+    assert (
+        exit_status(HuntStats(Counter(verdicts.split()), last_reasons={"error": "why"})) == status
+    )
 
 
-def test_what_a_killed_hunt_left_is_removed_and_a_living_one_keeps_its_own(tmp_path):
+def test_only_the_scratch_folders_of_killed_hunts_are_removed(tmp_path):
     with scratch_dir(tmp_path, "hunt-") as living:
         left = shutil.copytree(living, tmp_path / "hunt-killed")
         with scratch_dir(tmp_path, "hunt-"):
@@ -159,7 +174,7 @@ def test_what_a_killed_hunt_left_is_removed_and_a_living_one_keeps_its_own(tmp_p
             assert not left.exists()
 
 
-def test_names_that_only_the_scenarios_own_faults_needed_are_not_in_a_find(read):
-    [start] = read("let old = n1\n" + STRUCK.replace("crash n1", "crash old"))
-    assert "let old" in write(Case(start, start.own, 3000, 1))
-    assert "let old" not in write(Case(start, (), 3000, 1))
+def test_a_finding_omits_variables_that_only_the_original_faults_used(read):
+    [base] = read("let old = n1\n" + LOAD_WITH_CRASH.replace("crash n1", "crash old"))
+    assert "let old" in print_plan(Trial(base, base.own_schedule, 3000, 1))
+    assert "let old" not in print_plan(Trial(base, (), 3000, 1))

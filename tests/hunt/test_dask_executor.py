@@ -1,4 +1,4 @@
-"""planc hunt --dask: the project travels to workers that are like this machine."""
+"""Tests of `--dask`: the project is copied to workers with the same planc and Python."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from typing import Any
 
 import pytest
 from tests.cli.conftest import Planc
+from tests.hunt.schedules import fault
 
 from planc.errors import UsageError
 from planc.hunt import dask_executor
-from planc.hunt.dask_executor import Scattered
-from planc.hunt.plan_printer import Case
-from planc.hunt.scenario_loader import starts_of
-from planc.hunt.schedule import Strike
+from planc.hunt.dask_executor import DaskTrialExecutor
+from planc.hunt.scenario_loader import load_base_scenarios
+from planc.hunt.trial import Trial
 from planc.project.project import Project
 from planc.runner import dask_cluster
 
@@ -25,16 +25,16 @@ HERE = ".".join(map(str, sys.version_info[:2]))
 
 
 class Killed(Exception):
-    """As Dask says that several workers died of a task."""
+    """Replaces Dask's error for a task that killed several workers."""
 
 
-class Workers:
-    """A client of Dask whose workers are this process."""
+class FakeDaskClient:
+    """A Dask client that runs its tasks in this process."""
 
     def __init__(self, versions: dict[str, str], *, deadly: bool = False) -> None:
         self.versions, self.deadly = versions, deadly
 
-    def __call__(self, address: str, **options: Any) -> Workers:
+    def __call__(self, address: str, **options: Any) -> FakeDaskClient:
         if address == "nowhere":
             raise OSError("nobody listens")
         return self
@@ -67,63 +67,65 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, planc: Planc) -> Pr
     assert planc("init").status == 0
     assert planc("compile").status == 0
     (tmp_path / ".secret").write_text("stays here")
-    monkeypatch.setattr(dask_cluster, "_KNOWN", {})
+    monkeypatch.setattr(dask_cluster, "_PROJECTS", {})
     return Project.find()
 
 
-def scattered(project: Project, monkeypatch: pytest.MonkeyPatch, client: Workers) -> Scattered:
+def connect(
+    project: Project, monkeypatch: pytest.MonkeyPatch, client: FakeDaskClient
+) -> DaskTrialExecutor:
     dask = SimpleNamespace(Client=client, scheduler=SimpleNamespace(KilledWorker=Killed))
     monkeypatch.setattr(dask_cluster, "import_module", lambda name: dask)
-    return Scattered(project, "tcp://here")
+    return DaskTrialExecutor(project, "tcp://here")
 
 
-def test_a_run_elsewhere_shows_what_it_shows_here(
+def test_a_trial_on_a_worker_reports_its_violations(
     project: Project, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     own = dask_cluster.version("planc")
-    far = scattered(project, monkeypatch, Workers({"a": own, "b": own}))
-    start = starts_of(project, ["plans/first.plan"])[0]
-    crash = Strike(1000, 500, "crash n1", frozenset({"n1"}))
+    executor = connect(project, monkeypatch, FakeDaskClient({"a": own, "b": own}))
+    base = load_base_scenarios(project, ["plans/first.plan"])[0]
+    crash = fault(1000, 500, "crash", "n1")
 
-    tried = far.run(Case(start, (crash,), 2000, 1, bug="memory_only"))
+    result = executor.run(Trial(base, (crash,), 2000, 1, planted_bug="memory_only"))
 
-    assert [each.text for each in tried.broken] == ["expect history is linearizable"]
-    [there] = dask_cluster._KNOWN.values()
+    assert [each.text for each in result.violations] == ["expect history is linearizable"]
+    [there] = dask_cluster._PROJECTS.values()
     assert (there.root / "plans/first.plan").exists()
     assert not (there.root / ".secret").exists()
-    dask_executor._OPEN.close()
+    dask_executor._CLEANUP.close()
 
 
 @pytest.mark.parametrize(
-    ("workers", "said"),
+    ("workers", "message"),
     [
         ({"tcp://b": "0.0.1"}, "the worker tcp://b has planc 0.0.1 on Python"),
         ({}, "the scheduler has no workers"),
     ],
 )
-def test_workers_that_are_not_like_this_machine_are_refused(
-    project: Project, monkeypatch: pytest.MonkeyPatch, workers: dict[str, str], said: str
+def test_incompatible_workers_are_rejected(
+    project: Project, monkeypatch: pytest.MonkeyPatch, workers: dict[str, str], message: str
 ) -> None:
-    with pytest.raises(UsageError, match=said):
-        scattered(project, monkeypatch, Workers(workers))
+    with pytest.raises(UsageError, match=message):
+        connect(project, monkeypatch, FakeDaskClient(workers))
 
 
-def test_a_run_that_kills_every_worker_is_an_error_and_not_the_end(
+def test_a_trial_that_kills_workers_is_an_error_and_the_hunt_continues(
     project: Project, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    far = scattered(
-        project, monkeypatch, Workers({"a": dask_cluster.version("planc")}, deadly=True)
+    executor = connect(
+        project, monkeypatch, FakeDaskClient({"a": dask_cluster.version("planc")}, deadly=True)
     )
-    start = starts_of(project, ["plans/first.plan"])[0]
-    assert far.run(Case(start, (), 2000, 1)).verdict == "error"
-    far.stop()
-    assert far.run(Case(start, (), 2000, 1)).verdict == "interrupted"
+    base = load_base_scenarios(project, ["plans/first.plan"])[0]
+    assert executor.run(Trial(base, (), 2000, 1)).verdict == "error"
+    executor.stop()
+    assert executor.run(Trial(base, (), 2000, 1)).verdict == "interrupted"
 
 
 @pytest.fixture(params=["here", pytest.param("real", marks=pytest.mark.nightly)])
 def address(request, project, monkeypatch):
     if request.param == "here":
-        scattered(project, monkeypatch, Workers({"a": dask_cluster.version("planc")}))
+        connect(project, monkeypatch, FakeDaskClient({"a": dask_cluster.version("planc")}))
         yield "here"
         return
     distributed = pytest.importorskip("distributed")

@@ -1,4 +1,4 @@
-"""No scenario that a change can break is left out, and those that it cannot are."""
+"""Tests that `--changed-since` selects every scenario that a change can break, and no others."""
 
 from __future__ import annotations
 
@@ -78,7 +78,7 @@ def commit(files: dict[str, str | None]) -> None:
 
 @pytest.fixture(autouse=True)
 def systems(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A project in a folder of its repository."""
+    """A project in a subfolder of its repository."""
     (tmp_path / "project").mkdir()
     monkeypatch.chdir(tmp_path / "project")
     commit({**FILES})
@@ -117,7 +117,7 @@ def chosen(manner: RunConditions = SIM) -> set[str]:
         ("plans/systems.plan", PLAN + 'scenario "new" { wait 1s }\n', {"new"}),
     ],
 )
-def test_whom_a_file_reaches(path: str, text: str | None, titles: set[str]) -> None:
+def test_scenarios_affected_by_a_file(path: str, text: str | None, titles: set[str]) -> None:
     write({path: text})
     assert chosen() == titles
 
@@ -130,13 +130,13 @@ def test_whom_a_file_reaches(path: str, text: str | None, titles: set[str]) -> N
         ("plans/systems.plan", PLAN.replace("python -m mail", "mail-server"), {"mail"}),
     ],
 )
-def test_code_that_no_import_names(path: str, text: str, titles: set[str]) -> None:
+def test_dynamically_loaded_code(path: str, text: str, titles: set[str]) -> None:
     commit({path: text})
     write({"src/shop/idle.py": "a = 2\n"})
     assert chosen() == titles
 
 
-def test_what_git_keeps_otherwise_is_no_change() -> None:
+def test_differences_in_git_storage_are_not_changes() -> None:
     commit({"planc.yaml": None, "planc.yml": "backend: sim\n", ".gitattributes": "* eol=crlf\n"})
     write({"src/shop/table.csv": "1\r\n"})
     assert chosen() == set()
@@ -146,11 +146,11 @@ def test_without_git() -> None:
     Path("../.git").rename("../gone")
     with pytest.raises(UsageError) as refused:
         chosen()
-    assert refused.value.help == "leave out `--changed-since`"
+    assert refused.value.help == "omit `--changed-since`"
 
 
 def measure(**lines: list[int]) -> None:
-    """Leave what a run with coverage leaves of some scenarios of the shop."""
+    """Store the coverage that a run of some scenarios of the shop would record."""
     project = Project.find()
     with record_measurements(project, project.reports(None), SIM, plans()) as outcomes:
         for title, ran in lines.items():
@@ -165,7 +165,7 @@ def measure(**lines: list[int]) -> None:
             )
 
 
-def test_lines_count_where_they_are_known() -> None:
+def test_line_coverage_narrows_the_selection() -> None:
     measure(buy=[3])
     write({"src/shop/prices.py": "\n\n" + PRICES.replace("2", "7")})
     assert chosen() == SHOP, "nobody has measured `sell`"
@@ -176,7 +176,7 @@ def test_lines_count_where_they_are_known() -> None:
     assert chosen(RunConditions("sim", seed=1)) == SHOP
 
 
-def test_lines_of_an_earlier_commit() -> None:
+def test_coverage_measured_at_an_earlier_commit() -> None:
     measure(buy=[3], sell=[5])
     calling = PRICES.replace("return 3", "return buy()")
     commit({"src/shop/prices.py": calling})
@@ -198,7 +198,7 @@ def g():
 """
 
 
-def test_where_two_versions_part() -> None:
+def test_first_executed_difference() -> None:
     def parts(old: str, new: str, ran: tuple[int, ...] = (1, 2, 3, 7, 9, 10)) -> int | None:
         return first_executed_difference(CODE.encode(), CODE.replace(old, new).encode(), ran)
 
@@ -215,6 +215,6 @@ def test_where_two_versions_part() -> None:
     assert parts("LIMIT = 1", "LIMIT = 2", (3, 7, 9)) == 1
 
 
-def test_imports_however_they_are_written() -> None:
+def test_all_import_forms_are_found() -> None:
     text = "\ufeffimport a; import b\nif a: from c import (d,  # (e)\n f)\nfrom .g import \\\n h\n"
     assert {name for name, _ in imports(text.encode(), "x.py")} == {"a", "b", "c.d", "c.f", "g.h"}

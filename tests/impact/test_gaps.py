@@ -1,4 +1,4 @@
-"""What no scenario tests: functions, files and rows, the heaviest first."""
+"""Tests of `planc gaps`: the untested functions, files and catalogue rows, and their ranking."""
 
 from __future__ import annotations
 
@@ -81,7 +81,7 @@ def test_code_and_rows_in_one_view(project: Path, planc: Planc) -> None:
     )
 
     done = planc("gaps")
-    assert "50 % of 4 lines ran, of 1 file" in done.out
+    assert "50 % of 4 lines ran, in 1 file" in done.out
     assert "node.py:8  Store.forget" in done.out
     assert "con-new  something new" in done.out
     assert "con-lifecycle" not in done.out
@@ -121,7 +121,7 @@ HITS = {1: 1, 3: 1, 4: 1, 5: 1, 7: 1, 8: 0, 9: 0, 11: 0}
 OF_NODE = [("node.py", "Store.forget"), ("node.py", "alone")]
 
 
-def test_large_and_restless_code_goes_first(project: Path, planc: Planc) -> None:
+def test_large_and_frequently_changed_code_ranks_first(project: Path, planc: Planc) -> None:
     write(project, {"node.py": NODE, "tools/old.py": "a = 1\n", "tests/help.py": "a = 1\n"})
     write(project, {"env/pyvenv.cfg": "", "env/lib/a.py": "a = 1\n", "setup.py": "a = 1\n"})
     write(project, {"generated/a.py": "a = 1\n", "shop/__init__.py": '"""Words."""\n'})
@@ -134,7 +134,7 @@ def test_large_and_restless_code_goes_first(project: Path, planc: Planc) -> None
     assert listed(planc) == [("tools/idle.py", ""), *OF_NODE]
 
 
-def test_functions_within_others_and_in_one_line(project: Path, planc: Planc) -> None:
+def test_nested_and_one_line_functions(project: Path, planc: Planc) -> None:
     text = "\ufeffdef app():\n  def a():\n    x\n  return a\ndef b(): x\ndef c(): x\ndef d(): ...\n"
     write(project, {"node.py": text})
     measure(project, "node.py", {1: 1, 2: 1, 3: 0, 4: 1, 5: 1, 6: 1, 7: 1})
@@ -152,12 +152,12 @@ def test_source_that_was_edited_since_it_was_measured(project: Path, planc: Plan
     measure(project, "node.py", HITS)
     write(project, {"node.py": "\n\n\ndef new():\n    return 1\n" + NODE})
     assert listed(planc) == [OF_NODE[0], ("node.py", "new"), OF_NODE[1]]
-    assert "note: edited since it was measured: node.py" in planc("gaps").out
+    assert "note: edited since the measurement: node.py" in planc("gaps").out
     shutil.rmtree(project / ".git")
-    assert "node.py  edited since it ran" in planc("gaps").out
+    assert "node.py  edited since the measurement" in planc("gaps").out
 
 
-def test_reports_of_another_folder_and_of_plans_that_are_gone(project: Path, planc: Planc) -> None:
+def test_relocated_reports_and_reports_of_deleted_plans(project: Path, planc: Planc) -> None:
     write(project, {"node.py": NODE})
     measure(project, "node.py", dict.fromkeys(HITS, 1), "gone")
     measure(project, "node.py", HITS)
@@ -171,7 +171,7 @@ def test_reports_of_another_folder_and_of_plans_that_are_gone(project: Path, pla
     assert listed(planc) == OF_NODE
 
 
-def test_what_was_not_measured_is_said(project: Path, planc: Planc) -> None:
+def test_unmeasured_code_is_noted(project: Path, planc: Planc) -> None:
     plan = """plan "x"
     service s { python "node:main" }
     cluster c { nodes 1 of s }
@@ -181,5 +181,5 @@ def test_what_was_not_measured_is_said(project: Path, planc: Planc) -> None:
     measure(project, "node.py", HITS)
     out = planc("gaps").out
     assert "1 of 1 scenarios were not measured (plans/more.plan:4)" in out
-    assert "no Go was measured, so nothing is said of server/main.go" in out
-    assert "planc.yaml names no `catalogue`" in out
+    assert "no Go code was measured, so these files are omitted: server/main.go" in out
+    assert "planc.yaml has no `catalogue`" in out

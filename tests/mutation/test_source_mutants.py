@@ -1,4 +1,4 @@
-"""planc mutate --source: small mistakes in a service's code, and who notices them."""
+"""Tests of `planc mutate --source`: mutation operators, project copies and verdicts."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 from planc.mutation.source import covered_lines
-from planc.mutation.source.mutant_result import classify_run
+from planc.mutation.source.mutant_result import MutantVerdict, classify_run
 from planc.mutation.source.operators import generate_mutants, sample_mutants
 from planc.mutation.source.project_copies import ProjectCopies, is_inside_copy
 from planc.project.project import Compiled, CompiledPlan
@@ -56,7 +56,7 @@ scenario "reads see the latest write" {
 """
 
 
-def test_mistakes_that_people_make() -> None:
+def test_mutation_operators() -> None:
     found = {(each.line, each.after) for each in generate_mutants("a.py", SOURCE.encode(), EVERY)}
     assert found == {
         (4, "LIMIT = 4"),
@@ -71,22 +71,22 @@ def test_mistakes_that_people_make() -> None:
     }
 
 
-def test_a_change_leaves_everything_else_as_it_is() -> None:
+def test_a_mutant_changes_exactly_one_line() -> None:
     source = SOURCE.encode()
-    for change in generate_mutants("a.py", source, EVERY):
-        now = change.applied(source).decode().splitlines()
+    for mutant in generate_mutants("a.py", source, EVERY):
+        now = mutant.apply(source).decode().splitlines()
         differ = [n for n, pair in enumerate(zip(SOURCE.splitlines(), now, strict=True), 1)
                   if pair[0] != pair[1]]  # fmt: skip
-        assert differ == [change.line]
+        assert differ == [mutant.line]
         compile("\n".join(now), "a.py", "exec")
 
 
-def test_only_lines_that_ran() -> None:
+def test_only_executed_lines_are_mutated() -> None:
     assert {each.line for each in generate_mutants("a.py", SOURCE.encode(), {9})} == {9}
     assert generate_mutants("a.py", b"def (", EVERY) == []
 
 
-def test_few_are_spread_over_the_lines() -> None:
+def test_a_sample_is_spread_over_the_lines() -> None:
     found = generate_mutants("a.py", SOURCE.encode(), EVERY)
     chosen = sample_mutants(found, 5, seed=1)
     assert len({each.line for each in chosen}) == 5
@@ -101,30 +101,30 @@ def test_few_are_spread_over_the_lines() -> None:
         ('x = f("größer", 1)\n', "utf-8-sig"),
     ],
 )
-def test_a_file_keeps_its_encoding_and_the_change_its_place(text: str, encoding: str) -> None:
+def test_a_mutant_preserves_the_file_encoding(text: str, encoding: str) -> None:
     source = text.encode(encoding)
-    [change] = generate_mutants("a.py", source, EVERY)
-    assert change.applied(source) == text.replace(", 1)", ", 2)").encode(encoding)
-    assert change.after == 'x = f("größer", 2)'
+    [mutant] = generate_mutants("a.py", source, EVERY)
+    assert mutant.apply(source) == text.replace(", 1)", ", 2)").encode(encoding)
+    assert mutant.after == 'x = f("größer", 2)'
 
 
-def test_a_statement_of_several_lines_ran_where_its_first_did() -> None:
-    [change] = generate_mutants("a.py", b"x = f(\n    a < b,\n)\n", {1})
-    assert (change.line, change.after) == (2, "a <= b,")
+def test_a_multi_line_statement_is_covered_by_its_first_line() -> None:
+    [mutant] = generate_mutants("a.py", b"x = f(\n    a < b,\n)\n", {1})
+    assert (mutant.line, mutant.after) == (2, "a <= b,")
 
 
-def test_what_only_tells_is_left_alone_and_a_log_of_entries_is_not() -> None:
+def test_logging_is_not_mutated_but_a_replicated_log_is() -> None:
     source = b"self._logger.info('%d', n + 1)\nLOG.debug(1)\nlog.append(entry)\n"
     assert [each.line for each in generate_mutants("a.py", source, EVERY)] == [3]
 
 
-def test_every_change_is_a_program() -> None:
+def test_every_mutant_compiles() -> None:
     source = b"def f(x):\n    if[x]:\n        return[x]\n    return-x\n"
     found = generate_mutants("a.py", source, EVERY)
     assert len(found) == 3
-    for change in found:
-        assert b"returnNone" not in change.applied(source)
-        compile(change.applied(source), "a.py", "exec")
+    for mutant in found:
+        assert b"returnNone" not in mutant.apply(source)
+        compile(mutant.apply(source), "a.py", "exec")
 
 
 @pytest.fixture
@@ -140,56 +140,56 @@ def copies(tmp_path: Path) -> ProjectCopies:
     return ProjectCopies(root, tmp_path / "scratch", root / "reports")
 
 
-def test_a_copy_has_all_that_runs_need_and_knows_what_is_not_its_own(copies: ProjectCopies) -> None:
-    with copies.lent() as copy:
+def test_a_copy_is_complete_and_distinguishes_linked_files(copies: ProjectCopies) -> None:
+    with copies.lend() as copy:
         names = ("near.py", "far.py", "env/lib/other.py")
         assert all((copy / name).is_file() for name in names)
         assert [name for name in names if is_inside_copy(copy / name, copy)] == ["near.py"]
 
 
-def test_no_two_versions_of_a_file_look_alike_to_python(copies: ProjectCopies) -> None:
-    [change] = generate_mutants("src/shop/app.py", b"x = a + b\n", EVERY)
+def test_each_file_version_gets_a_new_mtime(copies: ProjectCopies) -> None:
+    [mutant] = generate_mutants("src/shop/app.py", b"x = a + b\n", EVERY)
     seconds = set()
     for _ in range(2):
-        with copies.changed(change) as copy:
-            seconds.add(int((copy / change.path).stat().st_mtime))
-        seconds.add(int((copy / change.path).stat().st_mtime))
+        with copies.lend_mutated(mutant) as copy:
+            seconds.add(int((copy / mutant.path).stat().st_mtime))
+        seconds.add(int((copy / mutant.path).stat().st_mtime))
     assert len(seconds) == 4
 
 
-def test_what_is_installed_from_the_project_is_found_in_the_copy(
+def test_editable_installs_resolve_to_the_copy(
     copies: ProjectCopies, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(
         sys, "path", ["", *(str(tmp_path / "shop" / at) for at in ("src", "env/lib"))]
     )
-    with copies.lent() as copy:
+    with copies.lend() as copy:
         assert copies.python_path(copy, ["src/shop/app.py"]) == [str(copy / "src")]
 
 
 @pytest.mark.parametrize(
-    ("verdicts", "status", "interrupted", "told"),
+    ("verdicts", "status", "interrupted", "expected"),
     [
         (["passed"], 0, False, "not noticed"),
         (["inconclusive", "failed"], 1, False, "failed"),
         (["error"], 1, False, "error"),
         (["error"], 2, True, "endless"),
-        (["inconclusive"], 1, False, "can't tell"),
-        (["skipped"], 0, False, "can't tell"),
-        (["passed"], -9, False, "can't tell"),
-        ([], 2, False, "can't tell"),
+        (["inconclusive"], 1, False, MutantVerdict.INCONCLUSIVE),
+        (["skipped"], 0, False, MutantVerdict.INCONCLUSIVE),
+        (["passed"], -9, False, MutantVerdict.INCONCLUSIVE),
+        ([], 2, False, MutantVerdict.INCONCLUSIVE),
     ],
 )
-def test_only_a_scenario_notices(
-    verdicts: list[str], status: int, interrupted: bool, told: str
+def test_only_a_scenario_verdict_or_a_timeout_kills_a_mutant(
+    verdicts: list[str], status: int, interrupted: bool, expected: str
 ) -> None:
-    [change] = generate_mutants("a.py", b"x = 1", EVERY)
+    [mutant] = generate_mutants("a.py", b"x = 1", EVERY)
     outcomes = [ScenarioResult("", "", "a", "p:1", each, "", 0.0, "", "") for each in verdicts]
     ended = RunResult(status, RunProgress(outcomes=outcomes), 0.0, interrupted)
-    assert classify_run(change, ended).verdict == told
+    assert classify_run(mutant, ended).verdict == expected
 
 
-def test_a_check_of_the_plan_is_no_code_of_the_service(planc: Planc, project: Path) -> None:
+def test_the_checks_of_a_plan_are_not_mutated(planc: Planc, project: Path) -> None:
     assert planc("init", "shop").status == 0
     shop = project / "shop"
     (shop / "plans/checks.py").write_text("import register\ndef fine(): ...\n")
@@ -201,7 +201,7 @@ def test_a_check_of_the_plan_is_no_code_of_the_service(planc: Planc, project: Pa
 
 
 @pytest.mark.usefixtures("project")
-def test_what_no_scenario_notices_is_told(planc: Planc, project: Path) -> None:
+def test_mutants_are_run_and_reported(planc: Planc, project: Path) -> None:
     assert planc("init", "shop").status == 0
     shop = project / "shop"
     (shop / "plans/first.plan").write_text(PLAN)
@@ -210,7 +210,7 @@ def test_what_no_scenario_notices_is_told(planc: Planc, project: Path) -> None:
 
     done = planc("mutate", "shop/plans", "--source", "--most", "2", "-n", "1")
     assert done.status == 0, done
-    assert "of 2 changes of the code were noticed" in done.out
-    told = json.loads((shop / "reports/mutate/source.json").read_text())
-    assert [each["path"] for each in told] == ["plans/systems/register.py"] * 2
+    assert "of 2 mutants were killed" in done.out
+    rows = json.loads((shop / "reports/mutate/source.json").read_text())
+    assert [each["path"] for each in rows] == ["plans/systems/register.py"] * 2
     assert service.read_text() == before

@@ -1,4 +1,4 @@
-"""Mermaid's own parser, where it is installed."""
+"""Fixture for Mermaid's own parser, if it is installed."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ Parse = Callable[[list[str]], list[dict[str, Any]]]
 
 @pytest.fixture(scope="session")
 def mermaid() -> Parse:
-    """Parse diagrams with the library that GitHub draws them with, all in one process."""
+    """Parse diagrams in one process, with the library that GitHub uses."""
     if not (FOLDER / "node_modules" / "mermaid").is_dir() or shutil.which("node") is None:
         message = f"Mermaid is not installed: {INSTALL}"
         if os.environ.get("PLANC_REQUIRE_SYSTEMS") == "1":

@@ -1,4 +1,4 @@
-"""What is drawn of a plan: when what happens, in three formats that others read."""
+"""Tests of the diagrams and prose of a plan, in all output formats."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ machine life on store {
   down -> up by start
 }
 
-fault trouble(target) {
+fault outage(target) {
   together {
     isolate target for 300ms
     late(target)
@@ -90,7 +90,7 @@ scenario "all that takes time" {
   skip on local "it is slow"
   run reads for 30s {
     at 5s   crash leader(store) for 4s
-    at 10s  trouble(store.n1)
+    at 10s  outage(store.n1)
     at 20s  partition minority(store) | others
     repeat every 2s..4s {
       pick one {
@@ -138,7 +138,7 @@ def test_time_counts_from_the_first_statement(drawn: Diagrams) -> None:
     assert bars(drawn, "all that takes time") == [
         ("load", "reads at 50/s", 0.0, 30.0, True),
         ("fault", "crash leader(store) for 4s", 5.0, 9.0, True),
-        ("fault", "trouble(store.n1)", 10.0, 11.2, True),
+        ("fault", "outage(store.n1)", 10.0, 11.2, True),
         ("fault", "partition minority(store) | others", 20.0, 30.0, True),
         ("fault", "every 2s..4s: pick one ...", 0.0, 30.0, True),
         ("check", "always count(leaders(store)) <= 1", 0.0, 30.0, True),
@@ -149,7 +149,7 @@ def test_time_counts_from_the_first_statement(drawn: Diagrams) -> None:
     ]
 
 
-def test_what_ends_when_it_is_done_says_so(drawn: Diagrams) -> None:
+def test_an_unknown_duration_is_marked(drawn: Diagrams) -> None:
     load, walk, _ = bars(drawn, "{word} is all")
 
     assert load[1] == "some by 2 clients in a closed loop"
@@ -157,7 +157,7 @@ def test_what_ends_when_it_is_done_says_so(drawn: Diagrams) -> None:
     assert "(until done)" in mermaid.render(drawn)
 
 
-def test_clusters_have_zones_spares_and_those_who_drive_them(drawn: Diagrams) -> None:
+def test_clusters_show_zones_spares_and_workloads(drawn: Diagrams) -> None:
     (store,) = drawn.clusters
 
     assert [(n.name, n.zone, n.spare) for n in store.nodes] == [
@@ -183,7 +183,7 @@ def test_text_for_the_terminal(drawn: Diagrams) -> None:
     assert crash == "  " + " " * 6 + "####" + " " * 34 + "  5s to 9s  crash leader(store) for 4s"
 
 
-# --- what others read ---------------------------------------------------------------------------
+# --- Mermaid and SVG ---
 
 
 def diagrams(pictures: Diagrams) -> list[str]:
@@ -208,14 +208,14 @@ def test_mermaid_reads_every_diagram(drawn: Diagrams, mermaid: Parse) -> None:
 
 
 def test_no_label_runs_past_the_edge_of_a_comment() -> None:
-    """Mermaid writes what is wider than its bar to the right or to the left, room or not."""
+    """Mermaid places a label that exceeds its bar to the right or left, even if it does not fit."""
     words = "eventually within 20s " + "x" * 60
     middle, early = Bar("check", words, 40, 60), Bar("step", words, 0, 0)
     among = [middle, early, Bar("load", "load", 0, 100)]
 
     shown = [mermaid.task(each, "t", among).partition(" :")[0].strip() for each in among]
 
-    assert shown[1:] == [words, "load"]  # To the right of the beginning there is room.
+    assert shown[1:] == [words, "load"]  # There is room to the right of the start.
     assert shown[0].endswith("…")
     assert words.startswith(shown[0][:-1])
     assert len(shown[0]) * 5 < 0.4 * 734 + 75
@@ -232,14 +232,14 @@ def hostile(tmp_path: Path) -> Diagrams:
     return pictures(tmp_path, "h.plan")[0]
 
 
-def test_a_strangers_title_is_a_title_in_mermaid(hostile: Diagrams, mermaid: Parse) -> None:
+def test_an_untrusted_title_is_escaped_in_mermaid(hostile: Diagrams, mermaid: Parse) -> None:
     found = diagrams(hostile)
 
     assert all(each.get("type") == "gantt" for each in mermaid(found))
     assert not any(set("<>`;#") & set(each) for each in found)
 
 
-def test_a_strangers_title_is_a_title_in_svg(hostile: Diagrams, drawn: Diagrams) -> None:
+def test_an_untrusted_title_is_escaped_in_svg(hostile: Diagrams, drawn: Diagrams) -> None:
     root = etree.fromstring(svg.render([hostile, drawn]).encode())
 
     names = {etree.QName(each).localname for each in root.iter() if isinstance(each.tag, str)}
@@ -249,7 +249,7 @@ def test_a_strangers_title_is_a_title_in_svg(hostile: Diagrams, drawn: Diagrams)
     assert HOSTILE[:20] in "".join(root.itertext())
 
 
-def test_the_svg_holds_all_that_it_draws(drawn: Diagrams) -> None:
+def test_the_svg_contains_all_of_its_elements(drawn: Diagrams) -> None:
     root = etree.fromstring(svg.render([drawn]).encode())
     height = float(root.get("height", "0"))
 
@@ -259,34 +259,34 @@ def test_the_svg_holds_all_that_it_draws(drawn: Diagrams) -> None:
 
 
 @pytest.mark.parametrize("path", SHOWN)
-def test_every_plan_can_be_shown_and_told(path: str) -> None:
-    made, words = pictures(ROOT, path)
-    assert text.render(made)
-    etree.fromstring(svg.render([made]).encode())
+def test_every_plan_can_be_drawn_and_explained(path: str) -> None:
+    diagrams, words = pictures(ROOT, path)
+    assert text.render(diagrams)
+    etree.fromstring(svg.render([diagrams]).encode())
     plan = snapshot(str(ROOT), [path]).plans[path]
 
-    told = explain(plan, words)
-    assert all(f"## {each.name}" in told for each in plan.scenarios)
-    assert "do `" not in told, "a statement has no sentence"
+    prose = explain(plan, words)
+    assert all(f"## {each.name}" in prose for each in plan.scenarios)
+    assert "do `" not in prose, "a statement has no sentence"
 
 
 def test_a_plan_in_sentences(tmp_path: Path) -> None:
     (tmp_path / "a.plan").write_text(PLAN)
     found = snapshot(str(tmp_path), ["a.plan"])
 
-    told = explain(found.plans["a.plan"], SourceText(found.sources))
-    first = told.partition("## all that takes time\n\n")[2].partition("\n")[0]
+    prose = explain(found.plans["a.plan"], SourceText(found.sources))
+    first = prose.partition("## all that takes time\n\n")[2].partition("\n")[0]
     expected = """
         It is skipped on local: it is slow. Run `reads` for 30s; meanwhile at 5s crash leader(store)
-        for 4s; at 10s cause *trouble* on store.n1; at 20s partition minority(store) | others; every
-        2s..4s let chance pick one of: pause any 1 of store for 1s (weight 2); do nothing (weight
-        1); all the time it must hold that `count(leaders(store)) <= 1`. Wait 2s. Within patience
-        (5s) it must come to `count(leaders(store)) == 1`. For 3s it must stay so that
-        `count(leaders(store)) == 1`. Then we expect that the availability is at least 95%; and that
-        the p99 latency outside faults stays below 100ms. All of it must be done within 1min. It
-        would catch a system with the bug `ack_early` (acknowledges too early)."""
+        for 4s; at 10s inject *outage* on store.n1; at 20s partition minority(store) | others; every
+        2s..4s randomly pick one of: pause any 1 of store for 1s (weight 2); do nothing (weight 1);
+        throughout, `count(leaders(store)) <= 1` must always hold. Wait 2s. Within patience (5s),
+        `count(leaders(store)) == 1` must hold. For 3s, `count(leaders(store)) == 1` must keep
+        holding. Then we expect that the availability is at least 95%; and that the p99 latency
+        outside faults stays below 100ms. The scenario must finish within 1min. It would catch a
+        system with the bug `ack_early` (acknowledges too early)."""
     assert first == " ".join(expected.split())
-    assert "- *late* of target: wait 200ms and then crash target for 1s" in told
+    assert "- *late* of target: wait 200ms and then crash target for 1s" in prose
 
 
 @pytest.mark.parametrize(
@@ -304,17 +304,17 @@ def test_durations_read_as_in_a_plan(value: float, written: str) -> None:
      (900, "%M:%S", "2minute"), (7200, "%H:%M:%S", "20minute"),
      (108_000, "day %-j, %H:%M", "6hour"), (864_000, "day %-j", "1day")],
 )  # fmt: skip
-def test_an_axis_has_as_many_marks_as_can_be_read(seconds: float, format: str, step: str) -> None:
+def test_an_axis_has_a_readable_number_of_ticks(seconds: float, format: str, step: str) -> None:
     assert axis(seconds) == [f"  axisFormat {format}", f"  tickInterval {step}"]
 
 
-def test_moments_are_times_of_a_day() -> None:
-    """As days since 1970 they would be moved by the reader's time zone."""
+def test_times_are_written_as_times_of_day() -> None:
+    """Unix timestamps would be shifted by the reader's time zone."""
     assert [moment(each) for each in (0, 90_250, 3_600_000)] == [
         "00:00:00.000", "00:01:30.250", "01:00:00.000"]  # fmt: skip
 
 
-def test_what_takes_days_has_dates_that_mermaid_reads(mermaid: Parse) -> None:
+def test_a_multi_day_timeline_uses_dates(mermaid: Parse) -> None:
     bars = [Bar("load", "run", 0.0, 108_000.0), Bar("fault", "crash n1", 90_000.0, 97_200.0)]
     long = Timeline("two days", 1, bars)
     lines = gantt(long)

@@ -1,10 +1,10 @@
-"""What has changed in meaning between two versions of a project's plans.
+"""Semantic diff between two revisions of a project's plans (`planc diff`).
 
-    two snapshots of models -> what is the same (identity) -> what differs (statements, ...)
-                            -> changes, each weaker, stronger, different or neutral
+    two snapshots -> matching entities (entity_matching) -> differences (statements, ...)
+                  -> changes, each weaker, stronger, different or neutral
 
-The model is compared, never the text: what was renamed, moved, reordered or formatted anew is no
-change. Nothing here reads a file; `versions` brings the previous plans out of git.
+The diff compares models, not text, so renaming, moving, reordering or reformatting is not a change.
+Only `git_repository` reads files: it extracts the previous plans from git.
 """
 
 from planc.diff.change import KINDS, Change, ScenarioRef, Verdict

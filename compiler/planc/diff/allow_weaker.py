@@ -1,7 +1,7 @@
-"""`allow weaker "reason"`: a weakening that is meant, said where it is made.
+"""Matching of `allow weaker "reason"` annotations to the weakenings that they accept.
 
-An `allow` speaks of the change that brought it. One that stood there before accepts nothing: it
-would otherwise accept whatever comes after it, for ever.
+An annotation applies only to the change that adds it. An annotation that existed before accepts
+nothing, because it would otherwise accept every later weakening.
 """
 
 from __future__ import annotations
@@ -27,13 +27,13 @@ class _NewAllow:
 
 @dataclass
 class Allows:
-    """The `allow weaker` of the present, and those that were there before."""
+    """The `allow weaker` annotations of both revisions."""
 
     plans: dict[str, list[_NewAllow]] = field(default_factory=dict)
     scenario_pairs: dict[ScenarioRef, list[_NewAllow]] = field(default_factory=dict)
     removed: list[tuple[m.Suppression, str, str | None]] = field(default_factory=list)
     stale: list[tuple[m.Suppression, m.Suppression, str, str | None]] = field(default_factory=list)
-    """Those that stood there before, with their previous form."""
+    """The annotations that existed before, each with its previous version."""
 
     @classmethod
     def between(cls, old: Revision, new: Revision, matches: Matches) -> Allows:
@@ -77,7 +77,7 @@ class Allows:
                       if reason not in after]  # fmt: skip
 
     def accept(self, change: Change) -> Change:
-        """Return a change with the `allow` that accepts it, if it needs one and there is one."""
+        """Attach the accepting annotation to a change, if the change needs one and one exists."""
         if not change.counts:
             return change
         found = self._for(change)
@@ -97,15 +97,15 @@ class Allows:
         return declared[0][0] if declared and all(declared) else None
 
     def listed(self, changes: Iterable[Change]) -> list[Change]:
-        """Return the `allow`s that came and went, as changes themselves.
+        """Return the added and removed annotations as changes.
 
-        And those that would accept one of `changes`, had they not stood there before.
+        Also return the old annotations that would accept one of `changes` if they were new.
         """
         found = []
         open_ = {(each.plan, each.scenario) for each in changes if each.counts}
         for former, allow, plan, scenario in self.stale:
             if any(at == plan and scenario in (None, scenario_ref) for at, scenario_ref in open_):
-                subject = "`allow weaker` stood here before and accepts nothing new"
+                subject = "`allow weaker` existed before and accepts no new changes"
                 reason = f'"{allow.reason}"'
                 found.append(Change(NEUTRAL, "allow", subject, reason, reason, former.span,
                                     allow.span, plan, scenario))  # fmt: skip

@@ -1,4 +1,4 @@
-"""Blocks compared: which statements went, came, changed, or take place in another order."""
+"""Comparison of blocks: removed, added, changed and reordered statements."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ _CHECKS = (m.Always, m.Never, m.Eventually, m.Stays, m.Expect, m.WaitUntil, m.Ex
 
 def compare_blocks(differ: Differ, old: Body, new: Body, scope: Scope) -> None:
     """Compare two blocks."""
-    from planc.diff.statements import compare_statements  # Statements hold blocks in turn.
+    from planc.diff.statements import compare_statements  # Statements contain blocks.
 
     scope = match_locals(differ, old, new, scope)
     before, after = (
@@ -56,7 +56,7 @@ def compare_blocks(differ: Differ, old: Body, new: Body, scope: Scope) -> None:
     report_reordering(differ, moved, before, after)
 
 
-_SOONER = caveats.always("what goes wrong later is no longer seen")
+_SOONER = caveats.always("later failures are no longer observed")
 
 
 def _is_grace(body: Sequence[m.Statement], position: int) -> bool:
@@ -83,7 +83,7 @@ def report_reordering(
     old: Sequence[m.Statement],
     new: Sequence[m.Statement],
 ) -> None:
-    """Tell what takes place in another order: a check sees only what came before it."""
+    """Report reordered statements. A check observes only what happened before it."""
     reported: dict[Verdict, tuple[m.Statement, m.Statement]] = {}
     others = []
     for (i, j), (k, n) in moved:
@@ -97,24 +97,24 @@ def report_reordering(
             reported.setdefault(STRONGER, (old[k], new[n]))
         else:
             others.append(_checks_history(old[i]) or _checks_history(old[k]))
-    if others and not (reported and all(others)):  # A check that has moved has passed others, too.
+    if others and not (reported and all(others)):  # A moved check has also passed other statements.
         reported[DIFFERENT] = (old[0], new[0])
     for verdict, (one, other) in reported.items():
         if verdict is DIFFERENT:
-            text = "what is done one after the other"
+            text = "the order of the steps"
             differ.add(verdict, "order", text, tuple(old), tuple(new), texts=("", ""))
         else:
-            checked = ("with what now follows it", "without it")
+            checked = ("including the steps that now follow it", "excluding them")
             if isinstance(other, m.Always | m.Never):
-                checked = ("from an earlier step on", "from a later one")
+                checked = ("from an earlier step on", "from a later step on")
             texts = checked if verdict is WEAKER else checked[::-1]
             check = differ.new.text(other.span)
-            differ.add(verdict, "order", f"what `{check}` judges", one, other, texts=texts,
+            differ.add(verdict, "order", f"the scope of `{check}`", one, other, texts=texts,
                        caveat=caveats.other_load)  # fmt: skip
 
 
 def _checks_history(statement: m.Statement) -> bool:
-    """Say whether a check is about all that happened before it."""
+    """Return whether a check covers everything that happened before it."""
     checked = (
         m.ExpectHistory, m.ExpectMeasure, m.ExpectNoLogLine, m.ExpectReached, m.ExpectTransitions,
     )  # fmt: skip
@@ -122,7 +122,7 @@ def _checks_history(statement: m.Statement) -> bool:
 
 
 def _has_load_or_fault(statement: m.Statement) -> bool:
-    """Say whether there is load or trouble in a statement."""
+    """Return whether a statement runs a load or injects a fault."""
     return faults.injects_fault(statement) or any(
         isinstance(each, m.Run | m.Explore | m.Play) for each in m.walk(statement)
     )
@@ -131,7 +131,7 @@ def _has_load_or_fault(statement: m.Statement) -> bool:
 def is_inlined_fault(
     differ: Differ, old: Sequence[m.Statement], new: Sequence[m.Statement], scope: Scope
 ) -> bool:
-    """Say whether only a declared fault has come between: used on one side, written out there."""
+    """Return whether the only difference is that one revision inlines a declared fault."""
     if not old or not new or not any(isinstance(each, m.FaultUse) for each in (*old, *new)):
         return False
     before = Canonicalizer(differ.old, expanded=True).block(tuple(old), scope.old)
@@ -140,12 +140,12 @@ def is_inlined_fault(
 
 
 def without_constants(canon: Any, body: Body) -> list[m.Statement]:
-    """Leave out names for plain values: they are compared where they are used."""
+    """Omit the bindings of constants, which are compared where they are used."""
     return [e for e in body if not (isinstance(e, m.Bind) and canon.inlined(e) is not None)]
 
 
 def match_locals(differ: Differ, old: Body, new: Body, scope: Scope) -> Scope:
-    """Find out which local names mean the same: those of equal name, then of equal value."""
+    """Match the local names of two blocks, first by name and then by value."""
     before = [each for each in old if isinstance(each, m.Bind)]
     after = [each for each in new if isinstance(each, m.Bind)]
     names: tuple[dict[str, Form], dict[str, Form]] = ({}, {})
@@ -177,7 +177,7 @@ def _renamed(
     scope: Scope,
     same: bool,
 ) -> None:
-    """Pair what is left by value, one after the other, since one may be made of the one before."""
+    """Match the remaining names by value, in order, because a value may use an earlier name."""
     for one in list(old):
         inner = scope.inner(*names)
         form = differ.old_canon.of(one.value or one.call, inner.old)
@@ -189,11 +189,11 @@ def _renamed(
                 break
 
 
-# --- what can become what -----------------------------------------------------------------------
+# --- pairing ---
 
 
 def kind_of(statement: m.Statement) -> object:
-    """Return what a statement has to share with another one that it may have become."""
+    """Return the key that two statements must share to be paired as old and new versions."""
     match statement:
         case m.FaultInjection(name=name):
             return "heals" if name in faults.HEALING else "breaks"
@@ -214,7 +214,7 @@ def kind_of(statement: m.Statement) -> object:
 
 
 def _bonus(differ: Differ, old: m.Statement, new: m.Statement, scope: Scope) -> float:
-    """Judge what likeness of words does not show: the same fault, the same moment."""
+    """Return extra similarity for statements that share a fault, a time or a subject."""
     match old, new:
         case m.FaultInjection(name=a), m.FaultInjection(name=b):
             return 0.5 if a == b else 0.0
@@ -241,13 +241,13 @@ def _bonus(differ: Differ, old: m.Statement, new: m.Statement, scope: Scope) -> 
 
 
 def _alike(differ: Differ, old: m.Expect, new: m.Expect, scope: Scope) -> bool:
-    """Say whether two conditions are about the same things."""
+    """Return whether two conditions have a common subject."""
     a, b = (getattr(each.expectation, "condition", None) for each in (old, new))
     before, after = (conditions.subjects(form) for form in differ.forms(a, b, scope))
     return bool(before & after)
 
 
-# --- gone and new -------------------------------------------------------------------------------
+# --- removed and added statements ---
 
 
 def report_removed(differ: Differ, statement: m.Statement, *, grace: bool) -> None:
@@ -262,7 +262,7 @@ def report_added(differ: Differ, statement: m.Statement, *, grace: bool) -> None
 
 
 def removal_effect(statement: m.Statement) -> tuple[str, Verdict]:
-    """Return what is lost with a statement, and the verdict of losing it."""
+    """Return the kind and the verdict of removing a statement."""
     if isinstance(statement, m.Run | m.Over):
         return ("load", WEAKER)
     if isinstance(statement, _CHECKS):

@@ -1,7 +1,7 @@
-"""The values of a measured thing that two conditions may tell apart.
+"""Boundary values at which two conditions on the same subject may disagree.
 
-Between two constants that something is compared with every value is judged alike, so that one of
-them speaks for all; texts are chosen by `texts`.
+All values between two consecutive constants behave alike, so one of them represents the interval.
+`regex_samples` provides the strings.
 """
 
 from __future__ import annotations
@@ -16,25 +16,25 @@ from planc.diff import regex_samples
 from planc.diff.canonical_form import Form
 
 UNKNOWN: Any = object()
-"""Stands for a value that only a run can tell."""
+"""Represents a value that is only known at run time."""
 MEASURED = "what is measured"
-"""Head of the form that stands for a measure of the run; its type follows."""
+"""The head of the form that represents a measure of the run. The measure's type follows it."""
 _TEXT_FUNCTIONS = ("lower", "upper", "text", "decode", "log", "file", "str", "url", "endpoint")
 
 
 @dataclass
 class Comparands:
-    """What one measured thing is compared with."""
+    """The constants and patterns with which one subject is compared."""
 
     constants: list[Any] = field(default_factory=list)
     patterns: list[str] = field(default_factory=list)
     parts: list[Any] = field(default_factory=list)
-    """What is looked for in it."""
+    """The values that `in` or `contains` searches for in the subject."""
 
 
 @dataclass(frozen=True)
 class RandomRange:
-    """A value that is drawn anew each time, between two."""
+    """A value that is drawn at random between two bounds each time."""
 
     low: float
     high: float
@@ -44,7 +44,7 @@ class RandomRange:
 
 
 def constant_of(form: Form) -> Any:
-    """Return the value of a form that is one."""
+    """Return the value of a constant form, or UNKNOWN."""
     match form:
         case ("=", _, value):
             return value
@@ -79,11 +79,11 @@ def _is_number(value: Any) -> bool:
     return isinstance(value, int | float) and not isinstance(value, bool)
 
 
-# --- the values that make a difference ------------------------------------------------------------
+# --- boundary values ---
 
 
 def boundary_values(form: Form, seen: Comparands) -> list[Any]:
-    """Return the values of a measured thing that conditions may tell apart."""
+    """Return the values of a subject on which conditions may disagree."""
     constants = [end for each in seen.constants for end in _ends(each)]
     numbers = {each for each in constants if _is_number(each)}
     found: list[Any] = list(_numeric_boundaries(numbers, *_range(form))) if numbers else []
@@ -107,7 +107,7 @@ def _ends(value: Any) -> tuple[Any, ...]:
 def _numeric_boundaries(
     numbers: set[float], low: float, high: float, whole: bool
 ) -> Iterator[float]:
-    """Yield the numbers, and one on each side of them and between any two, as far as there are."""
+    """Yield the numbers, one below, one above and one between each pair, within the valid range."""
     points = sorted(numbers)
     steps = [points[0] - 1, *points, points[-1] + 1]
     between = [(a + b) / 2 for a, b in pairwise(steps)]
@@ -119,7 +119,7 @@ def _numeric_boundaries(
 
 
 def _range(form: Form) -> tuple[float, float, bool]:
-    """Return between what a measured thing can lie, and whether it is a whole number."""
+    """Return the valid range of a subject, and whether it is an integer."""
     match form:
         case ("apart", *_):
             return (-1, 1, True)
@@ -144,5 +144,5 @@ def _is_text(form: Form) -> bool:
 
 
 def _is_condition(form: Form) -> bool:
-    """Say whether a form stands for a condition that is taken as a whole."""
+    """Return whether a form represents an opaque condition."""
     return bool(form and form[0] in ("matches", "in"))

@@ -1,4 +1,4 @@
-"""Calls compared: how they have to end, which nodes they ask, and how long they wait."""
+"""Comparison of calls: their required outcomes, target nodes and timeouts."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ _FAILURES: tuple[Form, ...] = (
     ("!=", ("=", "number", 0), ("name", "exit")),
     ("!=", ("=", "text", "ok"), ("name", "outcome")),
 )
-"""Conditions after `has` under which a call did not succeed."""
+"""Conditions after `has` that imply that the call failed."""
 _OF_ERRORS = (("name", "error"), ("name", "errors"))
 
 
 def compare_calls(differ: Differ, old: m.Call, new: m.Call, scope: Scope) -> None:
-    """Compare two calls. Anything but their nodes and their timeout makes them different."""
+    """Compare two calls. A change other than the nodes or the timeout is *different*."""
     if differ.same(old, new, scope):
         return
     field = "timeout" if isinstance(new, m.HttpCall) else "on"
@@ -41,17 +41,17 @@ def compare_calls(differ: Differ, old: m.Call, new: m.Call, scope: Scope) -> Non
         verdict = strictness.compare_node_sets(
             _called_nodes(a, before), _called_nodes(b, after), differ.sizes
         )
-        differ.add(verdict or DIFFERENT, "target", "which nodes are asked", a, b, scope,
+        differ.add(verdict or DIFFERENT, "target", "the nodes that are called", a, b, scope,
                    lines=lines, caveat=caveats.later_steps(new))  # fmt: skip
 
 
 def _called_nodes(target: m.Expression | None, form: Form) -> Form:
-    """Without `on`, or on a cluster by its name, a client asks one node of its choice."""
+    """Return the called nodes. Without `on`, or with a cluster name, the client picks one node."""
     return strictness.ONE_NODE if target is None or target.type == "cluster" else form
 
 
 def compare_outcomes(differ: Differ, old: m.CallOutcome, new: m.CallOutcome, scope: Scope) -> None:
-    """Compare how two calls have to end."""
+    """Compare the required outcomes of two calls."""
     compare_calls(differ, old.call, new.call, scope)
     before, after = differ.forms(old.has, new.has, scope)
     if before is not None and after is not None:
@@ -63,11 +63,11 @@ def compare_outcomes(differ: Differ, old: m.CallOutcome, new: m.CallOutcome, sco
     else:
         verdict = STRONGER if _implied(new.form, after) == old.form else DIFFERENT
     kind = "condition" if verdict is DIFFERENT else "threshold"
-    differ.add(verdict, kind, "how the call has to end", old, new, scope)
+    differ.add(verdict, kind, "the required outcome of the call", old, new, scope)
 
 
 def _implied(form: str, has: Form) -> str | None:
-    """Return the plain ending, `ok` or `fails`, that a more specific one implies."""
+    """Return the plain outcome, `ok` or `fails`, that a more specific outcome implies."""
     if has is None:
         return "fails" if form == "late" else None
     narrower: tuple[Verdict | None, ...] = (WEAKER, NEUTRAL, None)

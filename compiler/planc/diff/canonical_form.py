@@ -1,7 +1,7 @@
-"""The one form of everything that means the same: what two sides are compared by.
+"""Canonical forms of model parts, by which two revisions are compared.
 
-Places, spellings and names are gone, what has no order is sorted, values with a name are put in.
-The result is made of tuples, equal exactly when the meaning is.
+A form omits locations, spelling and names, sorts unordered collections, and inlines named values.
+It consists of tuples, and two forms are equal exactly if they have the same meaning.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from planc.model.base import Part
 
 Form = Any
 Env = Mapping[str, Form]
-"""Local names -> what stands for them on both sides."""
+"""The form that represents each local name in both revisions."""
 
 _IGNORED = {
     "span",
@@ -54,14 +54,14 @@ _BLOCKS = ("body", "otherwise")
 _MIRRORED = {">": "<", ">=": "<="}
 _SYMMETRIC = {"==", "!=", "and", "or"}
 FLOATING = (m.At, m.Always, m.Never, m.Expect, m.Mark)
-"""Statements whose order among themselves means nothing."""
+"""Statements whose order relative to each other has no meaning."""
 
 
 class Canonicalizer:
-    """Bring parts of one side into their form.
+    """Converts the parts of one revision to canonical forms.
 
-    `opaque` leaves the names of `let`s in place, `expanded` puts the statements of a declared fault
-    where it is used.
+    With `opaque`, the names of `let` declarations are not inlined. With `expanded`, each use of a
+    declared fault is replaced by its statements.
     """
 
     def __init__(self, side: Revision, *, opaque: bool = False, expanded: bool = False) -> None:
@@ -79,7 +79,7 @@ class Canonicalizer:
         return number(part)
 
     def plain(self, part: Part, env: Env, *without: str) -> Form:
-        """Take a part field by field."""
+        """Convert a part field by field."""
         skipped = _IGNORED.union(without)
         if isinstance(part, m.Let | m.Declaration):
             skipped.add("name")
@@ -150,7 +150,7 @@ class Canonicalizer:
     # --- statements -----------------------------------------------------------------------------
 
     def block(self, body: tuple[m.Statement, ...], env: Env) -> Form:
-        """Take a block as a whole: its names by their order, its floating statements sorted."""
+        """Convert a block. Local names are numbered, and floating statements are sorted."""
         inner = dict(env)
         forms: list[tuple[bool, Form]] = []
         for each in body:
@@ -167,7 +167,7 @@ class Canonicalizer:
         return tuple(sort_floating(forms))
 
     def call(self, part: m.ClientCall, env: Env) -> Form:
-        """`on all of store` asks every node, and `on store` asks one."""
+        """Convert a call. `on all of store` calls every node, whereas `on store` calls one."""
         return (
             *self.plain(part, env),
             ("routed", part.on is not None and part.on.type == "cluster"),
@@ -177,14 +177,14 @@ class Canonicalizer:
         return self.plain(part, env, "name")
 
     def inlined(self, bind: m.Bind) -> Form | None:
-        """Return the value of a local name that is nothing but a value."""
+        """Return the value of a local name if it is a constant."""
         match bind.value:
             case m.Constant() | m.Reference(known=True):
                 return self.of(bind.value, {})
         return None
 
     def inside(self, use: m.FaultUse, env: Env) -> tuple[Form, ...]:
-        """Return the statements that the use of a declared fault comes to."""
+        """Return the statements that a use of a declared fault expands to."""
         fault = self.side.declarations.get(use.key)
         if not isinstance(fault, m.FaultDeclaration):
             return (self.of(use, env),)
@@ -193,7 +193,7 @@ class Canonicalizer:
         return block
 
     def always(self, part: m.Always, env: Env) -> Form:
-        """Take `always not X` as `never X`."""
+        """Convert `always not X` to `never X`."""
         match part.condition:
             case m.Operator(op="not", operands=(inner,)):
                 return self.plain(m.Never(span=part.span, condition=inner), env)
@@ -234,7 +234,7 @@ class Canonicalizer:
         return (*form, ordered(members) if labelled else members)
 
     def label(self, cluster: str, label: str | None) -> str | None:
-        """Return what nodes are called on both sides: `b` for `b1`, `b2`, ..."""
+        """Return the label by which both revisions know some nodes: `b` for `b1`, `b2`, ..."""
         for suffix in ("", "1") if label else ():
             former = self.side.nodes.get((cluster, f"{label}{suffix}"))
             if former and former.endswith(suffix):
@@ -255,7 +255,7 @@ class Canonicalizer:
 
 
 def split_transitions(machine: m.StateMachine) -> tuple[m.Transition, ...]:
-    """Return the transitions of a machine with a single source each."""
+    """Return the transitions of a state machine, with a single source state each."""
     return tuple(
         each.changed(sources=(source,)) for each in machine.transitions for source in each.sources
     )
@@ -284,18 +284,18 @@ _SPECIAL: dict[type[Part], Callable[[Canonicalizer, Any, Env], Form]] = {
 
 
 def _unordered_items(form: Form) -> Form:
-    """Sort what a value is looked for in: `[a, b]` of `x in [a, b]`."""
+    """Sort the list in `x in [a, b]`."""
     head, *rows = form
     return (head, *((name, ordered(row) if name == "items" else row) for name, row in rows))
 
 
 def depth(env: Env) -> int:
-    """Count the local names that are more than a name for a value."""
+    """Count the local names that are not constants."""
     return sum(form[0] != "=" for form in env.values())
 
 
 def number(value: Any) -> Any:
-    """Return one form of a number, so that 5 and 5.0 are sorted alike."""
+    """Normalize a number, so that 5 and 5.0 sort alike."""
     if isinstance(value, float) and value.is_integer():
         return int(value)
     return value
@@ -310,7 +310,7 @@ def flat(op: str, form: Form) -> tuple[Form, ...]:
 
 
 def sort_floating(forms: list[tuple[bool, Form]]) -> list[Form]:
-    """Sort each stretch of floating statements."""
+    """Sort each run of consecutive floating statements."""
     found: list[Form] = []
     stretch: list[Form] = []
     for floats, form in [*forms, (False, None)]:
@@ -324,7 +324,7 @@ def sort_floating(forms: list[tuple[bool, Form]]) -> list[Form]:
 
 
 def leaves(form: Form) -> list[str]:
-    """Return the plain values in a form, for telling how alike two are."""
+    """Return the scalar values in a form, from which similarity is computed."""
     found: list[str] = []
     waiting = [form]
     while waiting:
@@ -337,7 +337,7 @@ def leaves(form: Form) -> list[str]:
 
 
 def similarity(old: Form, new: Form) -> float:
-    """Return how much two forms have in common, from 0 to 1."""
+    """Return the similarity of two forms, from 0 to 1."""
     from collections import Counter
 
     a, b = Counter(leaves(old)), Counter(leaves(new))

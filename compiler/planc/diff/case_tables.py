@@ -1,4 +1,4 @@
-"""Tables and loops of scenarios compared, and what the names in them stand for."""
+"""Comparison of the `cases` tables and `for` loops that parametrize scenarios."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from planc.diff.loops import by_values
 from planc.diff.statement_pairing import pair
 
 RowComparator = Callable[[list[tuple[dict[str, Form], dict[str, Form]]]], Verdict]
-"""Judges other values of names by what the scenario does with them."""
-_REPLACED = caveats.always("the scenario is no longer tried with the former value")
+"""Compares different values of variables by their effect on the scenario."""
+_REPLACED = caveats.always("the scenario no longer runs with the previous value")
 
 
 def compare_tables(differ: Differ, old: m.Scenario, new: m.Scenario) -> Scope:
-    """Compare loops and cases; return what the names of their columns stand for."""
+    """Compare loops and cases, and return the scope that binds their variables."""
     names: tuple[dict[str, object], dict[str, object]] = ({}, {})
     loops = []
     for a, b in match_names([e.name for e in old.loops], [e.name for e in new.loops]):
@@ -51,7 +51,7 @@ def compare_tables(differ: Differ, old: m.Scenario, new: m.Scenario) -> Scope:
 
 
 def match_names(old: list[str], new: list[str]) -> list[tuple[str | None, str | None]]:
-    """Pair names that are equal, then those at the same place of what is left."""
+    """Pair equal names, then the remaining names by position."""
     found: list[tuple[str | None, str | None]] = [(each, each) for each in old if each in new]
     left = [each for each in old if each not in new]
     right = [each for each in new if each not in old]
@@ -69,7 +69,7 @@ def unify_names(
     new: str | None,
     held: Sequence[Sequence[Form]],
 ) -> None:
-    """Let two names stand for the same; `held` are the values of each."""
+    """Bind an old and a new name to the same form. `held` are the values of each."""
     form = differ.fresh()
     values = [constant_of(each) for side in held for each in side]
     if values and all(each is not UNKNOWN for each in values):
@@ -81,7 +81,7 @@ def unify_names(
 
 
 def _listed(differ: Differ, loop: m.Loop | None, side: int) -> Sequence[Form]:
-    """Return what a loop goes through, if it is written out."""
+    """Return the values of a loop, if they are a literal list."""
     if loop is None:
         return ()
     form = (differ.old_canon, differ.new_canon)[side].of(loop.values, {})
@@ -98,7 +98,7 @@ def _column(differ: Differ, table: m.Cases | None, name: str | None, side: int) 
 def compare_loop_values(
     differ: Differ, old: m.Loop | None, new: m.Loop | None, compare_rows: RowComparator
 ) -> None:
-    """Compare what a scenario is repeated for."""
+    """Compare the values for which a scenario is repeated."""
     if old is None or new is None:
         differ.add(STRONGER if old is None else WEAKER, "cases", "the loop", old, new)
         return
@@ -112,7 +112,7 @@ def compare_loop_values(
     if replaced:
         pairs = zip(items[0] or (), items[1] or (), strict=True)
         verdict = compare_rows([({old.name: a}, {new.name: b}) for a, b in pairs if a != b])
-    # Of two lists with the same members the order does not count.
+    # The order of the values is irrelevant.
     differ.add(verdict, "cases", "the values", old.values, new.values, lines=(old.span, new.span),
                caveat=_REPLACED if replaced else None)  # fmt: skip
 
@@ -124,7 +124,7 @@ def compare_cases(
     columns: list[tuple[str | None, str | None]],
     compare_rows: RowComparator,
 ) -> None:
-    """Compare the rows of two tables, in whatever order they stand."""
+    """Compare the rows of two tables, ignoring their order."""
     if old is None or new is None:
         differ.add(STRONGER if old is None else WEAKER, "cases", "the table", old, new)
         return
@@ -139,8 +139,14 @@ def compare_cases(
     for i, j in found.changed:
         one = {old.columns[at]: form for (at, _), form in zip(shared, before[i], strict=True)}
         other = {new.columns[at]: form for (_, at), form in zip(shared, after[j], strict=True)}
-        differ.add(compare_rows([(one, other)]), "cases", "a row of the table", old.rows[i], new.rows[j],
-                   caveat=_REPLACED)  # fmt: skip
+        differ.add(
+            compare_rows([(one, other)]),
+            "cases",
+            "a row of the table",
+            old.rows[i],
+            new.rows[j],
+            caveat=_REPLACED,
+        )
     for i in found.removed:
         differ.add(WEAKER, "cases", "a row of the table", old.rows[i], None)
     for j in found.added:

@@ -1,8 +1,8 @@
-"""Ways in which an edit that asks for more can also hide a defect.
+"""Caveats: the ways in which a stricter edit can also hide a defect.
 
-A longer run finds more, and it also dilutes an outage in `availability >= 95%`. Such an edit is
-reported as *different*, with the reason, wherever a scenario has an expectation that it can make
-easier. The opposite edit stays *weaker*: the gate must not miss it.
+A longer run finds more bugs, but it also dilutes an outage in `availability >= 95%`. Such an edit
+is reported as *different*, with the reason, if the scenario has an expectation that the edit can
+make easier. The opposite edit remains *weaker*, so that the gate does not miss it.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from planc_vocabulary.measures import MEASURES
 Parts = Sequence[m.Part]
 """All parts of a scenario, and of the declared faults that it uses."""
 Caveat = Callable[[Parts], str]
-"""Says how an edit can make a scenario easier to pass, or returns "" if it cannot."""
+"""Returns how an edit can make a scenario easier to pass, or "" if it cannot."""
 
 _SHARES = [row.name for row in MEASURES.values() if row.type == "percent"]
 _RATES = [row.name for row in MEASURES.values() if row.type in ("rate", "bandwidth")]
@@ -25,7 +25,7 @@ _FIXED_WINDOWS = ("during faults", "before faults", "between")
 
 
 def is_average(measure: m.Measure) -> bool:
-    """Return whether good operations can make up for bad ones in a measure."""
+    """Return whether good operations can compensate for bad ones in a measure."""
     summarised = measure.stat is not None and measure.stat not in _EXTREMES
     return summarised or measure.name in (*_SHARES, *_RATES)
 
@@ -65,7 +65,7 @@ def more_faults(parts: Parts) -> str:
         if isinstance(each, m.Window) and each.form in ("outside faults", "before faults"):
             return f"less of the run is `{each.form}`"
         if isinstance(each, m.ExpectNoLogLine) and each.excepted:
-            return "more log lines are excepted"
+            return "more log lines are exempt"
         if isinstance(each, m.Measure) and each.name.endswith("growth"):
             return f"a restart resets `{each.name}`"
     for measure in _averages(parts):
@@ -81,23 +81,23 @@ def more_nodes(parts: Parts) -> str:
 
 
 def shorter_timeout(seconds: float | None) -> Caveat:
-    """Return the caveat of lowering a timeout to so many seconds."""
+    """Return the caveat of lowering a timeout to the given number of seconds."""
 
     def caveat(parts: Parts) -> str:
         for each in parts:
             if isinstance(each, m.ExpectMeasure) and each.measure.name == "latency":
                 limit = number_of(each.value)
                 if seconds is None or limit is None or seconds <= limit:
-                    return "a response slower than the latency limit is no longer seen"
+                    return "a response slower than the latency limit is no longer observed"
         if any(isinstance(each, m.ExpectHistory) for each in parts):
-            return "the history no longer has what slow responses returned"
+            return "the history no longer records the results of slow responses"
         return expected_failure(parts)
 
     return caveat
 
 
 def of_statements(statements: object) -> Caveat:
-    """Return the caveat of executing some statements in addition, or more often."""
+    """Return the caveat of adding some statements or executing them more often."""
     parts = list(m.walk(statements))
     found: list[Caveat] = []
     if any(isinstance(each, m.FaultInjection | m.FaultUse) for each in parts):
@@ -119,7 +119,7 @@ def later_steps(step: m.Item) -> Caveat:
             and each.span.path == step.span.path
             and each.span.start >= step.span.end
         )
-        return "conditions after it can benefit from it" if next(after, None) else ""
+        return "later conditions can benefit from it" if next(after, None) else ""
 
     return caveat
 
@@ -133,7 +133,9 @@ def _has_faults(parts: Parts) -> bool:
 
 
 def expected_failure(parts: Parts) -> str:
-    """Say so if a scenario expects something to go wrong, which harder conditions bring about."""
+    """Return a caveat if the scenario expects a failure, which harsher conditions make more
+    likely.
+    """
     for each in parts:
         refused = isinstance(each, m.CallOutcome) and each.form in ("fails", "late")
         if refused or (isinstance(each, m.ExpectHistory) and each.negated):

@@ -1,7 +1,8 @@
-"""A change of meaning: what it is about, which way it goes, where it stands on both sides.
+"""Data types for a semantic change: its kind, its verdict and its location in both revisions.
 
-*Weaker* means that some system passes now that did not pass before; *stronger* is the same with the
-sides exchanged. What is neither, or both, is *different*; what changes no verdict is *neutral*.
+*Weaker* means that some system passes now that did not pass before, and *stronger* is the reverse.
+A change that is both, or whose direction is unknown, is *different*. A change that affects no
+verdict is *neutral*.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ from planc.source.span import Span
 
 
 class Verdict(StrEnum):
-    """In the order in which a reviewer wants to see them."""
+    """The direction of a change, in order of importance for a reviewer."""
 
     WEAKER = "weaker"
     DIFFERENT = "different"
@@ -24,7 +25,7 @@ class Verdict(StrEnum):
 
     @property
     def mirrored(self) -> Verdict:
-        """Return the verdict of the same change with its sides exchanged."""
+        """The verdict of the reverse change."""
         return _MIRROR.get(self, self)
 
 
@@ -34,7 +35,7 @@ WEAKER, DIFFERENT, STRONGER, NEUTRAL = Verdict
 
 
 def combine_verdicts(verdicts: Iterable[Verdict]) -> Verdict:
-    """Return the verdict of several changes taken together."""
+    """Return the combined verdict of several changes."""
     found = set(verdicts) - {NEUTRAL}
     if not found:
         return NEUTRAL
@@ -42,14 +43,14 @@ def combine_verdicts(verdicts: Iterable[Verdict]) -> Verdict:
 
 
 def by_size(old: float, new: float, more: Verdict) -> Verdict | None:
-    """Return `more` where the number has grown, its mirror where it shrank, None where it stays."""
+    """Return `more` if the number grew, its mirror if it shrank, and None if it is unchanged."""
     if old == new:
         return None
     return more if new > old else more.mirrored
 
 
 def by_set(old: Iterable[object], new: Iterable[object], more: Verdict) -> Verdict | None:
-    """Return `more` for a set that has gained members, its mirror for one that has lost some."""
+    """Return `more` if the set only gained members, and its mirror if it only lost members."""
     before, after = set(old), set(new)
     if before == after:
         return None
@@ -60,7 +61,7 @@ def by_set(old: Iterable[object], new: Iterable[object], more: Verdict) -> Verdi
 
 @dataclass(frozen=True, slots=True)
 class ScenarioRef:
-    """A scenario that a change of a shared declaration reaches."""
+    """A scenario, identified by its plan and title."""
 
     plan: str
     scenario: str
@@ -68,39 +69,41 @@ class ScenarioRef:
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """One line of a diff; a side where nothing stands has neither text nor span."""
+    """One entry of a diff. For an addition or removal, the other revision has no text and no
+    span.
+    """
 
     verdict: Verdict
     kind: str
-    """What it is about: threshold, fault, target, ... (`KINDS`)."""
+    """A key of `KINDS`."""
     subject: str
-    """What has changed, in the plan's words."""
+    """A description of the changed element."""
     old: str = ""
     new: str = ""
     old_span: Span | None = None
     new_span: Span | None = None
     plan: str = ""
-    """The plan or library that it is listed under: its present path, or its last one."""
+    """The plan or library under which it is listed: its current path, or its last one."""
     scenario: str | None = None
     head: Span | None = None
-    """Where that scenario begins now."""
+    """The current location of the scenario's title."""
     reaches: tuple[ScenarioRef, ...] = ()
-    """Of a change in something shared: every scenario that feels it."""
+    """For a change to a shared declaration, the scenarios that use it."""
     allowed: Suppression | None = None
     """The `allow weaker` that accepts it."""
     caveat: str = ""
-    """Of an edit that asks for more and is *different* nevertheless: how it can hide a defect."""
+    """For a stricter edit that is nevertheless *different*, how it can hide a defect."""
 
     @property
     def span(self) -> Span:
-        """Return where a reader should look: now, or where it was."""
+        """The current location, or the previous one for a removal."""
         found = self.new_span or self.old_span
         assert found is not None
         return found
 
     @property
     def text(self) -> str:
-        """Return the change without its place."""
+        """The description of the change, without its location."""
         if self.old and self.old == self.new:
             return f"{self.subject}: {self.new}"
         if self.old and self.new:
@@ -111,12 +114,12 @@ class Change:
 
     @property
     def plans(self) -> tuple[str, ...]:
-        """Return every plan that it reaches."""
+        """The plans that the change affects."""
         return tuple(sorted({each.plan for each in self.reaches}))
 
     @property
     def counts(self) -> bool:
-        """Say whether it is a weakening that nobody has allowed."""
+        """Whether the change is a weakening that no annotation accepts."""
         return self.verdict is WEAKER and self.allowed is None
 
     def changed(self, **values: object) -> Change:
@@ -124,41 +127,41 @@ class Change:
 
 
 KINDS = {
-    "scenario": "a scenario is gone or new",
-    "threshold": "a limit of an expectation",
-    "condition": "what a condition asks for",
-    "window": "the time that something may take, or that is looked at",
-    "expectation": "an expectation is gone, new, or another one",
-    "fault": "a fault is gone, new, or another one",
-    "fault-amount": "how hard a fault is",
-    "fault-duration": "how long a fault lasts",
-    "fault-rhythm": "when and how often a fault comes",
-    "target": "which nodes a fault hits",
-    "nodes": "how many nodes there are",
-    "load": "how much load there is",
-    "duration": "how long a run takes",
-    "step": "what a scenario does",
-    "order": "in which order it does it",
-    "cases": "the rows of a table, the values of a loop",
-    "covers": "what a scenario says it covers",
-    "catches": "which planted bugs a scenario says it catches",
-    "timeout": "how long something may take before it is given up",
-    "mortal": "whether nodes may end by themselves",
-    "backends": "on which backends a scenario runs",
-    "tags": "by which tags a scenario is chosen",
-    "severity": "how bad a failure would be",
-    "seed": "what chance is drawn from",
-    "service": "how a node runs",
-    "cluster": "of what a cluster is made",
-    "client": "how nodes are talked to",
-    "workload": "what load is made of",
-    "mock": "what a stand-in answers",
-    "machine": "which transitions there are",
-    "schedule": "which steps of transactions there are",
-    "python": "the Python that a plan names, or what it imports",
-    "let": "a value that has a name",
-    "header": "what a plan says about itself",
-    "settings": "what planc.yaml asks of runs and plans",
-    "allow": "an `allow weaker` is gone or new",
+    "scenario": "a scenario was added or removed",
+    "threshold": "the limit of an expectation",
+    "condition": "the requirement of a condition",
+    "window": "a deadline, or the part of the run that is checked",
+    "expectation": "an expectation was added, removed or replaced",
+    "fault": "a fault was added, removed or replaced",
+    "fault-amount": "the intensity of a fault",
+    "fault-duration": "the duration of a fault",
+    "fault-rhythm": "the timing or frequency of a fault",
+    "target": "the target nodes of a fault",
+    "nodes": "the number of nodes",
+    "load": "the amount of load",
+    "duration": "the duration of a run",
+    "step": "a step of a scenario",
+    "order": "the order of the steps",
+    "cases": "the rows of a table or the values of a loop",
+    "covers": "the requirements that a scenario claims to cover",
+    "catches": "the planted bugs that a scenario claims to catch",
+    "timeout": "a timeout",
+    "mortal": "whether nodes may exit on their own",
+    "backends": "the backends on which a scenario runs",
+    "tags": "the tags that select a scenario",
+    "severity": "the severity of a failure",
+    "seed": "the random seed",
+    "service": "the definition of a service",
+    "cluster": "the definition of a cluster",
+    "client": "the definition of a client",
+    "workload": "the definition of a workload",
+    "mock": "the responses of a mock",
+    "machine": "the transitions of a state machine",
+    "schedule": "the steps of a transaction schedule",
+    "python": "Python code that a plan names or imports",
+    "let": "a named value",
+    "header": "the header of a plan",
+    "settings": "a setting in planc.yaml",
+    "allow": "an `allow weaker` was added or removed",
 }
-"""Every kind of change with one phrase; the permanent identity of a change for other tools."""
+"""The description of each kind of change. The keys are stable identifiers for other tools."""

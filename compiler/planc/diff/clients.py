@@ -1,4 +1,4 @@
-"""The operations of clients compared: which responses count against a system."""
+"""Comparison of client operations, in particular of which responses count as failures."""
 
 from __future__ import annotations
 
@@ -21,18 +21,18 @@ OTHER_ROUTE = caveats.always("a client no longer stays with one node")
 
 _NEVER: Form = ("=", "bool", False)
 _SPREAD = {"leader": 0, "sticky": 1, "any": 2, "each": 2}
-"""How many nodes the requests of one client get to."""
+"""A rank for the number of nodes that one client's requests reach."""
 
 
 def compare_routes(old: str | None, new: str | None) -> Verdict | None:
-    """A client that asks fewer nodes sees less of what they disagree on."""
+    """Compare two routes. A client that calls fewer nodes observes fewer inconsistencies."""
     return by_size(_SPREAD.get(old or "sticky", 1), _SPREAD.get(new or "sticky", 1), STRONGER)
 
 
 def holds_more(
     differ: Differ, old: m.Expression | None, new: m.Expression | None, more: Verdict
 ) -> Verdict | None:
-    """Return `more` for an optional condition that holds for more responses than before."""
+    """Return `more` if an optional condition holds for more responses than before."""
     before, after = differ.forms(old, new, Scope())
     wider = conditions.compare_conditions(before or _NEVER, after or _NEVER)
     return wider and (wider if more is WEAKER else wider.mirrored)
@@ -63,7 +63,7 @@ def _operation(differ: Differ, old: m.Operation, new: m.Operation) -> Verdict:
 
 
 def _returned(old: Form, new: Form) -> Verdict | None:
-    """Compare `returns`: nothing, a constant, or `or none` says less about the response."""
+    """Compare `returns` clauses. No clause, a constant or `or none` checks less of the response."""
     if old == new:
         return None
     for one, other, verdict in ((old, new, WEAKER), (new, old, STRONGER)):

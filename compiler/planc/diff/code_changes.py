@@ -1,6 +1,7 @@
-"""The Python behind plans compared: a model, a client or a service that is another one now.
+"""Detection of changes in the Python code that plans refer to, such as models, clients and
+services.
 
-What such a change does to verdicts nobody can tell without running it: it is always *different*.
+The effect of such a change is unknown without running the code, so it is always *different*.
 """
 
 from __future__ import annotations
@@ -20,7 +21,7 @@ _SHOWN = 3
 
 @dataclass
 class _Use:
-    """Where code is named first, and whom it reaches."""
+    """The first reference to some code, and the scenarios that use the code."""
 
     item: m.Item
     reached: set[ScenarioRef] = field(default_factory=set)
@@ -29,9 +30,9 @@ class _Use:
 def compare(
     old: Revision, new: Revision, reach: DeclarationUsage, files: Mapping[str, str]
 ) -> Iterator[Change]:
-    """Yield a change for each name of which the code has changed.
+    """Yield a change for each reference whose code has changed.
 
-    `files` leads from previous paths of plans and libraries to present ones.
+    `files` maps the previous paths of plans and libraries to their current paths.
     """
     former = {present: previous for previous, present in files.items()}
     before, after = _uses(old, None), _uses(new, reach)
@@ -43,7 +44,7 @@ def compare(
             continue
         both = {*sides[0]} & {*sides[1]}
         changed = sorted(path for path in both if sides[0][path] != sides[1][path])
-        # Where nothing else has changed, a module of the same name is found elsewhere.
+        # If no common file changed, the name now resolves to a module in another folder.
         changed = changed or sorted({*sides[0]} ^ {*sides[1]})
         reached = sorted(use.reached, key=lambda each: (each.plan, each.scenario))
         yield Change(DIFFERENT, "python", _subject(place, changed), "", "", None, use.item.span,
@@ -66,7 +67,7 @@ def _uses(side: Revision, reach: DeclarationUsage | None) -> dict[CodeReference,
 
 
 def _inside(side: Revision, place: CodeReference) -> dict[str, str]:
-    """Return the files behind a name as seen from the folder it is named in."""
+    """Return the files of a reference, relative to the folder of the referring plan."""
     code = side.snapshot.code.get(place, {})
     if place.copied:
         return dict(code)

@@ -1,8 +1,7 @@
-"""The Python that plans name: services, clients, models, checks, status functions, and what of the
-project they import. Beside it, the files of the project that nodes get a copy of.
+"""References from plans to project files: Python code, its imports, and files copied to nodes.
 
-It is read as text and never run. Two versions of a file are the same if they are the same program:
-comments and formatting do not count.
+The code is parsed and never run. Two versions of a Python file are equal if they differ only in
+comments and formatting.
 """
 
 from __future__ import annotations
@@ -19,36 +18,42 @@ from urllib.parse import unquote
 
 from planc import model as m
 from planc.model.base import Part
+from planc.source.load import decode
+from planc.syntax import nodes as n
+from planc.syntax import parse
+from planc.syntax.traversal import walk
 
 SUFFIX = ".py"
 _NAMED = re.compile(rb'"([A-Za-z_][\w.]*):[\w.]+"')
 _SCRIPT = re.compile(r"[\w./-]+\.py\b")
 _RUN_AS_MAIN = re.compile(r"(?<![\w-])-m\s+(\w[\w.]*)")
 _ENTRY = re.compile(r"(?<![\w.])([^\W\d][\w.]*):[^\W\d]")
-_COPIED = re.compile(rb'\bfile\s*"[^"\n]*"\s*from\s*"([^"\n]+)"')
-_SCHEMA = re.compile(rb'\bschema_file\s*\(\s*"([^"#\n]+)')
 _REFERRED = re.compile(rb"""\$ref["']?\s*:\s*["']?([^\s"'#,}:]+)(?![^\s"'#,}])""")
 _IMPORT = re.compile(
     rb"^[ \t]*(?:from[ \t]+([.\w]+)[ \t]+import[ \t]+(\([^)]*\)|[^\n#;]+)|import[ \t]+([^\n#;]+))",
     re.MULTILINE,
 )
 _SYSTEMS = "systems"
-"""The folder beside plans in which their systems' modules are looked for, too."""
+"""The folder next to plans that is also searched for the modules of their systems."""
 _SOURCE = "src"
-"""Where a project keeps packages that are installed from it."""
+"""The folder of installable packages in a project with the src layout."""
 
 
 class CodeReference(NamedTuple):
-    """A module (`package.module`) or a script (`tools/server.py`), and where it is named."""
+    """A module (`package.module`) or script (`tools/server.py`), with the folder of the referring
+    plan.
+    """
 
     folder: str
     name: str
     copied: bool = False
-    """Whether it is a file that nodes get as it is; its name is its path from the root."""
+    """Whether it is a file that is copied to nodes. Its name is then its path from the project
+    root.
+    """
 
 
 class Files(Protocol):
-    """The files of one side; paths are relative to its root."""
+    """The files of one revision. Paths are relative to its root."""
 
     def data(self, path: str) -> bytes | None: ...
 
@@ -56,14 +61,14 @@ class Files(Protocol):
 
 
 Code = Mapping[CodeReference, Mapping[str, str]]
-"""What is named -> its files, and those it imports, each with what tells versions apart."""
+"""For each reference, the hashes of its files and of the files that they import."""
 
 
-# --- what names code ------------------------------------------------------------------------------
+# --- references in plans ---
 
 
 def code_references(part: Part) -> Iterator[tuple[CodeReference, m.Item]]:
-    """Yield the code that a part of a plan names, with the item that does."""
+    """Yield the code references in a part of a plan, each with the item that contains it."""
     for item in m.walk(part):
         folder = posixpath.dirname(item.span.path) if isinstance(item, m.Item) else ""
         if isinstance(item, m.Service):
@@ -102,7 +107,11 @@ def programs_in_command(command: str) -> list[str]:
 
 
 def possible_references(data: bytes, folder: str) -> set[CodeReference]:
-    """Return what the text of a plan seems to name: rather too much than too little."""
+    """Return a superset of the code references in a plan, without analyzing it.
+
+    Module and script names only occur inside string literals, and their patterns do not depend on
+    the plan grammar. Searching the raw text for them spares parsing every unchanged plan.
+    """
     modules = {each.decode() for each in _NAMED.findall(data)}
     scripts = programs_in_command(data.decode("utf-8", "replace"))
     copies = {CodeReference(folder, path, copied=True) for path in included_files(data, folder)}
@@ -110,16 +119,28 @@ def possible_references(data: bytes, folder: str) -> set[CodeReference]:
 
 
 def included_files(data: bytes, folder: str) -> set[str]:
-    """Return where in the project the files may lie that the text of a plan seems to take in."""
-    names = [
-        each.decode("utf-8", "replace") for each in (*_COPIED.findall(data), *_SCHEMA.findall(data))
-    ]
+    """Return the candidate paths of the files that a plan copies to nodes or loads as schemas."""
+    # Both constructs contain this word, so most plans need not be parsed.
+    names = _included_names(data) if b"file" in data else ()
     paths = {posixpath.normpath(posixpath.join(at, name)) for name in names for at in (folder, "")}
     return {path for path in paths if not path.startswith(("/", "../"))}
 
 
+@lru_cache(maxsize=1024)
+def _included_names(data: bytes) -> tuple[str, ...]:
+    tree, _ = parse(decode(data, "<plan>"))
+    names = []
+    for node in walk(tree):
+        match node:
+            case n.FileLine(source=n.Text(parts=(str(path),))):
+                names.append(path)
+            case n.Call(function=n.Name(id="schema_file"), arguments=(n.Text(parts=(str(path),)),)):
+                names.append(path.partition("#")[0])
+    return tuple(names)
+
+
 def with_schema_refs(paths: Iterable[str], read: Callable[[str], bytes | None]) -> set[str]:
-    """Return files, and the files that the `$ref`s of schemas in them seem to name."""
+    """Return some files and the files that the `$ref` entries of their schemas may name."""
     found: set[str] = set()
     waiting = list(paths)
     while waiting:
@@ -134,11 +155,11 @@ def with_schema_refs(paths: Iterable[str], read: Callable[[str], bytes | None]) 
     return found
 
 
-# --- which files it is ----------------------------------------------------------------------------
+# --- resolution to files ---
 
 
 def files_of(place: CodeReference, files: Files) -> dict[str, str]:
-    """Return the files behind a name, with those of the project that they import, by hash."""
+    """Return the hash of each file of a reference, including the project files that it imports."""
     if place.copied:
         return {path: files.hash(path) for path in with_schema_refs([place.name], files.data)}
     found: dict[str, str] = {}
@@ -154,7 +175,7 @@ def files_of(place: CodeReference, files: Files) -> dict[str, str]:
 
 
 def _resolve(name: str, folders: Iterable[str], files: Files) -> list[str]:
-    """Return the files of a module, or a script, in the first folder that has it."""
+    """Return the files of a module or script in the first folder that contains it."""
     for folder in dict.fromkeys(folders):
         there = [path for path in paths_of(name, folder) if files.data(path) is not None]
         if there:
@@ -163,7 +184,7 @@ def _resolve(name: str, folders: Iterable[str], files: Files) -> list[str]:
 
 
 def paths_of(name: str, folder: str) -> Iterator[str]:
-    """Yield where a name may lie in a folder; a package runs before what is in it."""
+    """Yield the candidate paths of a name in a folder, including those of its parent packages."""
     if name.endswith(SUFFIX):
         yield posixpath.normpath(posixpath.join(folder, name))
         return
@@ -175,20 +196,20 @@ def paths_of(name: str, folder: str) -> Iterator[str]:
 
 
 def parts_of(name: str) -> list[str]:
-    """Return what files and folders of a name are called, without suffixes."""
+    """Return the folder and file names in a module name or script path, without suffixes."""
     return name.removesuffix(SUFFIX).replace("/", ".").split(".")
 
 
 def imports(data: bytes, path: str) -> Iterator[tuple[str, Sequence[str]]]:
-    """Yield what a file may import, each with the folders in which it is looked for."""
+    """Yield the possible imports of a file, each with the folders to search."""
     for name, folders in imports_as_written(data, path):
         yield (name[1:], folders) if name.startswith(".") else (name, (*folders, _SOURCE))
 
 
 def imports_as_written(data: bytes, path: str) -> Iterator[tuple[str, Sequence[str]]]:
-    """Yield a file's imports with the folders around it; a relative one keeps one of its dots.
+    """Yield a file's imports with its enclosing folders. A relative import keeps one leading dot.
 
-    What is imported from a module may be a module itself.
+    A name that is imported from a module may itself be a module.
     """
     above = [posixpath.dirname(path)]
     while above[-1]:
@@ -200,10 +221,10 @@ def imports_as_written(data: bytes, path: str) -> Iterator[tuple[str, Sequence[s
 
 @lru_cache(maxsize=4096)
 def _imported(data: bytes) -> tuple[tuple[int, str, str], ...]:
-    """Return the dots, the module and the name of each import."""
+    """Return the number of leading dots, the module and the name of each import."""
     found = []
     if (tree := parse_python(data)) is None:
-        # It may be written for a later Python than this one.
+        # The file may use the syntax of a newer Python.
         for source, names, plain in _IMPORT.findall(data):
             module = source.decode().lstrip(".")
             found += [(len(source) - len(module), module, name) for name in _names(plain or names)]
@@ -217,7 +238,7 @@ def _imported(data: bytes) -> tuple[tuple[int, str, str], ...]:
 
 
 def parse_python(source: bytes | str) -> ast.Module | None:
-    """Return a program's tree; None where it is none."""
+    """Return the syntax tree of Python source, or None if it does not parse."""
     try:
         with warnings.catch_warnings(action="ignore"):
             return ast.parse(source)
@@ -232,11 +253,11 @@ def _names(listed: bytes) -> Iterator[str]:
             yield "" if name == "*" else name
 
 
-# --- what tells versions apart --------------------------------------------------------------------
+# --- hashing ---
 
 
 def semantic_hash(data: bytes) -> str:
-    """Return the same for two versions that are the same program."""
+    """Return a hash of Python source that ignores comments and formatting."""
     try:
         text = ast.dump(tree) if (tree := parse_python(data)) else ""
     except RecursionError:
@@ -249,7 +270,7 @@ def semantic_hash(data: bytes) -> str:
 def hash_references(
     sides: tuple[Files, Files], wanted: Iterable[CodeReference]
 ) -> tuple[Code, Code]:
-    """Return the files behind names on both sides; of those that differ it is the meaning."""
+    """Return the file hashes of some references in both revisions, ignoring formatting changes."""
     both: tuple[dict[CodeReference, dict[str, str]], dict[CodeReference, dict[str, str]]] = ({}, {})
     for place in wanted:
         old, new = (files_of(place, side) for side in sides)

@@ -1,7 +1,7 @@
-"""Two snapshots of a project compared, on one page.
+"""Entry point that compares two snapshots of a project.
 
-identify what is the same -> headers, scenarios, declarations -> what lies behind a `let`
-                          -> whom it reaches -> what is allowed -> sorted changes
+match entities -> compare headers, scenarios and declarations -> attribute changes to `let`
+               -> find the affected scenarios -> apply `allow weaker` -> sort
 """
 
 from __future__ import annotations
@@ -28,17 +28,17 @@ from planc.source.span import Span
 
 @dataclass(frozen=True)
 class BrokenPlan:
-    """A plan that could not be read on one side, so that it was not compared."""
+    """A plan that was not compared because it has errors in one revision."""
 
     path: str
     side: str
-    """previous or current."""
+    """"previous" or "current"."""
     diagnostics: tuple[Diagnostic, ...]
 
 
 @dataclass(frozen=True)
 class Comparison:
-    """What has changed, in the order of files and lines, and what could not be compared."""
+    """The changes, ordered by file and line, and the plans that could not be compared."""
 
     changes: tuple[Change, ...]
     broken: tuple[BrokenPlan, ...] = ()
@@ -49,7 +49,7 @@ class Comparison:
         return sum(each.verdict is verdict for each in self.changes)
 
     def only(self, paths: Iterable[str]) -> Comparison:
-        """Keep what stands in some files or reaches them; a path may be a folder."""
+        """Return only the changes that are in some files or folders, or that affect them."""
         wanted = tuple(paths)
         if "" in wanted:  # The project itself.
             return self
@@ -133,7 +133,7 @@ class _Comparator:
         scenario_pairs: Sequence[ScenarioRef] = (),
         **where: object,
     ) -> None:
-        """Keep what was found, under its place or under the `let` behind it."""
+        """Record changes under their own location, or under the `let` that causes them."""
         for each in found:
             reasons = (
                 each.caveat(self.parts(scenario_ref))
@@ -147,7 +147,7 @@ class _Comparator:
                 self.found.append(change)
 
     def parts(self, scenario_ref: ScenarioRef) -> list[m.Part]:
-        """Return all parts of a present scenario; none of one that is gone."""
+        """Return all parts of a current scenario, or none if it was removed."""
         if scenario_ref not in self._parts:
             found = self._scenarios.get(scenario_ref)
             self._parts[scenario_ref] = (
@@ -198,7 +198,7 @@ class _Comparator:
             self.found.append(Change(STRONGER, "scenario", "scenario", "", f'"{name}"',
                                      None, new.scenario.span, new.plan.path))  # fmt: skip
 
-    # --- what is shared -------------------------------------------------------------------------
+    # --- shared declarations ---
 
     def declaration(self, old: m.AnyDeclaration, new: m.AnyDeclaration) -> None:
         differ = Differ(self.old, self.new)
@@ -214,13 +214,13 @@ class _Comparator:
         self.keep(differ.found, reached, plan=new.key.partition("#")[0], reaches=reached)
 
     def reached(self, old: str, new: str) -> tuple[ScenarioRef, ...]:
-        """Return the scenarios that use a declaration on either side, by their present names."""
+        """Return the current names of the scenarios that use a declaration in either revision."""
         before = [self.now.get(each, each) for each in self.reaches[0].of(old)]
         found = dict.fromkeys([*self.reaches[1].of(new), *before])
         return tuple(sorted(found, key=lambda each: (each.plan, each.scenario)))
 
     def lets(self) -> None:
-        """Tell of each `let` once for each verdict that its change comes to."""
+        """Report each changed `let` once for each verdict that the change causes."""
         reported = set()
         former = {b.key: a for a, b in self.matches.declarations}
         for (key, verdict), changes in self.by_let.items():
@@ -236,7 +236,7 @@ class _Comparator:
                 if not reached and differ.old_canon.of(old.value, {}) != differ.new_canon.of(
                     new.value, {}
                 ):
-                    self.let(NEUTRAL, old, new, " (no scenario feels it)")
+                    self.let(NEUTRAL, old, new, " (affects no scenario)")
 
     def let(
         self,
@@ -264,7 +264,7 @@ class _Comparator:
 
 
 def _with_caveat(change: Change) -> Change:
-    """Turn a stronger change that can hide a defect into a different one, and say why."""
+    """Turn a stronger change that can hide a defect into a different one, and add the reason."""
     if not change.caveat:
         return change
     return change.changed(verdict=DIFFERENT, subject=f"{change.subject} (but {change.caveat})")

@@ -1,9 +1,9 @@
-"""Two conditions compared by what they accept, whatever operators they are made of.
+"""Comparison of two conditions by the values that they accept, regardless of their operators.
 
-A condition is about things that are measured: `reply.status`, `count(leaders(store))`. For each of
-them only finitely many values make a difference: the constants that it is compared with, and one
-between every two of them. So both conditions are tried with all of these, and the values that one
-accepts and the other refuses tell which asks for more.
+A condition refers to subjects such as `reply.status` or `count(leaders(store))`. Only finitely many
+values of a subject can make a difference: the constants that it is compared with, and one value
+between each pair of them. Both conditions are evaluated for all of these values. The values that
+only one of them accepts show which one is stricter.
 """
 
 from __future__ import annotations
@@ -27,16 +27,16 @@ from planc.diff.canonical_form import Form, flat
 from planc.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Verdict
 
 Assignment = Mapping[Form, Any]
-"""What is measured -> the value that is tried."""
+"""A value for each subject."""
 Predicate = Callable[[Assignment], bool]
 Columns = Mapping[Form, Sequence[Any]]
-"""What a name of a table or a loop stands for -> all its values."""
+"""All values of each table column or loop variable."""
 NO_COLUMNS: Columns = {}
 
 _END: Form = ("end",)
-"""Under which a world says which end is tried of values that are drawn."""
+"""The key under which an assignment selects the lower or upper bound of random ranges."""
 _MAX_ASSIGNMENTS = 20_000
-"""Combinations of values that are tried."""
+"""The maximum number of value combinations to evaluate."""
 _COMPARED: Mapping[str, Callable[[Any, Any], bool]] = {
     "==": operator.eq,
     "!=": operator.ne,
@@ -47,7 +47,7 @@ _MIRRORED: Mapping[str, Callable[[Any, Any], bool]] = {"<": operator.gt, "<=": o
 
 
 def compare_conditions(old: Form, new: Form, columns: Columns = NO_COLUMNS) -> Verdict | None:
-    """Return which of two conditions accepts more; None when they are the same one."""
+    """Return the verdict of replacing one condition with another, or None if they are identical."""
     if old == new:
         return None
     space = _ValueSpace(columns)
@@ -68,14 +68,14 @@ def compare_conditions(old: Form, new: Form, columns: Columns = NO_COLUMNS) -> V
 
 
 def subjects(form: Form) -> frozenset[Form]:
-    """Return the measured things that a condition is about."""
+    """Return the subjects of a condition."""
     space = _ValueSpace()
     space.test(form)
     return frozenset(space.seen)
 
 
 def _compare_remainders(old: Form, new: Form, columns: Columns) -> Verdict:
-    """Compare what is left of two long conditions without the parts that both have."""
+    """Compare two large conditions after removing the operands that they share."""
     for op in ("and", "or"):
         before, after = flat(op, old), flat(op, new)
         removed = [each for each in before if each not in after]
@@ -89,7 +89,7 @@ def _compare_remainders(old: Form, new: Form, columns: Columns) -> Verdict:
 
 
 def _holds(test: Predicate, assignment: Assignment) -> bool:
-    """Say whether a condition accepts; what cannot be compared has no value, and does not hold."""
+    """Return whether a condition holds. A comparison of incompatible types does not hold."""
     try:
         return bool(test(assignment))
     except TypeError:
@@ -97,7 +97,7 @@ def _holds(test: Predicate, assignment: Assignment) -> bool:
 
 
 class _ValueSpace:
-    """The things that conditions are about, and the values of each that make a difference."""
+    """The subjects of some conditions, and the values that matter for each."""
 
     def __init__(self, columns: Columns = NO_COLUMNS) -> None:
         self.columns = columns
@@ -150,7 +150,7 @@ class _ValueSpace:
             self.about(left).constants += self.columns.get(right, ())
             self.about(right).constants += self.columns.get(left, ())
             return lambda assignment: compare(assignment[left], assignment[right])
-        # Of two things that are both measured counts which is greater.
+        # When two subjects are compared, only the sign of their difference matters.
         first, second = sorted((left, right), key=repr)
         apart = ("apart", first, second)
         self.about(apart).constants.append(0)
@@ -180,20 +180,20 @@ class _ValueSpace:
         return lambda assignment: regex_samples.matches(wanted, _as_text(assignment[text]), flags)
 
     def opaque(self, form: Form) -> Predicate:
-        """Take a condition as a whole: it holds or does not."""
+        """Treat a condition as an opaque Boolean."""
         self.about(form).constants += [True, False]
         return lambda assignment: bool(assignment[form])
 
 
 def _assignments(tried: Mapping[Form, Sequence[Any]], ends: Iterable[int]) -> Iterator[Assignment]:
-    """Yield every combination of values, once for each end of what is drawn."""
+    """Yield every combination of values, once for each bound of the random ranges."""
     for end in ends:
         for chosen in product(*tried.values()):
             yield {**dict(zip(tried, chosen, strict=True)), _END: end}
 
 
 def resolve_bound(value: Any, assignment: Assignment) -> Any:
-    """Return a constant, or of one that is drawn the end that is being tried."""
+    """Return a constant, or the bound of a random range that the assignment selects."""
     if isinstance(value, RandomRange):
         return value.high if assignment[_END] else value.low
     return value

@@ -1,4 +1,4 @@
-"""Whom a shared declaration reaches: every scenario that uses it, directly or through others."""
+"""Index of the scenarios that use each declaration, directly or indirectly."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from planc.diff.revisions import Revision
 
 
 class DeclarationUsage:
-    """The scenarios of one side by the keys of the declarations they use."""
+    """The scenarios of one revision, by the keys of the declarations that they use."""
 
     def __init__(self, side: Revision) -> None:
         self.side = side
@@ -26,9 +26,9 @@ class DeclarationUsage:
         return tuple(self._users.get(key, ()))
 
     def closure(self, key: str) -> frozenset[str]:
-        """Return a key and all that its declaration is made of."""
+        """Return a key and the keys of all declarations that it depends on."""
         if key not in self._closures:
-            self._closures[key] = frozenset((key,))  # What leads back to itself adds nothing.
+            self._closures[key] = frozenset((key,))  # This ends cycles.
             found = {key}
             declaration = self.side.declarations.get(key)
             for each in m.references(declaration) if declaration else ():

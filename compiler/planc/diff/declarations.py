@@ -1,4 +1,4 @@
-"""Declarations compared: what a plan shares, whose changes reach every scenario that uses it."""
+"""Comparison of declarations. A change to one affects every scenario that uses it."""
 
 from __future__ import annotations
 
@@ -28,15 +28,15 @@ from planc.diff.statement_pairing import equal
 
 EMPTY_SCOPE = Scope()
 CLIENT_TIMEOUT = 5.0
-"""Seconds that a client waits for an answer where nobody says otherwise."""
+"""The default timeout of a client, in seconds."""
 
 
 def compare(
     differ: Differ, old: m.AnyDeclaration, new: m.AnyDeclaration, scope: Scope = EMPTY_SCOPE
 ) -> None:
-    """Compare two declarations of one kind; `let`s are compared where they are used.
+    """Compare two declarations of one kind. A `let` is compared where it is used instead.
 
-    `scope` holds the names of the scenario around a cluster of its own.
+    For a cluster that is declared in a scenario, `scope` holds that scenario's names.
     """
     if type(old) is not type(new):
         differ.add(DIFFERENT, new.kind, f"the {new.kind} `{new.name}`", old, new)
@@ -97,8 +97,8 @@ def compare_clusters(differ: Differ, old: m.Cluster, new: m.Cluster, scope: Scop
 
 
 def compare_links(differ: Differ, old: m.Cluster, new: m.Cluster) -> None:
-    """Compare the normal networks: one that is worse is a harder place to be in."""
-    subject = f"the normal network of `{new.name}`"
+    """Compare the baseline networks. A worse network is stronger."""
+    subject = f"the baseline network of `{new.name}`"
     if old.links is None or new.links is None:
         if old.links or new.links:
             verdict = STRONGER if new.links else WEAKER
@@ -116,7 +116,7 @@ def compare_links(differ: Differ, old: m.Cluster, new: m.Cluster) -> None:
     differ.add(combine_verdicts(found) if found else None, "cluster", subject, a, b)
 
 
-# --- load ---------------------------------------------------------------------------------------
+# --- workloads ---
 
 
 def compare_workloads(differ: Differ, old: m.Workload, new: m.Workload) -> None:
@@ -151,7 +151,7 @@ def compare_workloads(differ: Differ, old: m.Workload, new: m.Workload) -> None:
 
 
 def compare_timeouts(differ: Differ, old: m.Workload, new: m.Workload) -> None:
-    """Compare how long a load waits for an answer: its own word, or else its client's."""
+    """Compare the timeouts of two workloads, which default to those of their clients."""
     if differ.same(old.timeout, new.timeout, EMPTY_SCOPE):
         return
     sides = ((differ.old, old), (differ.new, new))
@@ -173,7 +173,9 @@ def timeout_of(client: m.AnyDeclaration | None, around: m.Item) -> m.Constant:
 
 
 def shares(side: Revision, load: m.Workload) -> dict[str, float]:
-    """Return the shares of the operations of a load: without a mix, all of its client alike."""
+    """Return the share of each operation. Without a mix, all operations of the client are equally
+    likely.
+    """
     client = side.declarations.get(load.client.key)
     every = client.operations if isinstance(client, m.Client) else ()
     return dict(load.mix) or {each.name: 1 / len(every) for each in every}
@@ -186,7 +188,7 @@ def compare_workload_rates(differ: Differ, old: m.Workload, new: m.Workload) -> 
         return
     verdict = compare_rates(differ, a, b, EMPTY_SCOPE) or DIFFERENT
     texts = tuple(
-        side.text(each.span) if each else "as fast as answers come"
+        side.text(each.span) if each else "closed loop"
         for side, each in ((differ.old, a), (differ.new, b))
     )
     differ.add(verdict, "load", subject, a, b, texts=(texts[0], texts[1]),
@@ -196,7 +198,7 @@ def compare_workload_rates(differ: Differ, old: m.Workload, new: m.Workload) -> 
 def compare_rates(
     differ: Differ, old: m.Rate | None, new: m.Rate | None, scope: Scope
 ) -> Verdict | None:
-    """Compare two rates; a ramp ends at its `end`, without one the rate stays at its `start`."""
+    """Compare two rates. A rate without an `end` stays at its `start`."""
     if old is None or new is None:
         return DIFFERENT if old is not new else None
     pairs = ((old.start, new.start), (old.end or old.start, new.end or new.start))
@@ -215,7 +217,7 @@ def compare_rates(
 
 
 def mix_text(part: m.Workload) -> str:
-    return ", ".join(f"{name} {share:.6g}" for name, share in sorted(part.mix)) or "all alike"
+    return ", ".join(f"{name} {share:.6g}" for name, share in sorted(part.mix)) or "equal shares"
 
 
 # --- services, clients --------------------------------------------------------------------------
@@ -231,7 +233,7 @@ def compare_services(differ: Differ, old: m.Service, new: m.Service) -> None:
         )
     if old.tls != new.tls:
         declared = [", ".join(each.tls) or "none" for each in (old, new)]
-        subject = f"which ports of {name} speak TLS"
+        subject = f"the TLS ports of {name}"
         differ.add(DIFFERENT, "service", subject, old, new, texts=(declared[0], declared[1]))
     compare_readiness(differ, old, new)
     compare_attribute(differ, "service", f"`after ready` of {name}", old, new, "after_ready")
@@ -241,8 +243,8 @@ def compare_services(differ: Differ, old: m.Service, new: m.Service) -> None:
         )
     compare_planted_bugs(differ, old, new)
     verdict = by_size(old.mortal, new.mortal, WEAKER)
-    texts = tuple("they may" if each.mortal else "none may" for each in (old, new))
-    subject = f"whether nodes of {name} may end by themselves"
+    texts = tuple("allowed" if each.mortal else "not allowed" for each in (old, new))
+    subject = f"unexpected exits of the nodes of {name}"
     differ.add(verdict, "mortal", subject, old, new, texts=(texts[0], texts[1]))
 
 
@@ -287,12 +289,12 @@ def compare_clients(differ: Differ, old: m.Client, new: m.Client) -> None:
         texts=texts,
         caveat=caveats.shorter_timeout(timeouts[1]),
     )
-    # A holder has to be alone for as long as its lease lasts: without one, until it releases.
+    # Mutual exclusion is required for the duration of the lease, or until the release without one.
     leases = [inf if each.lease is None else each.lease for each in (old, new)]
     texts = (_lease_text(old), _lease_text(new))
     verdict = by_size(leases[0], leases[1], STRONGER)
     differ.add(verdict, "client", f"`lease` of {name}", old, new, texts=texts)
-    # What may have happened has to be reckoned with, but can never be held against a system.
+    # An operation with an unknown outcome may have taken effect, so it can never cause a failure.
     for field, verdict in (
         ("unknown_on", by_set(old.unknown_on, new.unknown_on, WEAKER)),
         ("fail_on", by_set(old.fail_on, new.fail_on, STRONGER)),
@@ -301,8 +303,15 @@ def compare_clients(differ: Differ, old: m.Client, new: m.Client) -> None:
     ):
         declared = [", ".join(map(str, getattr(each, field))) or "nothing" for each in (old, new)]
         words = field.replace("_", " ")
-        differ.add(verdict, "client", f"`{words}` of {name}", old, new, texts=(declared[0], declared[1]),
-                   caveat=None if field == "unknown_on" else clients.NOT_CHECKED)  # fmt: skip
+        differ.add(
+            verdict,
+            "client",
+            f"`{words}` of {name}",
+            old,
+            new,
+            texts=(declared[0], declared[1]),
+            caveat=None if field == "unknown_on" else clients.NOT_CHECKED,
+        )
     for field in ("over", "port", "python", "isolation", "token", "tls"):
         compare_attribute(differ, "client", f"`{field}` of {name}", old, new, field)
     absent = clients.holds_more(differ, old.absent_when, new.absent_when, WEAKER)
@@ -320,13 +329,15 @@ def _lease_text(client: m.Client) -> str:
 
 
 def _by_accepted(old: tuple[int, ...], new: tuple[int, ...]) -> Verdict | None:
-    """Compare `ok on`: fewer acknowledgements check less, and so do errors that count as ok."""
+    """Compare `ok on`. Fewer acknowledgements check less, and so do errors that count as
+    successes.
+    """
     if set(old) - set(new) or any(status >= 400 for status in set(new) - set(old)):
         return WEAKER
     return by_set(old, new, DIFFERENT)
 
 
-# --- the rest -----------------------------------------------------------------------------------
+# --- other declarations ---
 
 
 def compare_fault_declarations(
@@ -392,7 +403,7 @@ def compare_attribute(
 def compare_mapping(
     differ: Differ, kind: str, subject: str, old: m.Item, new: m.Item, field: str
 ) -> None:
-    """Compare a table of names, or of names that are values themselves, and their values."""
+    """Compare a list of keys and values. A key is a name or a constant."""
     before, after = (
         {str(differ_key(name)): (name, value) for name, value in getattr(part, field)}
         for part in (old, new)
@@ -415,7 +426,7 @@ def differ_key(name: object) -> object:
 def compare_named_items(
     differ: Differ, kind: str, subject: str, old: m.Item, new: m.Item, field: str
 ) -> None:
-    """Compare things that have names."""
+    """Compare two lists of named items."""
     before, after = ({each.name: each for each in getattr(part, field)} for part in (old, new))
     for name in sorted({*before, *after}):
         a, b = before.get(name), after.get(name)
@@ -431,7 +442,7 @@ def listed(
     new: Sequence[m.Item],
     lost: Verdict,
 ) -> None:
-    """Compare things without names; `lost` is the verdict when one of them goes."""
+    """Compare two lists of unnamed items. `lost` is the verdict for a removed item."""
     forms = [differ.old_canon.of(each, {}) for each in old]
     others = [differ.new_canon.of(each, {}) for each in new]
     pairs = equal(forms, others)

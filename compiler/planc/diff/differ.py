@@ -1,7 +1,7 @@
-"""What every comparison shares: two sides, the names known on each, and the changes found.
+"""Shared state of a comparison: the two revisions, their local names and the changes found.
 
-A change lies where a reader would look for it. Where a line reads as before and only the value of a
-`let` behind it has changed, it lies in the `let` (`Differ.add` finds out).
+A change is reported where a reader would look for it. If a line is unchanged and only the value of
+a `let` in it differs, `Differ.add` attributes the change to that `let`.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from planc.source.span import Span
 
 @dataclass(frozen=True)
 class Scope:
-    """The local names of both sides, and what stands for them."""
+    """The local names of both revisions, with the forms that represent them."""
 
     old: Env = field(default_factory=dict)
     new: Env = field(default_factory=dict)
@@ -32,16 +32,16 @@ class Scope:
 
 @dataclass(frozen=True)
 class PendingChange:
-    """A change, with the key of the `let` that is behind it."""
+    """A change, with the key of the `let` that causes it."""
 
     change: Change
     let: str = ""
     caveat: Caveat | None = None
-    """How the change can hide a defect, if it is a stronger one."""
+    """For a stronger change, how it can hide a defect."""
 
 
 class Differ:
-    """Collect the changes between two things, whatever they are."""
+    """Collects the changes between two parts of a model."""
 
     def __init__(self, old: Revision, new: Revision, numbers: Iterator[int] | None = None) -> None:
         self.old = old
@@ -55,14 +55,14 @@ class Differ:
         self.found: list[PendingChange] = []
         self.sizes = (old.sizes, new.sizes)
         self.depth = 0
-        """How many comparisons this one is a part of."""
+        """The nesting depth of this comparison."""
         self.lengths: tuple[Form, Form] = (None, None)
         """The durations of the `run` or `over` that is being compared."""
         self.columns: dict[Form, list[Any]] = {}
-        """What a name of a scenario's table or loop stands for -> all its values."""
+        """All values of each table column or loop variable of the scenario."""
 
     def part(self) -> Differ:
-        """Return another one that collects apart, for asking rather than telling."""
+        """Return a nested differ whose changes are evaluated but not reported."""
         trial = Differ(self.old, self.new, self._numbers)
         trial.columns, trial.lengths, trial.depth = self.columns, self.lengths, self.depth + 1
         return trial
@@ -73,11 +73,11 @@ class Differ:
 
     @property
     def caveat(self) -> Caveat:
-        """The caveats of all changes that were found, as one."""
+        """The combined caveat of all changes that were found."""
         return either(*(each.caveat for each in self.found if each.caveat))
 
     def fresh(self) -> Form:
-        """Return a form that stands for a local name of both sides."""
+        """Return a new form that represents a local name in both revisions."""
         return ("local", f"\0both {next(self._numbers)}")
 
     # --- forms ----------------------------------------------------------------------------------
@@ -89,7 +89,7 @@ class Differ:
         before, after = self.forms(old, new, scope)
         return bool(before == after)
 
-    # --- telling --------------------------------------------------------------------------------
+    # --- reporting ---
 
     def add(
         self,
@@ -104,10 +104,10 @@ class Differ:
         lines: tuple[Span | None, Span | None] | None = None,
         caveat: Caveat | None = None,
     ) -> None:
-        """Add a change, unless there is none (`verdict` is None).
+        """Add a change, unless `verdict` is None.
 
-        `old` and `new` are the parts that differ: they are shown, unless `texts` are, and looked
-        through for a `let`. `lines` are the lines to point at, if not those of the parts.
+        `old` and `new` are the parts that differ. They are searched for a responsible `let`, and
+        their source is displayed unless `texts` is given. `lines` overrides their locations.
         """
         if verdict is None:
             return
@@ -118,7 +118,7 @@ class Differ:
         self.found.append(PendingChange(change, let, caveat if verdict is STRONGER else None))
 
     def responsible_let(self, old: Any, new: Any, scope: Scope) -> str:
-        """Return the key of the present `let` that makes all the difference; "" when none does."""
+        """Return the key of the current `let` that causes the whole difference, or ""."""
         if old is None or new is None:
             return ""
         before = self._old_opaque.of(old, scope.old)
@@ -132,18 +132,18 @@ class Differ:
         return ""
 
     def former(self, key: str) -> m.Let | None:
-        """Return the previous form of a `let` of the present."""
+        """Return the previous version of a current `let`."""
         former = self.old.keys.get(self.new.ids.get(key, -1))
         return None if former is None else self.old.let(former)
 
     def different(self, kind: str, subject: str, old: Any, new: Any, scope: Scope) -> None:
-        """Add a change of something of which no value asks more than another."""
+        """Add a *different* change for a value that has no order of strictness."""
         if not self.same(old, new, scope):
             self.add(DIFFERENT, kind, subject, old, new, scope)
 
 
 def lets_of(side: Revision, part: Any) -> list[str]:
-    """Return the keys of the `let`s that a part names, and of those that they are made of."""
+    """Return the keys of the `let` declarations that a part uses, directly or indirectly."""
     found: dict[str, None] = {}
     waiting = [part]
     while waiting:
@@ -156,7 +156,7 @@ def lets_of(side: Revision, part: Any) -> list[str]:
 
 
 def _span(part: Any) -> Span | None:
-    """Return where a part stands; of several, from the first to the last."""
+    """Return the span of a part. For a tuple, it extends from the first to the last part."""
     if isinstance(part, m.Item):
         return part.span
     if isinstance(part, tuple) and part:

@@ -1,7 +1,7 @@
-"""What is the same thing on both sides: plans, libraries, declarations, scenarios.
+"""Matching of plans, libraries, declarations and scenarios between two revisions.
 
-A thing is known by its place and name; if that has changed, by its name elsewhere; then by what it
-is; at last by how much it is like. Each step looks only at what the steps before it have left.
+Entities are matched by location and name, then by name alone, then by equal meaning, and finally by
+similarity. Each step considers only the entities that earlier steps left unmatched.
 """
 
 from __future__ import annotations
@@ -19,12 +19,12 @@ from planc.diff.statement_pairing import SAME, pair
 T = TypeVar("T")
 
 _MIN_SIMILARITY = 0.6
-"""How alike two things without a name in common must be to be the same one, changed."""
+"""The similarity that two entities with different names need in order to match."""
 
 
 @dataclass(frozen=True)
 class LocatedScenario:
-    """A scenario and the plan that it stands in."""
+    """A scenario with the plan that contains it."""
 
     plan: m.Plan
     scenario: m.Scenario
@@ -32,17 +32,17 @@ class LocatedScenario:
 
 @dataclass(frozen=True)
 class Matches:
-    """Pairs of what is the same; None where there is nothing on a side."""
+    """The matched pairs. None represents an entity that is missing in one revision."""
 
     plans: tuple[tuple[m.Plan | None, m.Plan | None], ...]
     scenario_pairs: tuple[tuple[LocatedScenario | None, LocatedScenario | None], ...]
     declarations: tuple[tuple[m.AnyDeclaration, m.AnyDeclaration], ...]
     files: dict[str, str]
-    """Previous paths of plans and libraries -> present ones."""
+    """The current path of each previous plan or library."""
 
 
 def identify(old: Revision, new: Revision) -> Matches:
-    """Give the same identity to what is the same on both sides, and say what that is."""
+    """Match the entities of two revisions, and give each matched pair the same identity."""
     plans = _plans(old, new)
     files = {a.path: b.path for a, b in plans if a and b}
     files |= _libraries(old, new)
@@ -52,7 +52,7 @@ def identify(old: Revision, new: Revision) -> Matches:
 
 
 class _Unmatched(Generic[T]):
-    """What is still without a counterpart, by a key of each side."""
+    """The entities of both revisions that have no match yet."""
 
     def __init__(self, old: dict[str, T], new: dict[str, T]) -> None:
         self.old = dict(old)
@@ -60,9 +60,10 @@ class _Unmatched(Generic[T]):
         self.found: list[tuple[str, str]] = []
 
     def by(self, key: Callable[[T, bool], object]) -> None:
-        """Pair what has the same key, where each side has it once.
+        """Match the entities whose key is unique in each revision.
 
-        Here and below functions are told whether a thing is of the new side.
+        In this class, the second argument of a callback is whether the entity is from the new
+        revision.
         """
         before, after = _once(self.old, key, False), _once(self.new, key, True)
         for value, a in before.items():
@@ -72,7 +73,7 @@ class _Unmatched(Generic[T]):
     def by_similarity(
         self, forms: Callable[[T, bool], Form], kind: Callable[[T, bool], object], least: float
     ) -> None:
-        """Pair what is most alike."""
+        """Match the most similar entities."""
         a, b = list(self.old), list(self.new)
         if not a or not b:
             return
@@ -141,7 +142,7 @@ def _libraries(old: Revision, new: Revision) -> dict[str, str]:
 
 
 def _names_by_file(side: Revision) -> dict[str, Form]:
-    """Return what each library declares, by its path."""
+    """Return the names that each library declares, by its path."""
     found: dict[str, list[str]] = {}
     for key in side.declarations:
         path, _, name = key.partition("#")
@@ -166,7 +167,7 @@ class _DeclarationMatcher:
         self.left = _Unmatched(self.shared(old, 0), self.shared(new, 1))
 
     def shared(self, side: Revision, which: int) -> dict[str, m.AnyDeclaration]:
-        """Return what is declared in files; clusters of single scenarios are theirs."""
+        """Return the top-level declarations, without the clusters of single scenarios."""
         return {k: each for k, each in side.declarations.items() if k not in self.own[which]}
 
     def pairs(self) -> list[tuple[m.AnyDeclaration, m.AnyDeclaration]]:
@@ -177,7 +178,7 @@ class _DeclarationMatcher:
             if moved in left.new and left.new[moved].kind == each.kind:
                 self.take(key, moved)
         self.after(lambda: left.by(lambda each, _: (each.kind, each.name)))
-        for _ in range(2):  # What is renamed may refer to what is renamed.
+        for _ in range(2):  # A renamed declaration may refer to another one.
             self.after(self.by_meaning)
         self.after(lambda: left.by_similarity(self.form, self.place, _MIN_SIMILARITY))
         self.copies()
@@ -192,13 +193,15 @@ class _DeclarationMatcher:
         return found
 
     def copies(self) -> None:
-        """Know a copy as what it was made of: a plan that was split declares its half again."""
-        for _ in range(4):  # A workload's copy loads the cluster's copy.
+        """Give a copy the identity of its original. A split plan declares the same things twice."""
+        for _ in range(4):  # The copy of a workload refers to the copy of a cluster.
             self.share_numbers(self.left.new, True)
             self.share_numbers(self.left.old, False)
 
     def share_numbers(self, rest: dict[str, m.AnyDeclaration], new: bool) -> None:
-        """Give what is left of a side the number of what means the same on the other side."""
+        """Give each unmatched declaration the identity of an equivalent one in the other
+        revision.
+        """
         side, other = (self.new, self.old) if new else (self.old, self.new)
         kinds = {each.kind for key, each in rest.items() if key not in side.ids}
         known = {
@@ -236,7 +239,7 @@ class _DeclarationMatcher:
 
 
 def name_nodes(new: Revision, old: m.AnyDeclaration, now: m.AnyDeclaration) -> None:
-    """Know nodes that were renamed by their previous names."""
+    """Map renamed nodes to their previous names."""
     if isinstance(old, m.Cluster) and isinstance(now, m.Cluster):
         removed = [each for each in old.node_names if each not in now.node_names]
         added = [each for each in now.node_names if each not in old.node_names]
@@ -247,9 +250,9 @@ def name_nodes(new: Revision, old: m.AnyDeclaration, now: m.AnyDeclaration) -> N
 def name_plants(
     old: Revision, new: Revision, one: m.AnyDeclaration, other: m.AnyDeclaration
 ) -> None:
-    """Know planted bugs that were renamed by their previous names.
+    """Map renamed planted bugs to their previous names.
 
-    Only those that say how they are switched on: of others the name is the switch.
+    This applies only to bugs with explicit settings. For the others, the name itself is the switch.
     """
     if isinstance(one, m.Service) and isinstance(other, m.Service):
         before = {each.name: each for each in one.plants if _switched(each)}
@@ -274,7 +277,9 @@ def _switched(plant: m.PlantedBug) -> bool:
 
 
 class _ScenarioMatcher:
-    """Clusters of a scenario are known by their names until it is known which scenario it is."""
+    """Matches scenarios. Their own clusters are identified by name until the scenarios are
+    matched.
+    """
 
     def __init__(
         self, old: Revision, new: Revision, plans: Iterable[tuple[m.Plan | None, m.Plan | None]]
@@ -322,7 +327,7 @@ class _ScenarioMatcher:
         )
 
     def own_clusters(self, old: m.Scenario, new: m.Scenario) -> None:
-        """Pair the clusters of two scenarios: by name, then by their order."""
+        """Match the clusters of two scenarios by name, then by position."""
         before = {each.name: each for each in old.own_clusters}
         after = {each.name: each for each in new.own_clusters}
         names = [(each, each) for each in before if each in after]

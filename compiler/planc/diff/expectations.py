@@ -1,12 +1,11 @@
-"""Expectations compared: limits, windows, properties of histories."""
+"""Comparison of expectations: limits, windows and history properties."""
 
 from __future__ import annotations
 
 import re
 
 from planc import model as m
-from planc.diff import calls, caveats, conditions, strictness
-from planc.diff import schemas as shapes
+from planc.diff import calls, caveats, conditions, schemas, strictness
 from planc.diff.boundary_values import MEASURED, UNKNOWN, constant_of
 from planc.diff.canonical_form import Form
 from planc.diff.change import DIFFERENT, STRONGER, WEAKER, Verdict, by_set, combine_verdicts
@@ -24,7 +23,7 @@ _LEVELS = (
     "session-serializable",
     "strict-serializable",
 )
-"""Isolation as it is judged, the weaker first."""
+"""The isolation levels as the checkers define them, from weakest to strongest."""
 _DURABLE = "no-lost-writes"
 _IMPLIES = {
     *((_LEVELS[high], _LEVELS[low]) for high in range(len(_LEVELS)) for low in range(high)),
@@ -37,7 +36,7 @@ _IMPLIES = {
     *(("sequential", each) for each in _SESSIONS),
     ("exactly-once", "at-least-once"),
 }
-"""A property and one that follows from it (Viotti and Vukolic, 2016)."""
+"""Pairs of a property and a property that it implies (Viotti and Vukolic, 2016)."""
 
 _EASIER = {
     *(("during faults", each) for each in ("outside faults", "before faults", "after heal")),
@@ -45,10 +44,10 @@ _EASIER = {
     ("outside faults", "after heal"),
     *((None, each) for each in ("outside faults", "before faults", "after heal", "between")),
 }
-"""A window and one in which the same is easier, being a calmer part or less of the run."""
+"""Pairs of a window and an easier window, which is a calmer or shorter part of the run."""
 
 
-_DILUTED = caveats.always("other operations dilute the former ones")
+_DILUTED = caveats.always("other operations dilute the previous ones")
 
 
 def compare_expectations(
@@ -68,10 +67,8 @@ def compare_expectations(
         case m.ExpectReached(), m.ExpectReached():
             compare_reached_checks(differ, old, new, scope)
         case m.ExpectSchema(), m.ExpectSchema() if differ.same(old.value, new.value, scope):
-            schemas = map(constant_of, differ.forms(old.json_schema, new.json_schema, scope))
-            differ.add(
-                shapes.compare_schemas(*schemas), "expectation", "the schema", old, new, scope
-            )
+            pair = map(constant_of, differ.forms(old.json_schema, new.json_schema, scope))
+            differ.add(schemas.compare_schemas(*pair), "expectation", "the schema", old, new, scope)
         case _:
             differ.add(DIFFERENT, "expectation", "the expectation", old, new, scope)
 
@@ -84,7 +81,7 @@ def compare_condition(
     *,
     never: tuple[bool, bool] = (False, False),
 ) -> None:
-    """Compare what must hold; `never` says of each side that it must not."""
+    """Compare two conditions. `never` states for each one whether it is negated."""
     if isinstance(old, m.CallOutcome) and isinstance(new, m.CallOutcome):
         calls.compare_outcomes(differ, old, new, scope)
         return
@@ -116,19 +113,19 @@ def compare_windows(
     if differ.same(old, new, scope):
         return
     forms = (old.form if old else None, new.form if new else None)
-    # In the whole run, calm times make up for the faults in an average, and hide nothing else.
+    # Over the whole run, calm periods compensate for faults in an average, but hide nothing else.
     easier = {*_EASIER, ("during faults", None) if averaged else (None, "during faults")}
     verdict = WEAKER if forms in easier else STRONGER if forms[::-1] in easier else DIFFERENT
     contained = forms[1] is None or forms == ("before faults", "outside faults")
     caveat = _DILUTED if averaged else None
     if not contained:
-        caveat = caveats.always("the former part is no longer judged")
+        caveat = caveats.always("the previous window is no longer checked")
     shown = [
         side.text(each.span) if each else "the whole run"
         for side, each in ((differ.old, old), (differ.new, new))
     ]
     lines = (around[0].span, around[1].span)
-    differ.add(verdict, "window", "the part of the run that is judged", old, new, scope,
+    differ.add(verdict, "window", "the window that is checked", old, new, scope,
                texts=(shown[0], shown[1]), lines=lines, caveat=caveat)  # fmt: skip
 
 
@@ -153,7 +150,7 @@ def compare_history_checks(
     differ.add(
         combine_verdicts(steps) if steps else DIFFERENT,
         "expectation",
-        "the property of the history",
+        "the history property",
         old,
         new,
         scope,
@@ -164,7 +161,7 @@ def compare_history_checks(
 def compare_log_checks(
     differ: Differ, old: m.ExpectNoLogLine, new: m.ExpectNoLogLine, scope: Scope
 ) -> None:
-    """Compare which lines are forbidden: their pattern, whose they are, when they were written."""
+    """Compare the forbidden log lines by pattern, nodes and window."""
     compare_windows(differ, old.window, new.window, scope, (old, new))
     steps = [*compare_coverage(differ, old.target, new.target, scope)]
     patterns = differ.forms(old.pattern, new.pattern, scope)
@@ -179,14 +176,14 @@ def compare_log_checks(
         steps.append(compare_exceptions(differ, old, new, scope))
     verdict = combine_verdicts(steps) if steps else None
     texts = (differ.old.text(old.span), differ.new.text(new.span))
-    differ.add(verdict, "expectation", "the lines that no log may hold", old, new, scope,
+    differ.add(verdict, "expectation", "the forbidden log lines", old, new, scope,
                texts=texts)  # fmt: skip
 
 
 def compare_reached_checks(
     differ: Differ, old: m.ExpectReached, new: m.ExpectReached, scope: Scope
 ) -> None:
-    """Compare which state must be visited, by whom, and when: less of the run is harder."""
+    """Compare the state to reach, the nodes and the window. A shorter window is stronger."""
     steps: list[Verdict] = []
     if not differ.same(old.name, new.name, scope):
         steps.append(DIFFERENT)
@@ -203,7 +200,7 @@ def compare_reached_checks(
 def compare_exceptions(
     differ: Differ, old: m.ExpectNoLogLine, new: m.ExpectNoLogLine, scope: Scope
 ) -> Verdict:
-    """Judge the exceptions: one more is weaker, one less stronger."""
+    """Compare the exempt windows. More of them are weaker, and fewer are stronger."""
 
     def known(one: m.Window, among: tuple[m.Window, ...], flip: bool) -> bool:
         return any(differ.same(*((each, one) if flip else (one, each)), scope) for each in among)
@@ -214,7 +211,7 @@ def compare_exceptions(
 
 
 def compare_coverage(differ: Differ, old: object, new: object, scope: Scope) -> list[Verdict]:
-    """Judge what is looked at: all of something (None) or one of it."""
+    """Compare the subjects of two checks. None means all subjects."""
     if differ.same(old, new, scope):
         return []
     if old is None or new is None:
@@ -253,7 +250,7 @@ def compare_measure_checks(
 
 
 def _averaged(old: m.ExpectMeasure, new: m.ExpectMeasure) -> bool:
-    """Return whether looking at more operations can make an expectation easier to meet."""
+    """Return whether including more operations can make an expectation easier to meet."""
     counted = any(
         each.measure.metric is not None and each.form in (">", ">=") for each in (old, new)
     )
@@ -281,20 +278,20 @@ _COUNTS_MORE = dict.fromkeys(_BOUNDED, WEAKER) | {(b, a): STRONGER for a, b in _
 """A lower limit is easier to meet for a measure that counts more operations."""
 
 
-_OUTLIERS = caveats.always("a mean and a percentile notice different outliers")
+_OUTLIERS = caveats.always("a mean and a percentile detect different outliers")
 
 
 def compare_measures(
     differ: Differ, old: m.ExpectMeasure, new: m.ExpectMeasure, scope: Scope
 ) -> None:
-    """Compare what is measured: which percentile, of which operation, on which workload."""
+    """Compare the measures: their statistic, operation, workload and nodes."""
     a, b = old.measure, new.measure
     lines = (old.span, new.span)
     if a.name != b.name:
         shown = (differ.old.text(a.span), differ.new.text(b.span))
         floors = {old.form, new.form} <= {">", ">="}
         verdict = _COUNTS_MORE.get((a.name, b.name), DIFFERENT) if floors else DIFFERENT
-        differ.add(verdict, "expectation", "what is measured", a, b, scope,
+        differ.add(verdict, "expectation", "the measure", a, b, scope,
                    texts=shown, lines=lines)  # fmt: skip
     if a.stat != b.stat and a.metric is None:
         verdict = compare_percentiles(a.stat, b.stat)
@@ -321,7 +318,7 @@ def compare_measures(
     if looked:
         shown = (differ.old.text(a.span), differ.new.text(b.span))
         verdict = combine_verdicts(looked)
-        differ.add(verdict, "window", "what is measured", a, b, scope, texts=shown, lines=lines,
+        differ.add(verdict, "window", "the measure", a, b, scope, texts=shown, lines=lines,
                    caveat=_DILUTED if _averaged(old, new) else None)  # fmt: skip
     metrics = ((a.stat, a.metric, a.labels), (b.stat, b.metric, b.labels))
     if a.metric is not None and not differ.same(*metrics, scope):
@@ -342,19 +339,21 @@ def compare_measures(
         differ.add(
             verdict,
             "target",
-            "what is measured",
+            "the measure",
             a,
             b,
             scope,
             lines=lines,
-            caveat=None if each else caveats.always("other nodes make up for the former"),
+            caveat=None if each else caveats.always("other nodes compensate for the previous ones"),
         )
 
 
 def _compare_labels(
     differ: Differ, old: m.ExpectMeasure, new: m.ExpectMeasure, scope: Scope
 ) -> Verdict:
-    """Judge other labels: each one selects fewer series, whose sum stays below a limit sooner."""
+    """Compare label filters. More labels select fewer series, whose sum meets an upper limit more
+    easily.
+    """
     a, b = old.measure, new.measure
     if not differ.same((a.stat, a.metric), (b.stat, b.metric), scope) or old.form != new.form:
         return DIFFERENT
@@ -366,11 +365,13 @@ def _compare_labels(
 
 
 _EXTREMES = ("min", "mean", "max")
-"""What a metric comes to over time, the least first."""
+"""The aggregates of a metric over time, in increasing order."""
 
 
 def compare_aggregates(old: str | None, new: str | None, form: str) -> Verdict:
-    """Judge the step to another extreme: the mean stays below a limit where the maximum does."""
+    """Compare two aggregates. For example, the mean is below any limit that the maximum is
+    below.
+    """
     if old not in _EXTREMES or new not in _EXTREMES or form not in ("<", "<=", ">", ">="):
         return DIFFERENT
     higher = _EXTREMES.index(new) > _EXTREMES.index(old)
@@ -378,7 +379,7 @@ def compare_aggregates(old: str | None, new: str | None, form: str) -> Verdict:
 
 
 def compare_percentiles(old: str | None, new: str | None) -> Verdict:
-    """Judge the step to another percentile of which it must stay below something."""
+    """Compare two percentiles under an upper limit."""
     ranks = [rank(each) for each in (old, new)]
     if ranks[0] is None or ranks[1] is None:
         return DIFFERENT
@@ -389,14 +390,14 @@ def rank(stat: str | None) -> float | None:
     if stat == "max":
         return 100.5
     if stat == "mean":
-        return 75.0  # Latencies have a long tail, so their mean lies between the median and p90.
+        return 75.0  # Latencies have a long tail, so the mean is between p50 and p90.
     return float(stat[1:]) if stat and stat.startswith("p") else None
 
 
 def compare_limits(
     differ: Differ, old: m.ExpectMeasure, new: m.ExpectMeasure, scope: Scope
 ) -> Verdict | None:
-    """Compare what a measure is held to."""
+    """Compare the limits of two measures."""
     values = differ.forms(old.value, new.value, scope)
     amounts = differ.forms(old.amount, new.amount, scope)
     if old.form == new.form and old.form in ("within", "baseline") and values[0] == values[1]:
@@ -408,7 +409,7 @@ def compare_limits(
 
 
 def comparison_form(op: str, what: Form, value: Form, amount: Form) -> Form:
-    """Return the form of `what op value`, as `canon` writes comparisons; None where it has none."""
+    """Return the canonical form of `what op value`, or None if it has none."""
     match op:
         case "within":
             middle, share = constant_of(value), constant_of(amount)

@@ -1,4 +1,4 @@
-"""Faults compared: how hard, how long, how often, and whom."""
+"""Comparison of faults: their intensity, duration, frequency and targets."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ from planc.diff.differ import Differ, Scope
 from planc.vocabulary import FAULTS
 
 HEALING = ("start", "resume")
-"""Words of the list of faults that mend."""
+"""The fault statements that heal instead of injecting."""
 
 _LARGER: dict[str, Verdict] = {"harder": STRONGER, "milder": WEAKER}
 _HARDER = {kind: _LARGER[word.larger] for kind, word in FAULTS.items() if word.larger}
-"""What a larger amount makes of a fault; a limit that leaves more is milder."""
+"""The verdict of increasing a fault's amount. For a limit, a larger amount is milder."""
 _AROUND_ZERO = ("skew", "jump", "drift")
 
 _ONE: Form = ("=", "number", 1)
@@ -45,16 +45,20 @@ _MILDER = {
     ("delete", "truncate"),
     *((each, other) for each in ("lie", "equivocate") for other in ("silence", "crash")),
 }
-"""A fault and one that asks less of a system: what cuts nothing, or stops with a warning."""
+"""Pairs of a fault and a milder fault, such as one that cuts no link or stops a node gracefully."""
 
 
 def compare_faults(
     differ: Differ, old: m.FaultInjection, new: m.FaultInjection, scope: Scope
 ) -> None:
-    """Compare two faults of the list."""
+    """Compare two built-in faults."""
     if old.name != new.name:
         includes = (new.name, old.name) == ("lose_unsynced", "crash")
-        caveat = caveats.more_faults if includes else caveats.always("the former is not injected")
+        caveat = (
+            caveats.more_faults
+            if includes
+            else caveats.always("the previous fault is no longer injected")
+        )
         differ.add(
             compare_kinds(old.name, new.name), "fault", "the fault", old, new, scope, caveat=caveat
         )
@@ -96,7 +100,9 @@ def compare_fault_amounts(
 
 
 def longest(canon: Canonicalizer, body: object, env: Env) -> float:
-    """Return how long the faults of a block last if nothing cuts them short; 0 if not known."""
+    """Return the longest duration of the faults in a block if nothing ends them early, or 0 if
+    unknown.
+    """
     found = [0.0]
     for each in m.walk(body):
         if (
@@ -112,7 +118,7 @@ def longest(canon: Canonicalizer, body: object, env: Env) -> float:
 
 
 def _rank(duration: Form) -> int:
-    """Order the kinds of duration: a time, until the block ends, and `for good`."""
+    """Rank the kinds of duration: a fixed time, until the block ends, and `for good`."""
     return 1 if duration is None else 2 if duration[:2] == ("apply", "for_good") else 0
 
 
@@ -125,9 +131,9 @@ def compare_durations(
         if ranked := by_size(_rank(before), _rank(after), STRONGER):
             # Without `for`, a restart takes no time, and another fault lasts until it is healed.
             verdict = ranked.mirrored if new.name == "restart" else ranked
-        subject = f"how long {word} lasts"
+        subject = f"the duration of {word}"
         texts = tuple(
-            side.text(each.span) if each else "until it is mended"
+            side.text(each.span) if each else "until it is healed"
             for side, each in ((differ.old, old.duration), (differ.new, new.duration))
         )
         differ.add(
@@ -145,12 +151,12 @@ def compare_durations(
     if before != after:
         known = before is not None and after is not None
         verdict = strictness.compare_amounts(before, after, WEAKER) if known else DIFFERENT
-        subject = f"how soon {word} goes on to the next node"
+        subject = f"the interval between nodes of {word}"
         differ.add(verdict, "fault-rhythm", subject, old.every, new.every, scope,
                    lines=(old.span, new.span))  # fmt: skip
 
 
-# --- whom ---------------------------------------------------------------------------------------
+# --- targets ---
 
 
 def compare_fault_targets(
@@ -158,7 +164,7 @@ def compare_fault_targets(
 ) -> None:
     before, after = ends(old), ends(new)
     if len(before) != len(after):
-        # A second end limits the fault to some of the links of the first.
+        # A second endpoint restricts the fault to some of the links of the first.
         limited = new.name != "partition" and differ.same(before[0], after[0], scope)
         verdict = by_size(len(before), len(after), WEAKER) if limited else DIFFERENT
         differ.add(verdict, "target", "the sides", old, new, scope, caveat=caveats.expected_failure)
@@ -190,7 +196,7 @@ def pair_ends(
     scope: Scope,
     unordered: bool,
 ) -> list[tuple[m.Expression, m.Expression]]:
-    """Return the ends that belong together; the sides of a partition may stand in any order."""
+    """Pair the endpoints of two faults. The sides of a partition may be in any order."""
     if not unordered:
         return list(zip(old, new, strict=True))
     pairs = []
@@ -216,12 +222,18 @@ def compare_target(
     lines = (around[0].span, around[1].span)
     named = isinstance(old, m.NodeReference) or getattr(old, "function", "") == "followers"
     moved = named and getattr(new, "function", "") in ("leader", "leaders")
-    caveat = caveats.always("the former nodes are spared") if moved else caveats.expected_failure
+    caveat = (
+        caveats.always("the previous nodes are no longer targeted")
+        if moved
+        else caveats.expected_failure
+    )
     differ.add(verdict, "target", "the target", old, new, scope, lines=lines, caveat=caveat)
 
 
 def compare_fault_uses(differ: Differ, old: m.FaultUse, new: m.FaultUse, scope: Scope) -> None:
-    """Compare two uses of declared faults: of the same one by what it is given."""
+    """Compare two uses of declared faults. Uses of the same fault are compared by their
+    arguments.
+    """
     same = differ.old.identity(old.key) == differ.new.identity(new.key)
     if not same or len(old.arguments) != len(new.arguments):
         trial = _expanded(differ, old, new, differ.forms(old.arguments, new.arguments, scope))
@@ -240,7 +252,7 @@ def compare_fault_uses(differ: Differ, old: m.FaultUse, new: m.FaultUse, scope: 
             differ.add(
                 _verdict_of(trial),
                 "fault-amount",
-                f"what `{new.name}` is given",
+                f"an argument of `{new.name}`",
                 one,
                 other,
                 scope,
@@ -249,8 +261,8 @@ def compare_fault_uses(differ: Differ, old: m.FaultUse, new: m.FaultUse, scope: 
 
 
 def _expanded(differ: Differ, old: m.FaultUse, new: m.FaultUse, given: tuple[Form, Form]) -> Differ:
-    """Compare the statements of two declared faults, with their arguments put in."""
-    from planc.diff.blocks import compare_blocks  # Blocks hold faults in turn.
+    """Compare the statements of two declared faults after substituting their arguments."""
+    from planc.diff.blocks import compare_blocks  # Blocks contain faults.
 
     trial = differ.part()
     one, other = differ.old.declarations.get(old.key), differ.new.declarations.get(new.key)
@@ -266,7 +278,7 @@ def _expanded(differ: Differ, old: m.FaultUse, new: m.FaultUse, given: tuple[For
 
 
 _DEEPEST = 4
-"""How many declared faults are followed into each other: their expansion can be exponential."""
+"""The maximum depth to which nested fault declarations are expanded, which can be exponential."""
 
 
 def _verdict_of(trial: Differ) -> Verdict:
@@ -274,7 +286,7 @@ def _verdict_of(trial: Differ) -> Verdict:
 
 
 def injects_fault(part: object) -> bool:
-    """Say whether a part of a plan breaks something."""
+    """Return whether a part of a plan injects a fault."""
     return any(
         isinstance(each, m.FaultUse)
         or (isinstance(each, m.FaultInjection) and each.name not in HEALING)

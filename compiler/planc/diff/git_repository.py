@@ -1,8 +1,8 @@
-"""The plans of an earlier commit, out of git's own store.
+"""Read-only access to the plans of an earlier commit in a git repository.
 
-Only objects are read (`ls-tree`, `cat-file`): the work tree, the index and HEAD stay as they are,
-no hook, filter, pager or text conversion runs, nothing is fetched. What a plan of a fork names is
-neither run nor imported, because nothing but its text ever leaves the store.
+Only objects are read, with `ls-tree` and `cat-file`. The work tree, the index and HEAD stay
+unchanged. No hook, filter, pager or text conversion runs, and nothing is fetched. Code that the
+plan of a fork refers to is extracted as text and is never run or imported.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ _SAFE = ("-c", "core.fsmonitor=false", "-c", "core.hooksPath=/dev/null", "--no-p
 
 
 class GitError(Exception):
-    """A version cannot be read; the message and the way out are for the user."""
+    """A revision cannot be read. The message and the fix are shown to the user."""
 
     def __init__(self, message: str, help: str = "") -> None:
         super().__init__(message)
@@ -51,49 +51,49 @@ class BaseCommit:
     """A commit to compare with."""
 
     name: str
-    """As the user said it."""
+    """The ref that the user gave."""
     commit: str
     note: str = ""
-    """What the user should know about the choice of the commit."""
+    """A note for the user about the choice of the commit."""
     present: bool = False
-    """Whether it is the commit that the work tree is at."""
+    """Whether the commit is HEAD."""
 
 
 class Repository:
-    """The repository around a project; paths are relative to the project's root."""
+    """The repository that contains a project. Paths are relative to the project root."""
 
     def __init__(self, root: Path) -> None:
         self.root = root
         if self._query("rev-parse", "--is-inside-work-tree") is None:
             raise GitError(
-                f"`{root}` lies in no git repository that can be read",
+                f"`{root}` is not in a readable git repository",
                 self._ownership_fix() or "compare two folders instead: planc diff OLD NEW",
             )
 
-    # --- which commit ---------------------------------------------------------------------------
+    # --- commits ---
 
     def version(self, name: str) -> BaseCommit:
-        """Find what is to be compared with: where this line of work left `name`.
+        """Return the merge base of HEAD and `name`. Raise GitError if `name` is not a commit.
 
-        What came to `name` since then is not this work's doing; raises VersionError.
+        Later commits on `name` are not part of the work under review.
         """
         commit = self._commit(name)
         head = self._query("rev-parse", "--verify", "--quiet", "HEAD^{commit}")
         base = self._query("merge-base", commit, head) if head else None
         if base is not None:
             return BaseCommit(name, base, present=base == head)
-        note = f"`{name}` and this work have no commit in common: compared with `{name}` as it is"
+        note = f"`{name}` and HEAD have no common ancestor, so the comparison uses `{name}` itself"
         if self.shallow:
             note += "; the clone is shallow: fetch more of it (git fetch --unshallow)"
         return BaseCommit(name, commit, note)
 
     def trunk(self, asked: str | None = None) -> str:
-        """Return the branch that others work from; raises VersionError where none is known."""
+        """Return the default branch. Raise GitError if none is found."""
         names = [f"origin/{asked}"] if asked else []
         for name in (*names, "origin/HEAD", "origin/main", "main", "origin/master", "master"):
             if self._query("rev-parse", "--verify", "--quiet", f"{name}^{{commit}}"):
                 return name
-        raise GitError("no branch is known that others work from")
+        raise GitError("cannot find the default branch")
 
     @property
     def shallow(self) -> bool:
@@ -101,7 +101,7 @@ class Repository:
 
     def _commit(self, name: str) -> str:
         if not name or name.startswith("-") or any(c in name for c in "\0\n\r"):
-            raise GitError(f"`{name}` is no name of a commit", "name a branch, tag or commit")
+            raise GitError(f"`{name}` is not a valid commit name", "name a branch, tag or commit")
         asked = ("--verify", "--quiet", "--end-of-options", f"{name}^{{commit}}")
         found = self._query("rev-parse", *asked)
         if found is not None:
@@ -113,10 +113,12 @@ class Repository:
             help = f"did you mean `origin/{name}`?"
         raise GitError(f"there is no commit `{name}`", help)
 
-    # --- its files ------------------------------------------------------------------------------
+    # --- files ---
 
     def extract(self, version: BaseCommit, folder: Path) -> None:
-        """Write the plans of a commit, planc.yaml, and what they name below an empty folder."""
+        """Write a commit's plans, its planc.yaml and the files that they name into an empty
+        folder.
+        """
         blobs: dict[str, str] = {}
         links: dict[str, str] = {}
         others: dict[str, str] = {}
@@ -152,9 +154,10 @@ class Repository:
     def _code(
         self, there: Mapping[str, str], plans: Mapping[str, bytes]
     ) -> Iterator[tuple[str, bytes]]:
-        """Yield the Python files that plans may mean, and those that these may import.
+        """Yield the Python files that plans may refer to, and the files that those may import.
 
-        A large project has many others: files are chosen by the last part of their names.
+        To skip most files of a large project, candidates are selected by the last part of their
+        names.
         """
         by_name: dict[str, list[str]] = {}
         for path in there:
@@ -188,7 +191,7 @@ class Repository:
             if len(head) != 3:
                 raise GitError(
                     f"the object {name} is missing from the repository",
-                    "the clone is partial: fetch what is missing (git fetch --refetch)",
+                    "the clone is partial: fetch the missing objects (git fetch --refetch)",
                 )
             size = int(head[2])
             yield bytes(rest[end + 1 : end + 1 + size])
@@ -204,7 +207,7 @@ class Repository:
         return done.stdout
 
     def _query(self, *arguments: str) -> str | None:
-        """Return git's answer in one line; None when it has none."""
+        """Return the stripped output of a git command, or None if it fails."""
         done = self._run(arguments)
         return done.stdout.decode("utf-8", "replace").strip() if done.returncode == 0 else None
 
@@ -227,12 +230,12 @@ class Repository:
         text = done.stderr.decode("utf-8", "replace")
         if "dubious ownership" in text:
             trust = f"git config --global --add safe.directory {self.root}"
-            return f"it belongs to somebody else: {trust}"
+            return f"it belongs to another user: {trust}"
         return ""
 
 
 _REDIRECTING = ("GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_EXTERNAL_DIFF", "GIT_PREFIX")
-"""What a hook that calls planc would make git look at instead of the project."""
+"""Variables that a git hook sets, which would point git at something other than the project."""
 
 
 def _write(folder: Path, path: str, data: bytes) -> None:
@@ -244,7 +247,7 @@ def _write(folder: Path, path: str, data: bytes) -> None:
 
 
 def _catalogue(folder: Path) -> str:
-    """Return the file that planc.yaml names as the project's catalogue; "" without one."""
+    """Return the path of the catalogue that planc.yaml names, or ""."""
     try:
         return load_config(folder).catalogue or ""
     except ConfigError:
@@ -252,6 +255,6 @@ def _catalogue(folder: Path) -> str:
 
 
 def _target(path: str, data: bytes) -> str:
-    """Return where a symbolic link leads, if it stays inside."""
+    """Return the normalized target of a symbolic link."""
     joined = os.path.normpath(os.path.join(os.path.dirname(path), os.fsdecode(data)))
     return joined.replace(os.sep, "/")

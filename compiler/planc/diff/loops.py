@@ -1,4 +1,4 @@
-"""Loops and conditions compared: for which values, and in which cases, a block is executed."""
+"""Comparison of `for` and `when` statements by the values and cases for which they execute."""
 
 from __future__ import annotations
 
@@ -15,19 +15,19 @@ def compare_loops(differ: Differ, old: m.For, new: m.For, scope: Scope) -> None:
     if old.largest != new.largest:
         # A search passes if one value holds, and a plain loop only if all do.
         verdict = WEAKER if new.largest else STRONGER
-        differ.add(verdict, "step", "whether the largest value is looked for", old, new, scope)
+        differ.add(verdict, "step", "the search for the largest value", old, new, scope)
     if old.generated and new.generated and old.generated.form == new.generated.form:
         counts = (old.generated.count, new.generated.count)
         differ.add(
             strictness.compare_amounts(*differ.forms(*counts, scope), STRONGER),
             "step",
-            "how many values are tried",
+            "the number of generated values",
             *counts,
             scope,
             lines=(old.span, new.span),
         )
     elif old.generated or new.generated:
-        differ.add(DIFFERENT, "step", "what values are tried", old, new, scope)
+        differ.add(DIFFERENT, "step", "the generated values", old, new, scope)
     _values(differ, old, new, scope)
     name = differ.fresh()
     compare_blocks(differ, old.body, new.body, scope.inner({old.name: name}, {new.name: name}))
@@ -40,7 +40,7 @@ def _values(differ: Differ, old: m.For, new: m.For, scope: Scope) -> None:
     caveat = caveats.of_statements(new.body)
     forms = {each.generated.form if each.generated else None for each in (old, new)}
     if forms in ({"like"}, {"unlike"}):
-        # A schema that accepts more makes more valid values, and fewer invalid ones.
+        # A more permissive schema has more valid values and fewer invalid ones.
         wider = schemas.compare_schemas(constant_of(before), constant_of(after)) or NEUTRAL
         verdict = wider.mirrored if forms == {"like"} else wider
         caveat = caveats.always("the same number of values covers more cases")
@@ -53,9 +53,9 @@ def _values(differ: Differ, old: m.For, new: m.For, scope: Scope) -> None:
         verdict = _compare_iterables(differ, before, after)
         if verdict is DIFFERENT and before[0] == after[0] == "ListOf":
             verdict = _replaced(differ, old, new, (items(before), items(after)), scope)
-            caveat = caveats.always("the block is no longer tried with the former value")
+            caveat = caveats.always("the block no longer runs with the previous value")
     differ.add(
-        verdict, "step", "what is gone through", old.values, new.values, scope, caveat=caveat
+        verdict, "step", "the values of the loop", old.values, new.values, scope, caveat=caveat
     )
 
 
@@ -75,7 +75,7 @@ def _compare_iterables(differ: Differ, old: Form, new: Form) -> Verdict:
 def _replaced(
     differ: Differ, old: m.For, new: m.For, values: tuple[tuple[Form, ...], ...], scope: Scope
 ) -> Verdict:
-    """Compare two lists of one length by what the block does with each value."""
+    """Compare two lists of equal length by the effect of each value on the block."""
     if len(values[0]) != len(values[1]):
         return DIFFERENT
     changed = [(a, b) for a, b in zip(*values, strict=True) if a != b]
@@ -93,9 +93,10 @@ def by_values(
     shared: Scope,
     bound: list[Scope],
 ) -> Verdict:
-    """Judge other values for the names of a block by comparing the block with them put in.
+    """Compare different values for a block's variables by substituting them into the block.
 
-    `shared` binds the names alike on both sides: a block that has changed itself is not judged.
+    `shared` binds the variables identically in both revisions. If the block itself changed, the
+    result is *different*.
     """
     alike = differ.old_canon.block(old, shared.old) == differ.new_canon.block(new, shared.new)
     trial = differ.part()
@@ -108,7 +109,9 @@ _MOST_VALUES = 100
 
 
 def _compare_searches(old: object, new: object) -> Verdict:
-    """Compare two searches: one passes if its smallest value holds, and tries larger ones too."""
+    """Compare two searches. A search passes if its smallest value holds, and also tries larger
+    ones.
+    """
     ends = []
     for values in (old, new):
         listed = [values.low, values.high] if isinstance(values, RandomRange) else values
@@ -130,7 +133,14 @@ def compare_conditionals(differ: Differ, old: m.When, new: m.When, scope: Scope)
         )
         # A condition that holds less often executes its block less often.
         verdict = DIFFERENT if then == otherwise else wider.mirrored if then else wider
-        differ.add(verdict, "condition", "when it is done", old.condition, new.condition, scope,
-                   caveat=caveats.of_statements((*new.body, *new.otherwise)))  # fmt: skip
+        differ.add(
+            verdict,
+            "condition",
+            "the condition of `when`",
+            old.condition,
+            new.condition,
+            scope,
+            caveat=caveats.of_statements((*new.body, *new.otherwise)),
+        )
     compare_blocks(differ, old.body, new.body, scope)
     compare_blocks(differ, old.otherwise, new.otherwise, scope)

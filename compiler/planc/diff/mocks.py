@@ -1,7 +1,7 @@
-"""Stand-ins compared route by route: what they answer, how often they fail, how long they take.
+"""Comparison of mocks by route: their responses, failure rates and delays.
 
-A stand-in that fails less often, or answers sooner, is a calmer world: some system passes there
-that did not pass before. What else it says makes it a different one.
+A mock that fails less often or responds sooner is weaker, because some system passes with it that
+did not pass before. Any other change is *different*.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ _AT_ONCE: Form = ("=", "duration", 0)
 
 
 def compare_mock_routes(differ: Differ, old: m.Mock, new: m.Mock) -> None:
-    """Compare the routes of two stand-ins, each with what asks for the same."""
+    """Compare the routes of two mocks, matched by method and path."""
     sides = [
         {(each.method, canon.of(each.path, {})): each for each in part.routes}
         for canon, part in ((differ.old_canon, old), (differ.new_canon, new))
@@ -49,7 +49,7 @@ def _compare_replies(differ: Differ, old: m.MockRoute, new: m.MockRoute) -> Verd
 
 
 def _is_failure(reply: m.MockReply) -> bool:
-    """Say whether a reply is an error of the server that comes now and then."""
+    """Return whether a reply is an intermittent server error."""
     status = reply.status.value if isinstance(reply.status, m.Constant) else 0
     fails = status is None or (isinstance(status, int) and status >= 500)
     return bool(reply.probability) and (fails or reply.cut is not None)

@@ -1,8 +1,8 @@
-"""Texts that tell patterns apart: some that each pattern matches, and some that it nearly does.
+"""Sample strings that distinguish regular expressions: matches and near misses.
 
-Whether one pattern matches all that another does is looked for, not proven: a text on which they
-disagree is a proof, and these texts are chosen to find one. A pattern of which a short text could
-take long is not tried at all.
+The comparison searches for a string on which two patterns disagree. Such a string proves a
+difference, but its absence does not prove equivalence. A pattern that could backtrack for long on a
+short string is not evaluated.
 """
 
 from __future__ import annotations
@@ -14,15 +14,15 @@ from itertools import permutations
 from typing import Any
 
 LONGEST = 40
-"""Characters of a text that is tried."""
+"""The maximum length of a sample."""
 _MAX_PARSES = 20_000
-"""Ways to read a text that a pattern may have; more take too long to go through."""
+"""The maximum number of ways in which a pattern may match a sample. More would take too long."""
 _MAX_SAMPLES = 60
 _MIXED = 12
-"""Texts of which each is put before and behind each other one."""
+"""The number of samples that are concatenated pairwise."""
 _ANY = "~"
 _PLAIN = ("", _ANY, "a", "0")
-"""What hardly any pattern is about."""
+"""Strings that few patterns treat specially."""
 _NEIGHBOURS: tuple[Callable[[str], str], ...] = (
     lambda text: _ANY + text,
     lambda text: text + _ANY,
@@ -32,7 +32,7 @@ _NEIGHBOURS: tuple[Callable[[str], str], ...] = (
     lambda text: f"{text}{_ANY}{text}",
     str.swapcase,
 )
-"""Texts near one that matches: an anchor or the case may make them others."""
+"""Variations of a matching string, which reveal anchors and case sensitivity."""
 _CATEGORIES = {
     "CATEGORY_DIGIT": "07", "CATEGORY_NOT_DIGIT": "a~", "CATEGORY_SPACE": " ",
     "CATEGORY_NOT_SPACE": "a0~", "CATEGORY_WORD": "a0_", "CATEGORY_NOT_WORD": "~ ",
@@ -40,12 +40,12 @@ _CATEGORIES = {
 
 
 def matches(pattern: str, text: str, flags: int = 0) -> bool:
-    """Say whether a pattern is found in a text, as `matches` of a plan looks for it."""
+    """Return whether a pattern occurs in a string, like the `matches` operator of plans."""
     return re.search(pattern, text, flags) is not None
 
 
 def examples(patterns: Iterable[str], words: Iterable[str] = ()) -> list[str]:
-    """Return texts on which different patterns are likely to disagree; `words` are among them."""
+    """Return strings on which different patterns are likely to disagree, including `words`."""
     found = [*([word] for word in words), *map(samples, patterns)]
     first = list(dict.fromkeys(each[0] for each in found if each))
     mixed = ["".join(first), *("".join(first[:i] + first[i + 1 :]) for i in range(len(first)))]
@@ -58,13 +58,15 @@ def examples(patterns: Iterable[str], words: Iterable[str] = ()) -> list[str]:
 
 
 def samples(pattern: str) -> list[str]:
-    """Return texts that a pattern matches: one, and others that differ from it in one place."""
+    """Return a string that matches a pattern, and variants that each differ from it in one
+    position.
+    """
     made = _sequence(_parsed(pattern))
     return list(dict.fromkeys(made))[:_MAX_SAMPLES]
 
 
 def is_cheap(pattern: str) -> bool:
-    """Say whether a pattern can be tried on short texts without taking long."""
+    """Return whether a pattern can be evaluated quickly on short strings."""
     try:
         return _count_parses(_parsed(pattern)) <= _MAX_PARSES
     except (re.error, RecursionError, OverflowError):
@@ -72,15 +74,15 @@ def is_cheap(pattern: str) -> bool:
 
 
 def _parsed(pattern: str) -> Any:
-    """Return the tree that Python's own compiler of patterns makes of one."""
+    """Parse a pattern with Python's own regular expression parser."""
     return import_module("re._parser").parse(pattern)
 
 
-# --- what a part can be ---------------------------------------------------------------------------
+# --- sample generation ---
 
 
 def _sequence(items: Iterable[Any]) -> list[str]:
-    """Vary one part at a time, so that long patterns have few samples, too."""
+    """Vary one item at a time, so that long patterns also have few samples."""
     parts = [options for item in items if (options := _options(*item))]
     base = [options[0] for options in parts]
     made = ["".join(base)]
@@ -119,7 +121,9 @@ def _repeated(least: int, most: int, inner: Any) -> list[str]:
 
 
 def _members(argument: Sequence[Any]) -> Iterator[str]:
-    """Yield characters of a class: the ends of its ranges, or some that a negated one leaves."""
+    """Yield members of a character class: the bounds of its ranges, or some non-members if it is
+    negated.
+    """
     named = [text for op, value in argument for text in _of_class(str(op), value)]
     if argument and str(argument[0][0]) == "NEGATE":
         yield from [each for each in (_ANY, "a", "0", " ", "Z") if each not in named] or [""]
@@ -138,11 +142,11 @@ def _of_class(op: str, value: Any) -> Iterable[str]:
     return ()
 
 
-# --- what it may cost -----------------------------------------------------------------------------
+# --- cost estimation ---
 
 
 def _count_parses(items: Iterable[Any]) -> float:
-    """Return in how many ways a text of that length can be read, at most."""
+    """Return an upper bound on the number of ways in which a pattern can match a sample."""
     number = 1.0
     for op, argument in items:
         match str(op):

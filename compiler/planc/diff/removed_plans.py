@@ -1,8 +1,8 @@
-"""`removed:` in planc.yaml: a plan that is gone on purpose, said where it can still be said.
+"""The `removed:` section of planc.yaml, which accepts the intentional removal of plans.
 
-A plan that is deleted takes every line with it on which an `allow weaker` could stand. planc.yaml
-stays, so it has the reason. As an `allow` does, it speaks of the change that brought it alone: an
-entry that stood there before accepts nothing, and is named when it would have.
+A deleted plan has no line left for an `allow weaker`, so the reason is given in planc.yaml. Like an
+`allow weaker`, an entry applies only to the change that adds it. An entry that existed before
+accepts nothing, and is reported if it would otherwise have applied.
 """
 
 from __future__ import annotations
@@ -17,15 +17,15 @@ from planc.diff.revisions import Revision
 
 @dataclass
 class Removals:
-    """The plans, and folders of plans, that are said to be gone."""
+    """The plans and folders that `removed:` lists in both revisions."""
 
     fresh: dict[str, m.Suppression]
     stale: dict[str, m.Suppression]
     dropped: dict[str, m.Suppression]
-    """Entries that stand there no more."""
+    """Entries that were deleted."""
     present: frozenset[str]
     accepted: dict[str, list[str]] = field(default_factory=dict)
-    """The plans that each entry has let go, one for each scenario."""
+    """For each entry, the plans whose removal it accepted, repeated for each scenario."""
 
     @classmethod
     def between(cls, old: Revision, new: Revision) -> Removals:
@@ -40,7 +40,7 @@ class Removals:
         )
 
     def accept(self, change: Change) -> m.Suppression | None:
-        """Return what accepts that a scenario went with its plan."""
+        """Return the entry that accepts the removal of a scenario together with its plan."""
         plan = self._gone(change)
         for path, entry in self.fresh.items() if plan else ():
             if _within(plan, path):
@@ -49,18 +49,18 @@ class Removals:
         return None
 
     def listed(self, changes: Iterable[Change]) -> Iterator[Change]:
-        """Yield the entries that came and went, and those that came too early to count."""
+        """Yield the added and deleted entries, and the old entries that no longer apply."""
         open_ = {self._gone(each) for each in changes if each.counts} - {""}
         for path, entry in self.fresh.items():
             plans = self.accepted.get(path, [])
             subject = f"`removed: {path}` of planc.yaml {self._does(path, plans)}"
-            # What lets one plan go is read with that plan.
+            # An entry that accepts a single plan is listed under that plan.
             plan = plans[0] if len(set(plans)) == 1 else entry.span.path
             yield Change(NEUTRAL, "allow", subject, "", f'"{entry.reason}"', None, entry.span, plan)
         for path, entry in self.stale.items():
             for plan in sorted(each for each in open_ if _within(each, path)):
                 subject = (
-                    f"`removed: {path}` of planc.yaml stood here before and accepts nothing new"
+                    f"`removed: {path}` of planc.yaml existed before and accepts no new changes"
                 )
                 reason = f'"{entry.reason}"'
                 yield Change(NEUTRAL, "allow", subject, reason, reason, None, entry.span, plan)
@@ -72,11 +72,11 @@ class Removals:
         if plans:
             return f"accepts {len(plans)} change{'' if len(plans) == 1 else 's'}"
         if any(_within(each, path) for each in self.present):
-            return "accepts nothing: it is still there"
-        return "accepts nothing: no scenario was there that is gone"
+            return "accepts nothing: it still exists"
+        return "accepts nothing: no scenario was removed there"
 
     def _gone(self, change: Change) -> str:
-        """Return the plan that took a scenario with it; empty for any other change."""
+        """Return the plan whose removal removed a scenario, or "" for any other change."""
         if change.kind != "scenario" or change.new_span is not None or change.old_span is None:
             return ""
         path = change.old_span.path

@@ -1,7 +1,7 @@
-"""One side of a comparison: its plans, their sources, and how its names are told apart.
+"""One revision in a comparison: its plans, its sources and the identities of its declarations.
 
-What is the same thing on both sides has the same number, whatever it is called and wherever it
-stands. So a name that has changed is no change, and a thing that was exchanged for another is one.
+Matched declarations have the same number in both revisions, regardless of name and location.
+Renaming a declaration is therefore not a change, but replacing it with another one is.
 """
 
 from __future__ import annotations
@@ -21,35 +21,35 @@ _LONGEST = 90
 
 @dataclass(frozen=True)
 class Snapshot:
-    """The plans of a project at one time; those that cannot be read are in `broken`."""
+    """The plans of a project at one point in time. Plans with errors are in `broken`."""
 
     plans: Mapping[str, m.Plan]
     sources: Mapping[str, SourceFile] = field(default_factory=dict)
     libraries: Mapping[str, tuple[m.Suppression, ...]] = field(default_factory=dict)
-    """The libraries by their paths, with what they allow."""
+    """The `allow` annotations of each library, by path."""
     broken: Mapping[str, tuple[Diagnostic, ...]] = field(default_factory=dict)
-    """Plans with errors, and what is wrong with them."""
+    """The plans with errors, and their diagnostics."""
     removed: Mapping[str, m.Suppression] = field(default_factory=dict)
-    """Plans, and folders of plans, of which the project says that they are gone, and why."""
+    """The plans and folders that `removed:` in planc.yaml lists, with the reasons."""
     code: Code = field(default_factory=dict)
-    """The Python that its plans name."""
+    """The Python code that the plans refer to."""
     settings: Settings = field(default_factory=Settings)
-    """What planc.yaml says beside that."""
+    """The other settings of planc.yaml."""
 
 
 class Revision:
-    """A snapshot with the identities of everything declared in it."""
+    """A snapshot with the identities of its declarations."""
 
     def __init__(self, snapshot: Snapshot) -> None:
         self.snapshot = snapshot
         self.declarations: dict[str, m.AnyDeclaration] = {}
         self.ids: dict[str, int] = {}
         self.settled = False
-        """Whether all identities are known, so that forms can be kept."""
+        """Whether all identities are known, so that forms can be cached."""
         self.nodes: dict[tuple[str, str], str] = {}
-        """(cluster's key, node) -> the name by which both sides know the node."""
+        """The name that both revisions use for a node, by cluster key and node name."""
         self.plants: dict[tuple[str, str], str] = {}
-        """(service's key, planted bug) -> the name by which both sides know the bug."""
+        """The name that both revisions use for a planted bug, by service key and bug name."""
         for plan in snapshot.plans.values():
             for each in plan.declarations:
                 self.declarations.setdefault(each.key, each)
@@ -59,7 +59,7 @@ class Revision:
 
     @cached_property
     def sizes(self) -> dict[object, int]:
-        """How many nodes each cluster has, by its identity. Read it after `identify`."""
+        """The number of nodes of each cluster, by identity. Read it only after `identify`."""
         return {
             self.identity(key): len(each.node_names)
             for key, each in self.declarations.items()
@@ -72,11 +72,13 @@ class Revision:
         return {number: key for key, number in self.ids.items()}
 
     def identity(self, key: str) -> str:
-        """Return what a declaration is known by on both sides: nothing that a plan could hold."""
+        """Return a declaration's identity in both revisions, as a string that no plan can
+        contain.
+        """
         return f"\0{self.ids[key]}" if key in self.ids else key
 
     def plant(self, service: str, name: str) -> str:
-        """Return the name by which both sides know a planted bug of a service."""
+        """Return the name that both revisions use for a planted bug."""
         return self.plants.get((service, name), name)
 
     def let(self, key: str) -> m.Let | None:
@@ -84,7 +86,7 @@ class Revision:
         return found if isinstance(found, m.Let) else None
 
     def text(self, span: Span | None) -> str:
-        """Return what stands at a place, in one line that is not too long."""
+        """Return the source text of a span, shortened to one line."""
         source = self.snapshot.sources.get(span.path) if span else None
         if span is None or source is None:
             return ""

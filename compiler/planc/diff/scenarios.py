@@ -1,4 +1,4 @@
-"""Scenarios compared: what they claim, where they run, their tables, their statements."""
+"""Comparison of scenarios: their claims, backends, tables and statements."""
 
 from __future__ import annotations
 
@@ -20,27 +20,29 @@ from planc.vocabulary import BACKENDS, LATER_BACKENDS, SEVERITIES
 from planc_vocabulary.simulator_versions import version_for
 
 TIMEOUT = 600.0
-"""Seconds that a scenario may take if it does not say."""
+"""The default timeout of a scenario, in seconds."""
 OUT_OF_CI = frozenset(
     {
         *("broken", "disabled", "experimental", "flaky", "ignore", "manual", "nightly"),
         *("quarantine", "quarantined", "skip", "slow", "weekly", "wip"),
     }
 )
-"""Tags by which scenarios are usually left out of the runs that guard a merge."""
+"""Tags that usually exclude a scenario from the runs that guard a merge."""
 INTO_CI = frozenset(
     {
         *("blocking", "ci", "commit", "fast", "gate", "gating", "merge"),
         *("pr", "presubmit", "quick", "smoke"),
     }
 )
-"""Tags by which they are usually chosen for them."""
+"""Tags that usually include a scenario in those runs."""
 
 
 def compare_scenario(
     differ: Differ, old: m.Scenario, new: m.Scenario, severities: tuple[str, str]
 ) -> None:
-    """Compare two scenarios, whatever they are called; `severities` are those of their plans."""
+    """Compare two scenarios, ignoring their titles. `severities` are the defaults of their
+    plans.
+    """
     compare_claims(differ, old, new)
     if old.severity != new.severity:
         compare_severities(
@@ -55,7 +57,7 @@ def compare_scenario(
 
 
 def compare_claims(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
-    for kind, subject in (("covers", "what it covers"), ("catches", "what it catches")):
+    for kind, subject in (("covers", "`covers`"), ("catches", "`catches`")):
         before, after = set(getattr(old, kind)), set(getattr(new, kind))
         if kind == "catches":
             renamed = {name: former for (_, name), former in differ.new.plants.items()}
@@ -73,7 +75,7 @@ def report_names(
     items: tuple[m.Item | None, m.Item | None],
     lost: Verdict,
 ) -> None:
-    """Tell of words that are gone or new."""
+    """Report the names that were removed from a list or added to it."""
     for each in sorted(removed):
         differ.add(lost, kind, subject, *items, texts=(f"`{each}`", ""))
     for each in sorted(added):
@@ -86,14 +88,14 @@ def compare_tags(
     new: tuple[str, ...],
     items: tuple[m.Item | None, m.Item | None],
 ) -> None:
-    """Compare tags: some put a scenario into the runs that guard a merge, some take it out."""
+    """Compare tags. Some add a scenario to the runs that guard a merge, and some remove it."""
     for lost, known in ((STRONGER, OUT_OF_CI), (WEAKER, INTO_CI), (NEUTRAL, None)):
         before, after = (
             {each for each in side
              if (each in known if known is not None else each not in OUT_OF_CI | INTO_CI)}
             for side in (old, new)
         )  # fmt: skip
-        report_names(differ, "tags", "its tags", before - after, after - before, items, lost)
+        report_names(differ, "tags", "the tags", before - after, after - before, items, lost)
 
 
 def compare_severities(
@@ -123,18 +125,18 @@ def compare_simulators(
     new: m.Scenario | m.Plan,
     items: tuple[m.Item | None, m.Item | None],
 ) -> None:
-    """An older simulator models less of Linux, so it finds fewer bugs."""
+    """Compare simulator versions. An older one models less of Linux, so it finds fewer bugs."""
     if old.simulator != new.simulator:
         a, b = (version_for(each.simulator, pinned=each.seed is not None) for each in (old, new))
         verdict = DIFFERENT if a == b else by_size(a, b, STRONGER)
         texts = [str(each.simulator or "the default") for each in (old, new)]
-        differ.add(verdict, "seed", "the simulator's version", *items, texts=(texts[0], texts[1]))
+        differ.add(verdict, "seed", "the simulator version", *items, texts=(texts[0], texts[1]))
 
 
 def compare_mortality(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
     verdict = by_size(old.mortal, new.mortal, WEAKER)
-    texts = tuple("they may" if each.mortal else "none may" for each in (old, new))
-    subject = "whether nodes may end by themselves"
+    texts = tuple("allowed" if each.mortal else "not allowed" for each in (old, new))
+    subject = "unexpected exits of nodes"
     differ.add(verdict, "mortal", subject, old, new, texts=(texts[0], texts[1]))
 
 
@@ -143,11 +145,11 @@ def seconds(value: float | None) -> str:
 
 
 def text_of_seed(seed: int | None) -> str:
-    return "that of the run" if seed is None else str(seed)
+    return "the seed of the run" if seed is None else str(seed)
 
 
 def compare_backends(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
-    """Compare where it runs; a reason that reads differently changes nothing."""
+    """Compare the backends on which a scenario runs. A reworded reason is neutral."""
     named = {name for each in (old, new) for name in named_backends(each)}
     before, after = (runs_on(each, {*BACKENDS, *LATER_BACKENDS, *named}) for each in (old, new))
     verdict: Verdict | None = by_set(before, after, STRONGER)
@@ -157,7 +159,7 @@ def compare_backends(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
         dict(new.skip_on),
     ):
         verdict, texts = NEUTRAL, (format_restrictions(old), format_restrictions(new))
-    differ.add(verdict, "backends", "the backends that it runs on", old, new, texts=texts)
+    differ.add(verdict, "backends", "the backends", old, new, texts=texts)
 
 
 def runs_on(scenario: m.Scenario, known: set[str]) -> set[str]:
@@ -166,12 +168,12 @@ def runs_on(scenario: m.Scenario, known: set[str]) -> set[str]:
 
 
 def named_backends(scenario: m.Scenario) -> set[str]:
-    """Return those that it speaks of, which other packages may bring."""
+    """Return the backends that a scenario names, which may come from plug-ins."""
     return {*scenario.only_on, *(name for name, _ in scenario.skip_on)}
 
 
 def format_backends(names: set[str]) -> str:
-    return ", ".join(sorted(names)) or "none at all"
+    return ", ".join(sorted(names)) or "none"
 
 
 def format_restrictions(scenario: m.Scenario) -> str:
@@ -181,7 +183,7 @@ def format_restrictions(scenario: m.Scenario) -> str:
 
 
 def compare_own_clusters(differ: Differ, old: m.Scenario, new: m.Scenario, scope: Scope) -> None:
-    """Compare the clusters of a scenario alone; `identity` has found out which are the same."""
+    """Compare the clusters that two scenarios declare, as `entity_matching` has paired them."""
     ids = {differ.old.identity(each.key): each for each in old.own_clusters}
     for each in new.own_clusters:
         former = ids.pop(differ.new.identity(each.key), None)

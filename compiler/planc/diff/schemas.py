@@ -1,7 +1,7 @@
-"""Schemas compared by the values that they accept: each word of a schema asks for something.
+"""Comparison of schemas by the values that they accept, keyword by keyword.
 
-The words are those that plans can use (docs/reference/functions.md): a schema is a record of them,
-a type's name, or a record of properties that must be there.
+The keywords are those that plans can use (docs/reference/functions.md). A schema is a record of
+keywords, a type name, or a record of required properties.
 """
 
 from __future__ import annotations
@@ -28,11 +28,11 @@ _COMPARED = {
     "const", "enum", "items", "maxItems", "maxLength", "maximum", "minItems", "minLength",
     "minimum", "pattern", "properties", "required", "type",
 }  # fmt: skip
-"""Of a change of other words it is only said that it is one."""
+"""A change to any other keyword is *different*."""
 
 
 def compare_schemas(old: Any, new: Any) -> Verdict | None:
-    """Return which of two schemas accepts more; None when both are the same."""
+    """Return the verdict of replacing one schema with another, or None if they are identical."""
     if old is UNKNOWN or new is UNKNOWN:
         return DIFFERENT
     try:
@@ -55,7 +55,7 @@ def _others(shape: Shape) -> Shape:
 
 
 def _steps(old: Shape, new: Shape) -> Iterator[Verdict]:
-    """Yield what each word of the schemas comes to."""
+    """Yield a verdict for each keyword."""
     choices = _choices(old), _choices(new)
     types = _types(old), _types(new)
     if choices[0] is not None and choices[1] is not None:
@@ -63,7 +63,7 @@ def _steps(old: Shape, new: Shape) -> Iterator[Verdict]:
         return
     for given, other, lost in ((choices[0], types[1], WEAKER), (choices[1], types[0], STRONGER)):
         if given is not None:
-            # Some values instead of a type: fewer, if they are all of that type.
+            # An enumeration is stricter than a type if all of its values have that type.
             yield lost if all(_type_of(each) in other for each in given) else DIFFERENT
             return
     yield by_set(*types, WEAKER) or NEUTRAL
@@ -77,7 +77,9 @@ def _steps(old: Shape, new: Shape) -> Iterator[Verdict]:
 
 
 def _properties(old: Shape, new: Shape) -> Iterator[Verdict]:
-    """Compare property by property; one that is not named is anything, or must not be there."""
+    """Compare each property. An unlisted property is unrestricted, or forbidden in a closed
+    schema.
+    """
     before, after = old.get("properties", {}), new.get("properties", {})
     closed = [each.get("additionalProperties") == NOTHING for each in (old, new)]
     if closed[0] != closed[1]:
@@ -99,7 +101,7 @@ def _pattern(old: str | None, new: str | None) -> Verdict:
 
 
 def _choices(schema: Shape) -> list[Any] | None:
-    """Return the values that alone are accepted; None where others are."""
+    """Return the values of `const` or `enum`, or None if the schema has neither."""
     if "const" in schema:
         return [schema["const"]]
     return list(schema["enum"]) if isinstance(schema.get("enum"), Iterable) else None

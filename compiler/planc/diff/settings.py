@@ -1,9 +1,8 @@
-"""planc.yaml compared: what a run is held to, which rules look at plans, how runs are done.
+"""Comparison of planc.yaml: gates, lint rules and profiles.
 
-A plan can stay as it is and guard less, because the project asks less: a gate is lowered, a rule of
-lint switched off, a profile repeats less often. What is meant is said where it is done, as for
-plans that are gone: `weaker:` in planc.yaml names the setting and the reason, and speaks of the
-change that brought it alone.
+An unchanged plan can protect less if the project lowers a gate, disables a lint rule or repeats a
+profile less often. The `weaker:` section of planc.yaml accepts such a change with a reason. An
+entry applies only to the change that adds it.
 """
 
 from __future__ import annotations
@@ -31,12 +30,14 @@ from planc_vocabulary.severities import SEVERITIES
 
 @dataclass(frozen=True)
 class Settings:
-    """What planc.yaml says, flat: `gates.success-rate`, `lint.ignore`, `profiles.ci.repeat`."""
+    """The contents of planc.yaml with flat keys: `gates.success-rate`, `lint.ignore`,
+    `profiles.ci.repeat`.
+    """
 
     values: Mapping[str, Any] = field(default_factory=dict)
     lines: Mapping[str, int] = field(default_factory=dict)
     weaker: Mapping[str, str] = field(default_factory=dict)
-    """Settings that ask less on purpose, each with the reason."""
+    """The settings that were weakened intentionally, each with the reason."""
     catalogue: Catalogue | None = None
     """The rows that plans should cover."""
 
@@ -60,15 +61,15 @@ _NUMBERS: Mapping[str, Verdict] = {
     "repeat": STRONGER,
     "stretch": STRONGER,
 }
-"""What a greater number asks: more of the systems, or less."""
+"""The verdict of increasing each numeric setting."""
 _STRICTER_WHEN_SET = (*_NUMBERS, "weakening", "catalogue", "profile")
 _LISTS: Mapping[str, Verdict] = {"ignore": WEAKER, "select": STRONGER, "plugins": STRONGER}
 _NO_VERDICT = ("coverage", "processes", "phases")
-"""How a run is done that is the same run."""
+"""Settings that change how a run is executed, but not its verdicts."""
 
 
 def compare(old: Settings, new: Settings) -> Iterator[Change]:
-    """Yield what has changed between two versions of planc.yaml."""
+    """Yield the changes between two versions of planc.yaml."""
     for name in sorted({*old.values, *new.values}):
         a, b = old.values.get(name), new.values.get(name)
         if a != b or (name in old.values) != (name in new.values):
@@ -93,17 +94,17 @@ def compare(old: Settings, new: Settings) -> Iterator[Change]:
     yield from _rows(old, new)
     for name in sorted(new.weaker):
         if old.weaker.get(name) != new.weaker[name] and not _is_weakened(name, old, new):
-            subject = f"`weaker: {name}` of {CONFIG} accepts nothing: it asks no less"
+            subject = f"`weaker: {name}` of {CONFIG} accepts nothing: the setting is not weaker"
             yield Change(NEUTRAL, "allow", subject, "", f'"{new.weaker[name]}"', None,
                          new.span(f"weaker.{name}"), CONFIG)  # fmt: skip
 
 
 ROW = "catalogue"
-"""`weaker: {catalogue.con-split: REASON}` says why a row is gone."""
+"""`weaker: {catalogue.con-split: REASON}` accepts the removal of a row."""
 
 
 def _rows(old: Settings, new: Settings) -> Iterator[Change]:
-    """Yield the rows that went and came: without a row nobody misses what covered it."""
+    """Yield the removed and added catalogue rows. A removed row no longer has to be covered."""
     before, after = old.catalogue, new.catalogue
     if before is None or after is None:
         return
@@ -124,7 +125,7 @@ def _rows(old: Settings, new: Settings) -> Iterator[Change]:
 
 
 def rows_lost(old: Settings, new: Settings) -> dict[str, str]:
-    """Return the rows that went without a reason, each with its file."""
+    """Return the rows that were removed without a reason, each with its file."""
     file = old.catalogue.file if old.catalogue else ""
     return {each.old: file for each in _rows(old, new) if each.counts}
 
@@ -138,7 +139,7 @@ def _is_weakened(name: str, old: Settings, new: Settings) -> bool:
 
 
 def _change(name: str, old: Settings, new: Settings) -> Verdict:
-    """Compare what holds: a profile's own word goes before the project's, and replaces it."""
+    """Compare the effective values. A profile's setting overrides that of the project."""
     if name.startswith("profiles."):
         profile = name.split(".")[1]
         if all(any(each.startswith(f"profiles.{profile}.") for each in side.values)
@@ -163,7 +164,7 @@ def _verdict(name: str, old: Any, new: Any) -> Verdict:
     if last in _NO_VERDICT or old == new:
         return NEUTRAL
     if last in ("tags", "severity", "changed-since"):
-        return DIFFERENT  # Other scenarios run.
+        return DIFFERENT  # It selects other scenarios.
     if last in _LISTS:
         return _of_lists(last, old or [], new or [])
     if old is None or new is None:
@@ -176,7 +177,7 @@ def _verdict(name: str, old: Any, new: Any) -> Verdict:
 
 def _of_lists(last: str, old: list[str], new: list[str]) -> Verdict:
     if last == "select" and not (old and new):
-        return WEAKER if new else STRONGER  # None selected: all of them are asked.
+        return WEAKER if new else STRONGER  # An empty selection enables all rules.
     return by_set(old, new, _LISTS[last]) or NEUTRAL
 
 

@@ -1,7 +1,7 @@
-"""Machines compared: which events must work in which state, and which must be refused there.
+"""Comparison of state machines by the events that each state must accept or refuse.
 
-A transition that comes asks for two things, and for one of them less: it must work, and it need no
-longer be refused, where some scenario expects that of every illegal transition.
+A new transition has two effects. It must now work, which is stronger. It also no longer has to be
+refused, which is weaker if a scenario expects every illegal transition to be refused.
 """
 
 from __future__ import annotations
@@ -12,18 +12,18 @@ from planc.diff.differ import Differ
 from planc.diff.revisions import Revision
 
 Moves = dict[tuple[str, str], m.Transition]
-"""State and event -> the transition that is legal there."""
+"""The legal transition for each state and event."""
 
 
 def compare_transitions(differ: Differ, old: m.StateMachine, new: m.StateMachine) -> None:
-    """Compare two machines state by state and event by event."""
+    """Compare two state machines for each state and event."""
     sides = _moves(old), _moves(new)
     refused = _refused(differ.old, old, sides[0]), _refused(differ.new, new, sides[1])
     for at in sorted({*sides[0], *sides[1]}):
         before, after = (side.get(at) for side in sides)
         if before and after:
             if before.target != after.target:
-                subject = f"where {_place(at)} of `{new.name}` leads"
+                subject = f"the target of {_place(at)} of `{new.name}`"
                 differ.add(DIFFERENT, "machine", subject, before, after,
                            texts=(before.target, after.target))  # fmt: skip
             continue
@@ -44,7 +44,7 @@ def _moves(machine: m.StateMachine) -> Moves:
 
 
 def _refused(side: Revision, machine: m.StateMachine, moves: Moves) -> set[tuple[str, str]]:
-    """Return what some scenario wants to be refused: known events where they are not legal."""
+    """Return the illegal pairs of state and event, if a scenario expects them to be refused."""
     if not any(_expects_refusals(each, machine.key) for plan in side.snapshot.plans.values()
                for each in plan.scenarios):  # fmt: skip
         return set()

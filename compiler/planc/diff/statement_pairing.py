@@ -1,7 +1,7 @@
-"""Which statement of the one side became which of the other.
+"""Pairing of the statements of two revisions.
 
-Those that mean the same belong together, then those that are most alike. Nothing here depends on
-which side is which, so that a comparison read backwards pairs the same statements.
+Equivalent statements are paired first, then the most similar ones. The algorithm is symmetric, so
+the reverse comparison pairs the same statements.
 """
 
 from __future__ import annotations
@@ -14,16 +14,16 @@ from itertools import pairwise
 from planc.diff.canonical_form import Form, leaves
 
 MIN_SIMILARITY = 0.4
-"""Less likeness than this makes one thing gone and another one new."""
+"""Below this similarity, two items count as a removal and an addition."""
 SAME = 2.0
-"""A likeness that nothing has: only what means the same is paired."""
+"""An unreachable similarity, with which only equivalent items are paired."""
 _MAX_CANDIDATES = 400
-"""Things left over on a side beyond which nobody could follow what has become what."""
+"""With more unpaired items than this in a revision, pairing by similarity is skipped."""
 
 
 @dataclass(frozen=True)
 class Pairs:
-    """Indices of both sides; `same` are those that mean the same."""
+    """Indices into the old and new sequences. `same` holds the equivalent pairs."""
 
     same: tuple[tuple[int, int], ...]
     changed: tuple[tuple[int, int], ...]
@@ -38,7 +38,7 @@ def pair(
     bonus: Callable[[int, int], float] = lambda i, j: 0.0,
     least: float = MIN_SIMILARITY,
 ) -> Pairs:
-    """Pair two sequences; only things of one kind can become each other."""
+    """Pair two sequences. Only items of the same kind can form a changed pair."""
     same = equal(old, new)
     left = sorted(set(range(len(old))) - {a for a, _ in same})
     right = sorted(set(range(len(new))) - {b for _, b in same})
@@ -54,7 +54,7 @@ def pair(
                     if score >= least:
                         candidates.append((-score, i + j, i, j))
     changed: list[tuple[int, int]] = []
-    # Of pairs that are equally alike and equally late no two share a statement.
+    # Candidates with equal similarity and equal index sum never share a statement.
     for _, _, i, j in sorted(candidates):
         if i in left and j in right:
             left.remove(i)
@@ -64,7 +64,7 @@ def pair(
 
 
 def equal(old: Sequence[Form], new: Sequence[Form]) -> list[tuple[int, int]]:
-    """Pair what is equal: the first with the first, the second with the second."""
+    """Pair equal items in order of occurrence."""
     places: dict[Form, list[int]] = {}
     for j, form in enumerate(new):
         places.setdefault(form, []).append(j)
@@ -76,16 +76,16 @@ def equal(old: Sequence[Form], new: Sequence[Form]) -> list[tuple[int, int]]:
 
 
 def overlap(a: Counter[str], b: Counter[str]) -> float:
-    """Return how much two bags have in common, from 0 to 1."""
+    """Return the overlap of two multisets, from 0 to 1."""
     return 2 * (a & b).total() / max(1, a.total() + b.total())
 
 
 def find_inversions(
     pairs: Sequence[tuple[int, int]], floats: Callable[[int], bool]
 ) -> list[tuple[tuple[int, int], tuple[int, int]]]:
-    """Return what has an order and has changed it: two pairs each, the first the one before.
+    """Return each two pairs whose order was swapped, the previously earlier pair first.
 
-    `floats` is asked of old indices.
+    `floats` receives an old index and returns whether that item's position is irrelevant.
     """
     ordered = sorted(pairs)
     if all(one[1] < other[1] for one, other in pairwise(ordered)):

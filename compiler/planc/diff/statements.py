@@ -1,4 +1,4 @@
-"""Statements compared that belong together: how long, how often, under which condition."""
+"""Comparison of paired statements: their durations, frequencies and conditions."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from planc.diff.statement_pairing import pair
 
 
 def compare_statements(differ: Differ, old: m.Statement, new: m.Statement, scope: Scope) -> None:
-    """Compare two statements that belong together; something is always found to tell."""
+    """Compare two paired statements. Any difference results in at least one change."""
     before = len(differ.found)
     compare = _COMPARED.get(type(new))
     if compare is not None and compare is _COMPARED.get(type(old)):
@@ -51,13 +51,20 @@ def compare_runs(differ: Differ, old: m.Run, new: m.Run, scope: Scope) -> None:
         verdict = strictness.compare_amounts(
             *differ.forms(old.duration, new.duration, scope), WEAKER
         )
-        differ.add(verdict, "window", "the time that it may take", old.duration, new.duration,
+        differ.add(verdict, "window", "the deadline", old.duration, new.duration,
                    scope, lines=lines)  # fmt: skip
         expectations.compare_condition(differ, old.until, new.until, scope)
     elif old.until is not new.until:
-        # A run with `until` may be over before its faults and its load have shown anything.
-        differ.add(WEAKER if new.until else STRONGER, "duration", "what ends the run", old, new,
-                   scope, caveat=caveats.always("its condition is no longer required"))  # fmt: skip
+        # A run with `until` may end before its faults and load have had any effect.
+        differ.add(
+            WEAKER if new.until else STRONGER,
+            "duration",
+            "the end condition of the run",
+            old,
+            new,
+            scope,
+            caveat=caveats.always("its condition is no longer required"),
+        )
     else:
         _compare_amount(
             differ,
@@ -74,7 +81,7 @@ def compare_runs(differ: Differ, old: m.Run, new: m.Run, scope: Scope) -> None:
 
 
 def compare_run_rates(differ: Differ, old: m.Run, new: m.Run, scope: Scope) -> None:
-    """Compare the rates of a run: its own in the place of those of its workloads."""
+    """Compare the rates of two runs. A run's own rate overrides those of its workloads."""
     lines = (old.span, new.span)
     if (old.rate is None) == (new.rate is None):
         _compare_amount(
@@ -87,14 +94,23 @@ def compare_run_rates(differ: Differ, old: m.Run, new: m.Run, scope: Scope) -> N
     paired = [(a, b) for a, b in zip(*rates, strict=False)]
     steps = [compare_rates(differ, a, b, scope) for a, b in paired]
     texts = [", ".join(dict.fromkeys(side.text(each.span).removeprefix("rate ").strip() if each
-                                     else "as fast as answers come" for each in held))
+                                     else "closed loop" for each in held))
              for side, held in ((differ.old, rates[0]), (differ.new, rates[1]))]  # fmt: skip
-    differ.add(combine_verdicts(each or NEUTRAL for each in steps), "load", "the rate", old, new, scope,
-               texts=(texts[0], texts[1]), lines=lines, caveat=caveats.heavier_load)  # fmt: skip
+    differ.add(
+        combine_verdicts(each or NEUTRAL for each in steps),
+        "load",
+        "the rate",
+        old,
+        new,
+        scope,
+        texts=(texts[0], texts[1]),
+        lines=lines,
+        caveat=caveats.heavier_load,
+    )
 
 
 def _rates(side: Revision, run: m.Run) -> list[m.Rate | None]:
-    """Return at which rate each workload of a run is driven."""
+    """Return the effective rate of each workload of a run."""
     if run.rate is not None:
         return [m.Rate(span=run.rate.span, start=run.rate)] * len(run.workloads)
     declared = [side.declarations.get(each.key) for each in run.workloads]
@@ -104,7 +120,7 @@ def _rates(side: Revision, run: m.Run) -> list[m.Rate | None]:
 def compare_replacement(
     differ: Differ, old: m.Reference, new: m.Reference
 ) -> tuple[Verdict, caveats.Caveat]:
-    """Judge one declaration in the place of another by what they are."""
+    """Return the verdict and the caveat of replacing one declaration with another."""
     from planc.diff.declarations import compare
 
     one, other = differ.old.declarations.get(old.key), differ.new.declarations.get(new.key)
@@ -125,7 +141,7 @@ def _compare_amount(
     lines: tuple[Any, Any],
     caveat: caveats.Caveat | None = None,
 ) -> None:
-    """Compare how long or how much something is that is stronger when it is more."""
+    """Compare two durations or amounts for which an increase is stronger."""
     before, after = differ.forms(old, new, scope)
     verdict = strictness.compare_amounts(before, after, STRONGER)
     differ.add(verdict, kind, subject, old, new, scope, lines=lines, caveat=caveat)
@@ -150,17 +166,17 @@ def compare_at(differ: Differ, old: m.At, new: m.At, scope: Scope) -> None:
         lasts = [faults.longest(canon, each.body, env) for canon, each, env in (
             (differ.old_canon, old, scope.old), (differ.new_canon, new, scope.new))]  # fmt: skip
         before, after = map(_until_the_end, whens, lasts, differ.lengths)
-        # A fault that is moved towards the end of its block is cut short there.
+        # A fault that is moved towards the end of its block is cut short by that end.
         cut = lasts[0] == lasts[1] and differ.lengths[0] == differ.lengths[1]
         verdict = (cut and by_size(before, after, STRONGER)) or DIFFERENT
-        differ.add(verdict, "fault-rhythm", "the moment", old.when, new.when, scope,
+        differ.add(verdict, "fault-rhythm", "the start time", old.when, new.when, scope,
                    lines=(old.span, new.span),
                    caveat=caveats.always("less has happened before the fault"))  # fmt: skip
     compare_blocks(differ, old.body, new.body, scope)
 
 
 def _until_the_end(when: Form, lasts: float, length: Form) -> float:
-    """Return how long a fault lasts before its block ends, as far as that is known."""
+    """Return how long a fault lasts before its block ends, as far as the plan specifies it."""
     start, end = strictness.numbers(when), strictness.numbers(length)
     return min(lasts, end[0] - start[0]) if start and end else lasts
 
@@ -171,17 +187,25 @@ def compare_steps(
     if old.call is None or new.call is None:
         return
     if type(old) is not type(new):
-        # A call whose result is named may end in any way.
+        # A call whose result is assigned to a name may have any outcome.
         verdict = WEAKER if isinstance(new, m.Bind) else STRONGER
-        differ.add(verdict, "step", "whether the call has to succeed", old, new, scope)
+        differ.add(verdict, "step", "whether the call must succeed", old, new, scope)
     calls.compare_calls(differ, old.call, new.call, scope)
 
 
 def compare_repeat_times(
     differ: Differ, old: m.RepeatTimes, new: m.RepeatTimes, scope: Scope
 ) -> None:
-    _compare_amount(differ, "fault-rhythm", "how often it is repeated", old.times, new.times, scope,
-             (old.span, new.span), caveats.of_statements(new.body))  # fmt: skip
+    _compare_amount(
+        differ,
+        "fault-rhythm",
+        "the number of repetitions",
+        old.times,
+        new.times,
+        scope,
+        (old.span, new.span),
+        caveats.of_statements(new.body),
+    )
     compare_blocks(differ, old.body, new.body, scope)
 
 
@@ -192,7 +216,7 @@ def compare_repeat_every(
     differ.add(
         verdict,
         "fault-rhythm",
-        "the time from one to the next",
+        "the interval",
         old.every,
         new.every,
         scope,
@@ -204,7 +228,7 @@ def compare_repeat_every(
 
 def compare_picks(differ: Differ, old: m.Pick, new: m.Pick, scope: Scope) -> None:
     if not differ.same(old.count, new.count, scope):
-        _compare_amount(differ, "fault-rhythm", "how many are picked", old.count, new.count, scope,
+        _compare_amount(differ, "fault-rhythm", "the number of picks", old.count, new.count, scope,
                  (old.span, new.span), caveats.more_faults)  # fmt: skip
     forms = ([differ.old_canon.block(each.body, scope.old) for each in old.choices],
              [differ.new_canon.block(each.body, scope.new) for each in new.choices])  # fmt: skip
@@ -213,7 +237,7 @@ def compare_picks(differ: Differ, old: m.Pick, new: m.Pick, scope: Scope) -> Non
         weights = (old.choices[i].weight, new.choices[j].weight)
         if not differ.same(*weights, scope):
             lines = (old.choices[i].span, new.choices[j].span)
-            # More weight for a choice that does nothing leaves less to the faults.
+            # A higher weight for an empty choice makes the faults less likely.
             idle = not old.choices[i].body and not new.choices[j].body
             verdict = (
                 strictness.compare_amounts(*differ.forms(*weights, scope), WEAKER)
@@ -231,7 +255,7 @@ def compare_picks(differ: Differ, old: m.Pick, new: m.Pick, scope: Scope) -> Non
 
 
 def _choice(differ: Differ, old: m.WeightedChoice | None, new: m.WeightedChoice | None) -> None:
-    """Tell of a choice that is gone or new; one that does nothing leaves more to the others."""
+    """Report a removed or added choice. Removing an empty choice makes the others more likely."""
     choice = old or new
     idle = choice is not None and not choice.body
     verdict = WEAKER if faults.injects_fault(choice) else STRONGER if idle else DIFFERENT
@@ -253,21 +277,29 @@ def compare_deadlines(
     scope: Scope,
 ) -> None:
     verdict = strictness.compare_amounts(*differ.forms(old.within, new.within, scope), WEAKER)
-    differ.add(verdict, "window", "the time that it may take", old.within, new.within, scope,
+    differ.add(verdict, "window", "the deadline", old.within, new.within, scope,
                lines=(old.span, new.span))  # fmt: skip
     expectations.compare_condition(differ, old.condition, new.condition, scope)
 
 
 def compare_stays(differ: Differ, old: m.Stays, new: m.Stays, scope: Scope) -> None:
-    _compare_amount(differ, "window", "how long it must hold", old.duration, new.duration, scope,
-             (old.span, new.span), caveats.later_steps(new))  # fmt: skip
+    _compare_amount(
+        differ,
+        "window",
+        "the time for which it must hold",
+        old.duration,
+        new.duration,
+        scope,
+        (old.span, new.span),
+        caveats.later_steps(new),
+    )
     expectations.compare_condition(differ, old.condition, new.condition, scope)
 
 
 def compare_invariants(
     differ: Differ, old: m.Always | m.Never, new: m.Always | m.Never, scope: Scope
 ) -> None:
-    """Compare what holds all the time; `never X` is `always not X`."""
+    """Compare two invariants. `never X` is equivalent to `always not X`."""
     never = (isinstance(old, m.Never), isinstance(new, m.Never))
     expectations.compare_condition(differ, old.condition, new.condition, scope, never=never)
 
@@ -277,7 +309,9 @@ def compare_expect(differ: Differ, old: m.Expect, new: m.Expect, scope: Scope) -
 
 
 def compare_explore(differ: Differ, old: m.Explore, new: m.Explore, scope: Scope) -> None:
-    _compare_amount(differ, "load", "the steps", old.steps, new.steps, scope, (old.span, new.span))
+    _compare_amount(
+        differ, "load", "the number of steps", old.steps, new.steps, scope, (old.span, new.span)
+    )
 
 
 _COMPARED: dict[type[m.Statement], Callable[[Differ, Any, Any, Scope], None]] = {

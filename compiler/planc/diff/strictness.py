@@ -1,7 +1,7 @@
-"""Which of two values or sets of nodes asks more: what a verdict is made of.
+"""Strictness orders on amounts and sets of nodes, from which verdicts are derived.
 
-All functions take canonical forms (`canon`), return the verdict of the step from the first to the
-second, and None when they are the same. Exchanging the arguments mirrors the verdict.
+The comparison functions take canonical forms. They return the verdict of changing the first form to
+the second, or None if the forms are equal. Swapping the arguments mirrors the verdict.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from planc.diff.change import DIFFERENT, STRONGER, Verdict, by_set, by_size, com
 
 
 def field(form: Form, name: str) -> Form:
-    """Return a field of a part that was taken field by field."""
+    """Return a field of a form that was converted field by field."""
     return next((row[1] for row in form[1:] if row[0] == name), None)
 
 
@@ -22,7 +22,7 @@ def field(form: Form, name: str) -> Form:
 
 
 def numbers(form: Form) -> tuple[float, ...] | None:
-    """Return what is known of a number: its middle or both ends, and how far it strays."""
+    """Return the lower bound, the upper bound and the spread of a constant number or range."""
     match form:
         case ("=", _, bool()):
             return None
@@ -38,7 +38,9 @@ def numbers(form: Form) -> tuple[float, ...] | None:
 
 
 def compare_amounts(old: Form, new: Form, more: Verdict) -> Verdict | None:
-    """Compare two amounts of which a larger one is `more`; what cannot be compared is different."""
+    """Compare two amounts, where an increase has the verdict `more`. Unknown amounts are
+    *different*.
+    """
     if old == new:
         return None
     before, after = numbers(old), numbers(new)
@@ -49,7 +51,7 @@ def compare_amounts(old: Form, new: Form, more: Verdict) -> Verdict | None:
 
 
 def compare_offsets(old: Form, new: Form, more: Verdict) -> Verdict | None:
-    """Compare two amounts that count by how far they are from nothing; a turn is different."""
+    """Compare two amounts by their absolute value. A change of sign is *different*."""
     before, after = numbers(old), numbers(new)
     if old != new and before and after and before[0] * after[0] > 0:
         return by_size(abs(before[0]), abs(after[0]), more)
@@ -59,14 +61,14 @@ def compare_offsets(old: Form, new: Form, more: Verdict) -> Verdict | None:
 # --- nodes --------------------------------------------------------------------------------------
 
 _MANY = 1000.0
-"""Nodes of a cluster whose size is not known: large enough that shares of it differ."""
+"""The assumed size of a cluster of unknown size. It is large enough for its fractions to differ."""
 
 Sizes = Mapping[Any, int]
-"""How many nodes a cluster has, by its identity."""
+"""The number of nodes of each cluster, by identity."""
 
 
 def compare_targets(old: Form, new: Form, sizes: tuple[Sizes, Sizes]) -> Verdict | None:
-    """Compare whom a fault hits: more nodes, or the leader for certain, is stronger."""
+    """Compare the targets of a fault. More nodes, or certainly hitting the leader, is stronger."""
     if old == new:
         return None
     named = (_named(old), _named(new))
@@ -84,7 +86,7 @@ ONE_NODE: Form = ("node", None, None)
 
 
 def compare_node_sets(old: Form, new: Form, sizes: tuple[Sizes, Sizes]) -> Verdict | None:
-    """Compare which nodes are looked at: a part of the former ones is weaker."""
+    """Compare the nodes that are checked. A subset of the previous nodes is weaker."""
     if old == new:
         return None
     named = (_named(old), _named(new))
@@ -93,7 +95,7 @@ def compare_node_sets(old: Form, new: Form, sizes: tuple[Sizes, Sizes]) -> Verdi
     hits = (_hit(old, sizes[0]), _hit(new, sizes[1]))
     if hits[0] is None or hits[1] is None:
         return DIFFERENT
-    # Nodes that are down are not among the running ones.
+    # `running` excludes the nodes that are down.
     counts = [hit[1] - (0.5 if form[:2] == ("apply", "running") else 0)
               for hit, form in zip(filter(None, hits), (old, new), strict=True)]  # fmt: skip
     return by_size(counts[0], counts[1], STRONGER) or DIFFERENT
@@ -111,7 +113,9 @@ def _named(form: Form) -> tuple[Form, ...] | None:
 
 
 def _hit(form: Form, sizes: Sizes) -> tuple[float, float] | None:
-    """Return how surely the leader is hit (0 never, 1 perhaps, 2 surely), and how many are hit."""
+    """Return whether the leader is hit (0 never, 1 possibly, 2 always), and how many nodes are
+    hit.
+    """
     match form:
         case ("ref", identity):
             return (2.0, float(sizes.get(identity, _MANY)))

@@ -1,4 +1,4 @@
-"""The shapes of workloads compared: which of two finds more defects, as a rule of thumb."""
+"""Heuristic comparison of workload settings by how many defects they are likely to find."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from planc.diff.change import (
 from planc.diff.differ import Differ, Scope
 
 _RARITY_FACTOR = 5
-"""By which factor the share of an operation has to fall for the mix to test it much less."""
+"""The factor by which an operation's share must fall to count as weaker."""
 _KEYS = ("=", "number", 10)
 _STEPS = (("=", "number", 1), ("=", "number", 4))
 _SKEWED = ("zipf", "latest")
@@ -28,7 +28,7 @@ _NO_SIZE = ("=", "size", 0)
 
 
 def compare_mixes(old: Mapping[str, float], new: Mapping[str, float]) -> Verdict:
-    """Compare two mixes: an operation that is gone, or has become much rarer, is weaker."""
+    """Compare two mixes. Removing an operation, or making it much rarer, is weaker."""
     before, after = ({name for name, share in side.items() if share} for side in (old, new))
     if verdict := by_set(before, after, STRONGER):
         return verdict
@@ -38,7 +38,7 @@ def compare_mixes(old: Mapping[str, float], new: Mapping[str, float]) -> Verdict
 
 
 def _keys(differ: Differ, old: m.Keys | None, new: m.Keys | None) -> Verdict | None:
-    """On more keys, and on keys that are drawn more evenly, operations conflict less often."""
+    """Compare key settings. More keys or a more uniform distribution cause fewer conflicts."""
     before, after = differ.forms(old and old.count, new and new.count, Scope())
     skews = [
         (each.parameter or 0.99) if each and each.distribution in _SKEWED else 0.0
@@ -88,8 +88,8 @@ def _together(*steps: Verdict | None) -> Verdict | None:
 
 ORDERS: dict[str, tuple[Callable[[Differ, Any, Any], Verdict | None], caveats.Caveat]] = {
     "keys": (_keys, caveats.always("less data is stored")),
-    "values": (_values, caveats.always("the former values are sent less often")),
+    "values": (_values, caveats.always("the previous values are sent less often")),
     "steps": (_steps, caveats.always("longer transactions commit less often")),
     "nodes": (_nodes, caveats.other_load),
 }
-"""For each setting of a workload: its order, and how its stronger direction can hide a defect."""
+"""For each workload setting, its comparison and how a stronger value can hide a defect."""

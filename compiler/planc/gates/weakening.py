@@ -1,4 +1,4 @@
-"""What `planc diff` says of the plans as they are, for the gates that forbid to ask less."""
+"""Input for the `weakening` gate: the result of `planc diff` against an earlier commit."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ if TYPE_CHECKING:
 @dataclass(frozen=True, slots=True)
 class Weakening:
     weaker: Sequence[str] = ()
-    """Changes that nobody has allowed, each with its place."""
+    """The weakenings that no `allow weaker` accepts, each with its location."""
     allowed: int = 0
     trouble: str = ""
-    """Why it cannot be told."""
+    """The reason why the comparison failed."""
     help: Sequence[str] = ()
-    """What would let it be told."""
+    """Suggested fixes for that error."""
 
 
 def weakened(root: Path, ref: str) -> Weakening:
-    """Compare the work tree with where it left a git ref."""
+    """Compare the work tree with its merge base with a git ref."""
     from planc.diff import Verdict, compare
     from planc.diff.git_repository import GitError
     from planc.pipeline.diff_snapshots import snapshots
@@ -38,11 +38,11 @@ def weakened(root: Path, ref: str) -> Weakening:
         return Weakening(trouble=error.message, help=[error.help] if error.help else [])
     broken = [each.path for each in found.broken]
     if broken:
-        return Weakening(trouble=f"{broken[0]} cannot be read on both sides")
+        return Weakening(trouble=f"{broken[0]} has errors in one of the two revisions")
     if version.present and not found.changes:
         return Weakening(
-            trouble=f"this is {ref} itself: there is nothing to compare",
-            help=[f"name an earlier commit where {ref} is built: `weakening: {ref}~1`"],
+            trouble=f"the work tree is {ref} itself, so there is nothing to compare",
+            help=[f"when {ref} is built, compare with an earlier commit: `weakening: {ref}~1`"],
         )
     weaker = [each for each in found.changes if each.verdict is Verdict.WEAKER]
     lines = [f"{each.span.path}:{each.span.line}  {each.text}" for each in weaker if each.counts]
@@ -50,11 +50,11 @@ def weakened(root: Path, ref: str) -> Weakening:
 
 
 def gone_rows(root: Path, ref: str | None) -> Mapping[str, str]:
-    """Return the rows that the catalogue had where this work began, each with the place.
+    """Return the catalogue rows that were removed since the merge base, each with its former
+    location.
 
-    That is where the work tree left `ref`, or else the branch that others work from. A row that is
-    gone on purpose (`weaker: {catalogue.ROW: REASON}`) is not among them, and outside of git there
-    is nothing to know.
+    The merge base is that with `ref`, or else with the default branch. Rows that `weaker:
+    {catalogue.ROW: REASON}` accepts are omitted. Outside a git repository, the result is empty.
     """
     from planc.config import ConfigError
     from planc.diff.git_repository import GitError
@@ -71,7 +71,7 @@ def gone_rows(root: Path, ref: str | None) -> Mapping[str, str]:
 
 @contextmanager
 def _former(root: Path, ref: str | None) -> Iterator[tuple[str, BaseCommit]]:
-    """Bring an earlier version into a folder; raises VersionError."""
+    """Extract an earlier revision into a temporary folder. Raise GitError if that fails."""
     from planc.diff.git_repository import Repository
 
     repository = Repository(root)

@@ -1,11 +1,13 @@
-"""`planc hunt`: which schedule of faults breaks a promise that plans make?
+"""Randomized search for fault schedules that violate a plan's invariants (`planc hunt`).
 
-    plans -> starts     reading: what stays of a scenario (keeping, rows), what all plans promise
-                        (promises), their clusters (forms), what may be done to those (arenas)
-    start -> case       drawing: other amounts (tuning), faults (strikes) by tactics (dealing)
-    case -> tried       as text (writing), run here (trying) or elsewhere (remote)
-    failure -> find     confirming: the least that still fails (shrinking), as a file (finds)
+    plans -> base scenarios     scenario_loader, with statement_filter, case_expansion, invariants,
+                                cluster_variants and fault_model
+    base scenario -> trial      trial_generator, with parameter_variation and strategies
+    trial -> trial result       plan_printer, then executor or dask_executor
+    failure -> finding          confirmation, with shrinker and findings
 
-`search` goes round; `display` and `account` tell of it. What happened (visited) adds up over many
-hunts (corpus). `planc run --shrink` begins with what a run has written down (recorded, again).
+`search` runs this loop, `summary` reports on it, and `corpus` accumulates state coverage across
+hunts. `planc run --shrink` enters at the last step (shrink_run, recorded_trial).
+
+Base scenarios and schedules consist of syntax nodes. Only `plan_printer` turns them into text.
 """

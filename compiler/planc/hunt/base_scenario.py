@@ -1,98 +1,116 @@
-"""Scenarios without their faults: clusters, loads and promises, in the plan's own text."""
+"""Base scenarios: the clusters, loads and checks of a scenario, separated from its faults."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Iterator
+from dataclasses import dataclass, field
 
-from planc.hunt.fault_model import Arena
-from planc.hunt.schedule import Strike
+from planc.hunt.fault_model import FaultModel
+from planc.hunt.schedule import Schedule
+from planc.hunt.syntax_nodes import CHECKS
+from planc.hunt.syntax_printer import Sources
+from planc.syntax import nodes as n
 
-OVER_TIME = ("eventually", "always", "never")
-CHECKS = ("expect", *OVER_TIME)
-UNCOUNTED = 3.0
-"""Seconds in which faults strike where a load ends after so many operations."""
+COUNTED_LOAD_SECONDS = 3.0
+"""The time in which faults are injected into a load that ends after a number of operations."""
 
 
 @dataclass(frozen=True)
 class Load:
-    """A `run`, without its block."""
+    """A `run` statement without its faults."""
 
-    names: str
-    length: float | None
-    rate: str
-    checks: tuple[str, ...]
+    workloads: tuple[n.Name, ...]
+    seconds: float | None
+    """None if the load ends after a number of operations."""
+    rate: n.Expr | None
+    invariants: tuple[n.Always | n.Never, ...]
+
+
+Step = n.Node | Load
 
 
 @dataclass(frozen=True)
-class Start:
+class LibraryUse:
+    """A `use` declaration, with the names that the scenario needs from the library."""
+
+    path: str
+    """Relative to the project root, so that it resolves wherever a finding is saved."""
+    alias: str | None
+    names: frozenset[str]
+
+
+@dataclass(frozen=True)
+class BaseScenario:
+    """A scenario into which a hunt injects generated fault schedules."""
+
     plan: str
     line: int
     title: str
-    head: tuple[str, ...]
-    """Who owns the plan, and how bad its failures are."""
-    uses: tuple[tuple[str, frozenset[str]], ...]
-    """Each `use`, with the names that are needed of it."""
-    declarations: tuple[str, ...]
-    settings: tuple[str, ...]
-    covers: str
-    steps: tuple[str | Load, ...]
-    """What happens, in the order of the plan; one of the loads is struck."""
-    struck: int
-    """Which of them, by its place in `steps`."""
-    promises: tuple[str, ...]
-    """What must hold at all times by what any plan says."""
-    arenas: tuple[Arena, ...]
+    header: tuple[n.Node, ...]
+    """The plan's `owner`, `tags` and `severity`."""
+    uses: tuple[LibraryUse, ...]
+    declarations: tuple[n.Node, ...]
+    """The declarations of the plan that the scenario needs."""
+    settings: tuple[n.Node, ...]
+    """The scenario's own clusters, `mortal`, `only on` and `skip on`."""
+    covers: n.Ids | None
+    steps: tuple[Step, ...]
+    target_index: int
+    """The index in `steps` of the load during which faults are injected."""
+    invariants: tuple[n.Node, ...]
+    """The `always` and `never` statements that any plan makes about these services."""
+    fault_models: tuple[FaultModel, ...]
+    """One for each cluster."""
     services: frozenset[str]
-    bugs: frozenset[str]
-    """That its services can plant."""
-    bound: bool
-    """Whether what it becomes must lie beside the plan."""
-    roams: bool
-    """Whether its clients ask any node: they meet the one that is wrong."""
-    elsewhere: tuple[Start, ...] = ()
-    """The same with other clusters of the same services, as other plans set them up."""
-    is_paced: bool = False
-    """Whether its loads have rates: more clients are then not more load."""
-    own: tuple[Strike, ...] = ()
-    """What the scenario itself does during the load that is struck."""
-    guessed: frozenset[str] = frozenset()
-    """Steps that look as if they had to hold whatever struck; one that fails without a fault does
-    not."""
+    planted_bugs: frozenset[str]
+    uses_local_files: bool
+    """Whether it may name files relative to the plan, so that a finding must be saved there."""
+    routes_to_any_node: bool
+    """Whether its clients call any node, which makes them likely to reach a faulty one."""
+    is_rate_limited: bool
+    """Whether all workloads have a rate, so that more clients do not mean more load."""
+    own_schedule: Schedule
+    """The faults and calls that the scenario itself makes during the target load."""
+    inferred_checks: frozenset[n.Node]
+    """Checks after the load that appear to hold under any faults. The hunt drops one if it fails
+    without faults."""
+    sources: Sources = field(compare=False, repr=False)
+    variants: tuple[BaseScenario, ...] = ()
+    """The same scenario on the clusters that other plans build from the same services."""
     known_params: frozenset[str] = frozenset()
-    """Of all services of the project."""
-
-    def guesses(self, line: str) -> bool:
-        """Say whether a line of a plan is, or begins, one of `guessed`."""
-        return any(each.replace(" ", "").startswith(line.replace(" ", "")) for each in self.guessed)
+    """The parameters of all services in the project."""
 
     @property
-    def place(self) -> str:
+    def location(self) -> str:
         return f"{self.plan}:{self.line}"
 
     @property
-    def clusters(self) -> list[str]:
-        return [each for each in (*self.declarations, *self.settings) if each.startswith("cluster")]
+    def clusters(self) -> list[n.Cluster]:
+        """The clusters that the plan or the scenario declares, without those of libraries."""
+        return [e for e in (*self.declarations, *self.settings) if isinstance(e, n.Cluster)]
 
     @property
     def has_checks(self) -> bool:
-        return bool(self.promises) or any(
-            each.checks if isinstance(each, Load) else each.startswith(CHECKS)
-            for each in self.steps
+        return bool(self.invariants) or any(
+            step.invariants if isinstance(step, Load) else isinstance(step, CHECKS)
+            for step in self.steps
         )
 
     @property
-    def is_counted(self) -> bool:
-        """Say whether the load that is struck ends after so many operations."""
-        load = self.steps[self.struck]
-        return isinstance(load, Load) and load.length is None
+    def target_load(self) -> Load:
+        load = self.steps[self.target_index]
+        assert isinstance(load, Load)
+        return load
 
     @property
-    def length(self) -> float:
-        """Return the seconds in which faults can strike."""
-        load = self.steps[self.struck]
-        assert isinstance(load, Load)
-        return load.length or UNCOUNTED
+    def is_counted(self) -> bool:
+        """Whether the target load ends after a number of operations instead of a duration."""
+        return self.target_load.seconds is None
 
-
-def in_one_line(text: str) -> str:
-    return " ".join(text.split())
+    def step_nodes(self) -> Iterator[n.Node]:
+        """Yield the syntax nodes that the steps consist of."""
+        for step in self.steps:
+            if isinstance(step, Load):
+                yield from (*step.workloads, *filter(None, [step.rate]), *step.invariants)
+            else:
+                yield step

@@ -1,46 +1,48 @@
-"""A scenario with cases, or with `for` in its title, as plans that have one of them written out."""
+"""Expansion of a parametrized scenario (`cases`, or `for` after its title) into plain scenarios."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from itertools import product
 from math import prod
 
-from planc.hunt.statement_filter import walk
+from planc.hunt.syntax_nodes import GENERATED
 from planc.syntax import nodes as n
+from planc.syntax.traversal import substitute, walk, with_fields
 
-_MOST = 6
-"""Rows of a scenario that are hunted from, spread over all of them."""
+_MAX_CASES = 6
+"""The number of cases of one scenario that become base scenarios. They are evenly spaced."""
+_TITLE = n.Text(GENERATED, ("one of its cases",))
 
 
-def used_declarations(scenario: n.Scenario, text: str) -> Iterator[str]:
-    """Yield the text of the plan for each row; none where values are not there to be read."""
-    tables = [each for each in scenario.body if isinstance(each, n.Cases)]
-    choices = [[dict(zip((name.id for name in table.columns), row, strict=True))
-                for row in table.rows] for table in tables]  # fmt: skip
+def expand_cases(scenario: n.Scenario) -> Iterator[n.Scenario]:
+    """Yield a scenario for each selected case, or none if a loop has no literal list."""
+    dimensions = [
+        [dict(zip((name.id for name in table.columns), row, strict=True)) for row in table.rows]
+        for table in scenario.body
+        if isinstance(table, n.Cases)
+    ]
     for loop in scenario.loops:
         values = loop.values.items if isinstance(loop.values, n.ListLiteral) else ()
-        choices.append([{loop.name.id: value} for value in values])
-    every = -(-prod(map(len, choices)) // _MOST)
-    for number, parts in enumerate(product(*choices)):
-        if not number % every:
-            row = {name: value for part in parts for name, value in part.items()}
-            yield _with_row(scenario, row, text)
+        dimensions.append([{loop.name.id: value} for value in values])
+    stride = -(-prod(map(len, dimensions)) // _MAX_CASES)
+    for index, parts in enumerate(product(*dimensions)):
+        if not index % stride:
+            yield _with_values(scenario, {k: value for part in parts for k, value in part.items()})
 
 
-def _with_row(scenario: n.Scenario, row: dict[str, n.Expr], text: str) -> str:
-    edits = {(each.span.start, each.span.end): "" for each in scenario.loops}
-    edits[scenario.title.span.start, scenario.title.span.end] = '"one of its cases"'
-    for step in scenario.body:
-        if isinstance(step, n.Cases):
-            edits[step.span.start, step.span.end] = ""
-            continue
-        for each in walk(step):
-            # In `set size = size` the first is the parameter's own name.
-            is_set = text[each.span.end :].lstrip(" ")[:2].rstrip() == "="
-            if isinstance(each, n.Name) and each.id in row and not is_set:
-                value = row[each.id].span
-                edits[each.span.start, each.span.end] = text[value.start : value.end]
-    for (start, end), new in sorted(edits.items(), reverse=True):
-        text = text[:start] + new + text[end:]
-    return text
+def _with_values(scenario: n.Scenario, values: Mapping[str, n.Expr]) -> n.Scenario:
+    # In `set size = size`, only the second name is a variable.
+    assigned = {
+        node.name.span if isinstance(node, n.Let) else node.arguments[0].span
+        for node in walk(scenario)
+        if isinstance(node, n.Let) or (isinstance(node, n.Setting) and node.word == "set")
+    }
+
+    def value_of(node: n.Node) -> n.Node | None:
+        if isinstance(node, n.Name) and node.span not in assigned:
+            return values.get(node.id)
+        return None
+
+    body = tuple(each for each in scenario.body if not isinstance(each, n.Cases))
+    return substitute(with_fields(scenario, title=_TITLE, loops=(), body=body), value_of)

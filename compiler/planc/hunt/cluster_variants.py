@@ -1,50 +1,67 @@
-"""Clusters as plans set them up: a load meets other mistakes on small ones, or with short logs."""
+"""Variants of a base scenario on the clusters that other plans build from the same services.
+
+The same load finds different bugs on a small cluster, or on one with a short log.
+"""
 
 from __future__ import annotations
 
-import re
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING
 
 from planc import model as m
+from planc.hunt.base_scenario import BaseScenario, Step
+from planc.hunt.syntax_nodes import duration, name, words_in
+from planc.hunt.syntax_printer import Sources, SyntaxPrinter
+from planc.syntax import nodes as n
+from planc.syntax.traversal import walk, with_fields
 
-if TYPE_CHECKING:
-    from planc.hunt.base_scenario import Start
-
-_FEWEST = 3
-"""Nodes of a cluster that shows most of what goes wrong between nodes."""
+_MIN_NODES = 3
+"""The smallest cluster that shows most bugs in the interaction between nodes."""
+_SETUP_TIMEOUT = duration(60_000)
+"""Replaces the timeout of `wait until`, which was chosen for the original cluster."""
 
 
 @dataclass(frozen=True)
-class Form:
-    """A cluster of some plan, without its name."""
+class ClusterVariant:
+    """A cluster declaration that can replace another one with the same services."""
 
     services: frozenset[str]
-    called: frozenset[str]
-    """The services, as the plan names them."""
     nodes: tuple[str, ...]
-    text: str
+    declaration: n.Cluster
+    source: str
+    """The text of the file that declares it."""
 
 
-def forms_of(plans: Iterable[m.Plan], source: Callable[[str], str]) -> list[Form]:
-    """Return the clusters that can stand for another one of the same services, each once."""
-    found: dict[tuple[frozenset[str], str], Form] = {}
+def collect_cluster_variants(
+    plans: Iterable[m.Plan], trees: Mapping[str, n.File], sources: Sources
+) -> list[ClusterVariant]:
+    printer = SyntaxPrinter(sources)
+    variants: dict[tuple[frozenset[str], str], ClusterVariant] = {}
     for plan in plans:
-        for each in plan.declarations:
-            if isinstance(each, m.Cluster) and each.span.path == plan.path and _tunes(each):
-                text = source(plan.path)[each.span.start : each.span.end].partition("{")[2]
-                called = frozenset(re.findall(r"^\s*nodes\s+\d+\s+of\s+(\S+)", text, re.MULTILINE))
-                services = frozenset(each.node_services)
-                form = Form(services, called, each.node_names, "{" + text)
-                found.setdefault((services, " ".join(text.split())), form)
-    return list(found.values())
+        declarations = {
+            node.name.id: node
+            for node in trees[plan.path].declarations
+            if isinstance(node, n.Cluster)
+        }
+        for cluster in plan.declarations:
+            if (
+                isinstance(cluster, m.Cluster)
+                and cluster.span.path == plan.path
+                and _differs_only_in_amounts(cluster)
+            ):
+                node, services = declarations[cluster.name], frozenset(cluster.node_services)
+                # Duplicates are identified by their text, including comments. Merging more of them
+                # would change the schedules that existing seeds generate.
+                text = printer.one_line(with_fields(node, name=name("_")))
+                variant = ClusterVariant(services, cluster.node_names, node, sources[plan.path])
+                variants.setdefault((services, text), variant)
+    return list(variants.values())
 
 
-def _tunes(cluster: m.Cluster) -> bool:
-    """Say whether a cluster only has another size and other amounts.
+def _differs_only_in_amounts(cluster: m.Cluster) -> bool:
+    """Return whether a cluster sets nothing but its size and numeric parameters.
 
-    A setting that is a word, or yes or no, may make another system of it, with other guarantees.
+    A string or Boolean parameter may select a different system with different guarantees.
     """
     return (
         cluster.counted
@@ -56,35 +73,52 @@ def _tunes(cluster: m.Cluster) -> bool:
     )
 
 
-def elsewhere(start: Start, forms: Iterable[Form]) -> Iterator[Start]:
-    """Yield a start with each other cluster that its load can run on."""
-    if len(start.arenas) != 1:
+def apply_cluster_variants(
+    base: BaseScenario, variants: Iterable[ClusterVariant]
+) -> Iterator[BaseScenario]:
+    """Yield the base scenario on each other cluster that its load can run on."""
+    if len(base.fault_models) != 1:
         return
-    [arena] = start.arenas
-    head = f"cluster {arena.name} "
-    own = [at for at, each in enumerate(start.declarations) if each.startswith(head)]
-    steps = (each if isinstance(each, str) else " ".join((each.names, each.rate, *each.checks))
-             for each in start.steps)  # fmt: skip
-    words = set(re.findall(r"\w+", " ".join((*steps, *start.declarations[: own[0] if own else 0]))))
-    words.update(re.findall(r"\w+", " ".join(each.words for each in start.own if each.is_step)))
-    if len(own) != 1 or words & {*arena.nodes, "spares", "zone"}:
+    [model] = base.fault_models
+    clusters = (each for each in base.declarations if isinstance(each, n.Cluster))
+    original = next((each for each in clusters if each.name.id == model.cluster), None)
+    if original is None:
         return
-    text = start.declarations[own[0]]
-    for form in forms:
+    index = base.declarations.index(original)
+    actions = tuple(each for each in base.own_schedule if each.is_operator_action)
+    users = (*base.step_nodes(), *base.declarations[:index], *(e.statements for e in actions))
+    uses_zones = any(isinstance(node, n.ZoneOf) for node in walk(users))
+    if uses_zones or words_in(users) & {*model.nodes, "spares", "zone"}:
+        return
+    service_names = {each.service for each in original.body if isinstance(each, n.Nodes)}
+    for variant in variants:
+        cluster = with_fields(variant.declaration, name=name(model.cluster))
+        sources = {**base.sources, cluster.span.path: variant.source}
+        printer = SyntaxPrinter(sources)
         if (
-            form.services == start.services
-            and all(f"of {each}" in text for each in form.called)
-            and len(form.nodes) >= min(_FEWEST, len(arena.nodes))
-            and text.split() != (head + form.text).split()
+            variant.services == base.services
+            and _service_names(cluster) <= service_names
+            and len(variant.nodes) >= min(_MIN_NODES, len(model.nodes))
+            and printer.one_line(cluster) != printer.one_line(original)
         ):
-            declarations = list(start.declarations)
-            declarations[own[0]] = head + form.text
             yield replace(
-                start,
-                # Set up for another cluster, it waits as long as that one needs.
-                steps=tuple(re.sub(r"within \w+$", "within 60s", each) if isinstance(each, str)
-                            and each.startswith("wait until") else each for each in start.steps),
-                declarations=tuple(declarations),
-                own=tuple(each for each in start.own if each.is_step),
-                arenas=(replace(arena, nodes=form.nodes),),
-            )  # fmt: skip
+                base,
+                steps=tuple(map(_with_setup_timeout, base.steps)),
+                declarations=(*base.declarations[:index], cluster, *base.declarations[index + 1 :]),
+                own_schedule=actions,
+                fault_models=(replace(model, nodes=variant.nodes),),
+                sources=sources,
+            )
+
+
+def _service_names(cluster: n.Cluster) -> set[n.Name | n.Attribute]:
+    """Return the names, as written, of the services that have a literal number of nodes."""
+    members = (each for each in cluster.body if isinstance(each, n.Nodes))
+    return {each.service for each in members if isinstance(each.count, n.Number)}
+
+
+def _with_setup_timeout(step: Step) -> Step:
+    match step:
+        case n.WaitUntil(within=n.Name() | n.Quantity(value=int())):
+            return with_fields(step, within=_SETUP_TIMEOUT)
+    return step

@@ -1,76 +1,76 @@
-"""From a failure to a find: made small, written down, and seen to fail again and again."""
+"""Confirmation of a failure: it is shrunk, replayed and saved as a finding."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from contextlib import suppress
+from dataclasses import dataclass
 from functools import cache
 
-from planc.hunt.executor import Unusable
-from planc.hunt.findings import Finds, Found
-from planc.hunt.plan_printer import Case
+from planc.hunt.findings import Finding, FindingStore
 from planc.hunt.shrinker import shrink
-from planc.hunt.trial_result import Tried
-from planc.runner.violations import Violation
+from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
+from planc.hunt.trial_result import TrialResult, TrialViolation
 
 REPLAYS = 10
-"""On `sim` all of them must fail. On real servers they tell the rate, and one is enough."""
-_REAL_RUNS = 12
-"""That may be spent on making a failure of real servers smaller: each takes its real time."""
+"""On `sim`, all replays must fail. On real servers they measure the rate, and one is enough."""
+_REAL_SHRINK_RUNS = 12
+"""The limit on shrinking runs on real servers, where each run takes real time."""
+_REAL_RECHECKS = 3
 
 
 @dataclass(frozen=True)
 class Confirmer:
-    run: Callable[..., Tried]
-    """See `Trying.run`."""
-    finds: Finds
-    exact: bool
-    """Whether the same plan is the same run."""
+    run: Callable[[Trial, PlanFile | None], TrialResult]
+    """See `TrialExecutor.run`."""
+    store: FindingStore
+    deterministic: bool
+    """Whether the same plan always gives the same run."""
 
-    def found_before(self, case: Case, broken: Violation) -> str | None:
-        """Return the plan of an earlier hunt that breaks the same today."""
-        for path, text in self.finds.kept(case, broken):
-            try:
-                tries = range(1 if self.exact else 3)
-                if any(self.run(case, text, path).breaks(broken) for _ in tries):
-                    return path
-            except Unusable:
-                """It was edited, or what it uses: that is for `planc check` to tell."""
+    def known_finding(self, trial: Trial, violation: TrialViolation) -> str | None:
+        """Return the path of a saved finding that still reproduces the violation."""
+        attempts = range(1 if self.deterministic else _REAL_RECHECKS)
+        for plan in self.store.earlier_findings(trial, violation):
+            # An edit may have broken the saved plan. `planc check` reports that.
+            with suppress(InvalidTrialError):
+                if any(self.run(trial, plan).reproduced(violation) for _ in attempts):
+                    return plan.path
         return None
 
-    def confirmed(self, case: Case, broken: Violation) -> Found | None:
-        """Return the find, which is written; None where the failure does not come again."""
+    def confirm(self, trial: Trial, violation: TrialViolation) -> Finding | None:
+        """Shrink a failure and save it. Return None if it does not reproduce."""
+        is_inferred = violation.check in trial.base.inferred_checks
 
         @cache
-        def fails(smaller: Case) -> bool:
-            if not self.exact and fails.cache_info().misses > _REAL_RUNS:
+        def fails(candidate: Trial) -> bool:
+            if not self.deterministic and fails.cache_info().misses > _REAL_SHRINK_RUNS:
                 return False
-            if case.start.guesses(broken.text) and len(smaller.steps) < len(case.steps):
-                # Nodes may well disagree where an operator has done half of the work.
+            if is_inferred and len(candidate.operator_actions) < len(trial.operator_actions):
+                # Nodes may legitimately disagree after an incomplete operator procedure.
                 return False
             try:
-                return bool(self.run(smaller).breaks(broken))
-            except Unusable:
+                return bool(self.run(candidate, None).reproduced(violation))
+            except InvalidTrialError:
                 return False
 
-        for each in dict.fromkeys((shrink(case, fails, broken.text), case)):
-            if (found := self._replayed(each, broken)) is not None:
-                self.finds.keep(found)
-                return found
+        for candidate in dict.fromkeys((shrink(trial, fails, violation.check), trial)):
+            if (finding := self._replay(candidate, violation)) is not None:
+                self.store.save(finding)
+                return finding
         return None
 
-    def _replayed(self, case: Case, broken: Violation) -> Found | None:
-        found = self.finds.draft(case, broken)
-        failed: list[Tried] = []
+    def _replay(self, trial: Trial, violation: TrialViolation) -> Finding | None:
+        path = self.store.reserve_path(trial, violation)
+        draft = self.store.format(trial, violation, path)
+        failures: list[TrialResult] = []
         for _ in range(REPLAYS):
-            if (tried := self.run(case, found.text, found.path)).breaks(broken):
-                failed.append(tried)
-            elif self.exact:
+            if (result := self.run(trial, draft.plan)).reproduced(violation):
+                failures.append(result)
+            elif self.deterministic:
                 return None
-        if not failed:
+        if not failures:
             return None
-        # What is told is what this schedule does, not the one that it was made of.
-        broken = failed[0].breaks(broken) or broken
-        rate = [] if self.exact else [f"It failed in {len(failed)} of {REPLAYS} runs."]
-        text = self.finds.worded(case, broken, found.path, [*failed[0].story, *rate])
-        return replace(found, text=text, broken=broken)
+        # The finding describes the shrunk schedule, not the original one.
+        violation = failures[0].reproduced(violation) or violation
+        rate = [] if self.deterministic else [f"It failed in {len(failures)} of {REPLAYS} runs."]
+        return self.store.format(trial, violation, path, [*failures[0].timeline, *rate])

@@ -1,6 +1,6 @@
-"""What hunts have learned, night after night: a file for each, and all files of a folder count.
+"""The corpus: a folder that accumulates the seeds and state coverage of many hunts.
 
-Corpora of two machines are merged by copying the files of one to the other.
+Each hunt adds one file, so the corpora of two hosts are merged by copying files.
 """
 
 from __future__ import annotations
@@ -12,64 +12,65 @@ from typing import Any
 
 from planc.atomic_write import write_atomically
 from planc.errors import UsageError
-from planc.hunt.search import Score
-from planc.hunt.state_coverage import Visited
+from planc.hunt.state_coverage import StateCoverage
+from planc.hunt.stats import HuntStats
 from planc_vocabulary.simulator_versions import CURRENT
 
 _VERSION = 1
+_INJECTIONS_KEY = "strikes"  # stored key
 
 
 class Corpus:
     def __init__(self, folder: Path) -> None:
         self._folder = folder
         self.seeds: set[int] = set()
-        """Whose schedules were tried already."""
         self.hunts = 0
         self.runs = 0
-        self.simulated = 0.0
-        self.visited = Visited()
+        self.simulated_seconds = 0.0
+        self.coverage = StateCoverage()
         for path in sorted(folder.glob("*.json")):
             self._read(path)
 
-    def add(self, seed: int, score: Score) -> None:
-        """Keep what a hunt has seen, and count it in; raises UsageError where that cannot be."""
-        told = {
+    def add(self, seed: int, stats: HuntStats) -> None:
+        """Store a hunt and add it to the totals. Raise UsageError if it cannot be written."""
+        coverage = stats.coverage
+        entry = {
             "version": _VERSION,
             "seed": seed,
             "simulator": CURRENT,
-            "runs": score.runs,
-            "simulated": round(score.simulated, 1),
-            "strikes": [[*what, count] for what, count in sorted(score.visited.strikes.items())],
-            "roles": dict(sorted(score.visited.roles.items())),
-            "states": sorted(score.visited.states),
+            "runs": stats.runs,
+            "simulated": round(stats.simulated_seconds, 1),
+            _INJECTIONS_KEY: [[*key, count] for key, count in sorted(coverage.injections.items())],
+            "roles": dict(sorted(coverage.roles.items())),
+            "states": sorted(coverage.states),
         }
         number = 1
         while (path := self._folder / f"hunt-{seed}-{number}.json").exists():
             number += 1
         try:
             self._folder.mkdir(parents=True, exist_ok=True)
-            write_atomically(path, json.dumps(told, indent=1) + "\n")
+            write_atomically(path, json.dumps(entry, indent=1) + "\n")
         except OSError as error:
             raise UsageError(f"cannot write `{path}`: {error.strerror}") from error
-        self._count(told)
+        self._accumulate(entry)
 
     def _read(self, path: Path) -> None:
         try:
-            told = json.loads(path.read_text(encoding="utf-8"))
-            if told["version"] > _VERSION:
-                raise UsageError(f"`{path}` was written by a later planc", "update planc here")
-            self._count(told)
+            entry = json.loads(path.read_text(encoding="utf-8"))
+            if entry["version"] > _VERSION:
+                raise UsageError(f"`{path}` was written by a newer planc", "update planc")
+            self._accumulate(entry)
         except (OSError, ValueError, KeyError, TypeError) as error:
             raise UsageError(
-                f"`{path}` is not what a hunt has written", "take it out of the folder"
+                f"`{path}` is not a valid corpus file", "remove it from the corpus folder"
             ) from error
 
-    def _count(self, told: dict[str, Any]) -> None:
-        strikes = Counter({(str(kind), str(role)): int(count)
-                           for kind, role, count in told["strikes"]})  # fmt: skip
-        seen = Visited(strikes, Counter(told["roles"]), set(told.get("states", ())))
-        self.seeds.add(int(told["seed"]))
-        self.runs += int(told["runs"])
-        self.simulated += float(told["simulated"])
+    def _accumulate(self, entry: dict[str, Any]) -> None:
+        rows = entry[_INJECTIONS_KEY]
+        injections = Counter({(str(kind), str(role)): int(count) for kind, role, count in rows})
+        coverage = StateCoverage(injections, Counter(entry["roles"]), set(entry.get("states", ())))
+        self.seeds.add(int(entry["seed"]))
+        self.runs += int(entry["runs"])
+        self.simulated_seconds += float(entry["simulated"])
         self.hunts += 1
-        self.visited.add(seen)
+        self.coverage.add(coverage)

@@ -1,4 +1,4 @@
-"""Runs of a hunt on the workers of Dask."""
+"""Trial executor that runs each trial on a worker of a Dask cluster."""
 
 from __future__ import annotations
 
@@ -10,62 +10,62 @@ from pathlib import Path
 from typing import Any
 
 from planc.errors import UsageError
-from planc.hunt.executor import Trying, trying_here
-from planc.hunt.plan_printer import Case
-from planc.hunt.trial_result import Tried
+from planc.hunt.executor import LocalTrialExecutor, local_executor
+from planc.hunt.trial import PlanFile, Trial
+from planc.hunt.trial_result import TrialResult
 from planc.project.project import Project
 from planc.runner.dask_cluster import DaskCluster
 
 
-class Scattered(DaskCluster):
-    """Runs plans elsewhere, one for each thread that asks; as `Trying` does here."""
+class DaskTrialExecutor(DaskCluster):
+    """The `TrialExecutor` for a Dask cluster."""
 
     def __init__(self, project: Project, address: str, backend: str = "sim") -> None:
         super().__init__(project, address)
         self.backend = backend
         self.stops = 0
-        self._running: dict[Any, bool] = {}
-        """With whether it runs something again."""
+        self._tasks: dict[Any, bool] = {}
+        """The running tasks, each with whether it replays a finding."""
 
     def stop(self) -> None:
         self.stops += 1
-        for task, again in list(self._running.items()):
-            if not again or self.stops > 1:
+        for task, is_replay in list(self._tasks.items()):
+            if not is_replay or self.stops > 1:
                 task.cancel()
 
-    def run(self, case: Case, text: str | None = None, path: str | None = None) -> Tried:
-        again = text is not None
-        if self.stops > again:
-            return Tried("interrupted")
-        task = self.submit(_run_here, self.backend, case, text, path)
-        self._running[task] = again
+    def run(self, trial: Trial, finding: PlanFile | None = None) -> TrialResult:
+        is_replay = finding is not None
+        if self.stops > is_replay:
+            return TrialResult("interrupted")
+        task = self.submit(_run_on_worker, self.backend, trial, finding)
+        self._tasks[task] = is_replay
         try:
-            tried: Tried = task.result()
-            return tried
+            result: TrialResult = task.result()
+            return result
         except CancelledError as error:
             if not self.stops:
                 raise UsageError(
-                    "the scheduler of Dask is gone", "start it, and hunt again"
+                    "the connection to the Dask scheduler was lost", "restart it and hunt again"
                 ) from error
-            return Tried("interrupted")
+            return TrialResult("interrupted")
         except self.deadly:
-            return Tried("error", because="several workers died of it, one after the other")
+            return TrialResult("error", reason="the trial killed several workers in a row")
         finally:
-            del self._running[task]
+            del self._tasks[task]
 
 
-# --- on a worker --------------------------------------------------------------------------------
+# --- worker side --------------------------------------------------------------------------------
 
-_TRYING: dict[tuple[Path, str], Trying] = {}
-_BEGINNING = threading.Lock()
-_OPEN = ExitStack()
-atexit.register(_OPEN.close)
+_EXECUTORS: dict[tuple[Path, str], LocalTrialExecutor] = {}
+_EXECUTORS_LOCK = threading.Lock()
+_CLEANUP = ExitStack()
+atexit.register(_CLEANUP.close)
 
 
-def _run_here(
-    project: Project, backend: str, case: Case, text: str | None, path: str | None
-) -> Tried:
-    with _BEGINNING:
-        if (key := (project.root, backend)) not in _TRYING:
-            _TRYING[key] = _OPEN.enter_context(trying_here(project, backend))
-    return _TRYING[key].run(case, text, path)
+def _run_on_worker(
+    project: Project, backend: str, trial: Trial, finding: PlanFile | None
+) -> TrialResult:
+    with _EXECUTORS_LOCK:
+        if (key := (project.root, backend)) not in _EXECUTORS:
+            _EXECUTORS[key] = _CLEANUP.enter_context(local_executor(project, backend))
+    return _EXECUTORS[key].run(trial, finding)

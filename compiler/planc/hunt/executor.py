@@ -1,8 +1,9 @@
-"""Compile one plan of a hunt and run it, in a process that is forked with everything loaded."""
+"""Trial executor that compiles each trial and runs it in a process of the fork server."""
 
 from __future__ import annotations
 
 import os
+import posixpath
 import shutil
 import threading
 from collections.abc import Iterator
@@ -10,12 +11,14 @@ from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
+from typing import Protocol
 
 from planc.diagnostics import Severity
 from planc.emit.module import emit
-from planc.hunt.findings import Found
-from planc.hunt.plan_printer import Case, write
-from planc.hunt.trial_result import Tried, tried
+from planc.hunt.findings import Finding
+from planc.hunt.plan_printer import print_plan
+from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
+from planc.hunt.trial_result import TrialResult, read_trial_result
 from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
 from planc.project.project import Project
@@ -24,116 +27,131 @@ from planc.runner.report_dir import scratch_dir
 from planc.runner.request import RunRequest
 from planc.runner.session import PytestSession
 
-PLAN = "hunt.plan"
-"""What a plan is called that nobody may see."""
-_FOR_A_REPORT = 5
-"""Runs in which a find on real servers is to fail once more."""
+_TRIAL_FILE = "hunt.plan"
+"""The file name under which an unsaved trial is compiled."""
+_REPORT_ATTEMPTS = 5
+"""The number of runs in which a finding on real servers may fail again for its report."""
 
 
-class Unusable(Exception):
-    """A plan that was made of a start has mistakes: the start needs what was left out."""
+class TrialExecutor(Protocol):
+    """Runs trials. Several threads may call `run` at once.
 
-
-class Trying:
-    """Runs plans, one in each thread that asks.
-
-    Asked to stop once, it tries nothing new and only runs again what has failed; asked twice, it
+    After the first `stop`, it starts no new trials but still replays findings. After the second, it
     runs nothing.
     """
 
+    stops: int
+    backend: str
+
+    def stop(self) -> None: ...
+
+    def run(self, trial: Trial, finding: PlanFile | None = None) -> TrialResult:
+        """Run a trial, or replay the plan of a finding. Raise InvalidTrialError for a bad plan."""
+
+
+class LocalTrialExecutor:
+    """The `TrialExecutor` for this host."""
+
     def __init__(
-        self, project: Project, warm: ForkServerExecutor, folder: Path, backend: str = "sim"
+        self, project: Project, runner: ForkServerExecutor, scratch: Path, backend: str = "sim"
     ) -> None:
         self.backend = backend
-        self._bare = backend == "sim" and not (project.root / "conftest.py").exists()
+        self.stops = 0
+        self._without_pytest = backend == "sim" and not (project.root / "conftest.py").exists()
         self._project = project
         self._root = project.root.absolute()
-        self._warm = warm
-        self._folder = folder
-        self._compiling = threading.Lock()
-        self._running: dict[PytestSession, bool] = {}
-        """With whether it runs something again."""
-        self.stops = 0
+        self._runner = runner
+        self._scratch = scratch
+        self._compile_lock = threading.Lock()
+        self._sessions: dict[PytestSession, bool] = {}
+        """The running sessions, each with whether it replays a finding."""
 
     def stop(self) -> None:
         self.stops += 1
-        for session, again in list(self._running.items()):
-            if not again or self.stops > 1:
+        for session, is_replay in list(self._sessions.items()):
+            if not is_replay or self.stops > 1:
                 session.stop()
 
-    def run(self, case: Case, text: str | None = None, path: str | None = None) -> Tried:
-        """Run a case, or the text that was made of it; raises Unusable."""
-        again = text is not None
-        path = path or f"{case.start.plan.rpartition('/')[0]}/{PLAN}".lstrip("/")
-        place = self._folder / f"run-{threading.get_native_id()}"
-        shutil.rmtree(place, ignore_errors=True)
-        settings = self._settings(path, text := text or write(case), place, case.bug)
-        found = self._run(case, text, replace(settings, direct=self._bare), again)
-        if self._bare and found.verdict == "error":
-            # It may need what the project tells pytest: a `pythonpath`, a conftest.py.
-            found = self._run(case, text, settings, again)
-            self._bare = found.verdict == "error"
-        return found
+    def run(self, trial: Trial, finding: PlanFile | None = None) -> TrialResult:
+        is_replay = finding is not None
+        path = posixpath.join(posixpath.dirname(trial.base.plan), _TRIAL_FILE)
+        plan = finding or PlanFile(path, print_plan(trial))
+        folder = self._scratch / f"run-{threading.get_native_id()}"
+        shutil.rmtree(folder, ignore_errors=True)
+        request = self._prepare(plan, folder, trial.planted_bug)
+        result = self._run(trial, plan, replace(request, direct=self._without_pytest), is_replay)
+        if self._without_pytest and result.verdict == "error":
+            # The trial may need the project's pytest settings, such as `pythonpath`.
+            result = self._run(trial, plan, request, is_replay)
+            self._without_pytest = result.verdict == "error"
+        return result
 
-    def report(self, found: Found) -> Path | None:
-        """Run a find as `planc run` would, until it fails; return its page."""
-        reports = self._project.reports(None) / "hunted" / Path(found.path).stem
-        settings = self._settings(
-            found.path, found.text, self._folder / reports.name, found.case.bug
+    def write_report(self, finding: Finding) -> Path | None:
+        """Run a finding as `planc run` does until it fails, and return the page of its report."""
+        reports = self._project.reports(None) / "hunted" / Path(finding.plan.path).stem
+        request = self._prepare(
+            finding.plan, self._scratch / reports.name, finding.trial.planted_bug
         )
-        settings = replace(settings, reports=reports, render_reports=True)
-        for _ in range(1 if self.backend == "sim" else _FOR_A_REPORT):
-            if self._run(found.case, found.text, settings, True).broken:
+        request = replace(request, reports=reports, render_reports=True)
+        for _ in range(1 if self.backend == "sim" else _REPORT_ATTEMPTS):
+            if self._run(finding.trial, finding.plan, request, True).violations:
                 return reports / "index.html"
         shutil.rmtree(reports, ignore_errors=True)
         return None
 
-    def _settings(self, path: str, text: str, place: Path, bug: str | None) -> RunRequest:
-        place.mkdir(parents=True, exist_ok=True)
-        module = place / "test_hunt.py"
-        module.write_text(self._module(path, text, module), encoding="utf-8")
+    def _prepare(self, plan: PlanFile, folder: Path, planted_bug: str | None) -> RunRequest:
+        folder.mkdir(parents=True, exist_ok=True)
+        module = folder / "test_hunt.py"
+        # Compiling holds the GIL, so one trial at a time finishes sooner than all at once.
+        with self._compile_lock:
+            text = compile_plan(self._project, plan, module)
+        module.write_text(text, encoding="utf-8")
         return RunRequest(
             modules=[module],
-            reports=place / "reports",
+            reports=folder / "reports",
             backend=self.backend,
             root=self._root,
-            plant=bug,
+            plant=planted_bug,
             render_reports=False,
             isolated=True,
         )
 
-    def _run(self, case: Case, text: str, settings: RunRequest, again: bool) -> Tried:
-        session = self._warm.session(settings)
-        self._running[session] = again
+    def _run(
+        self, trial: Trial, plan: PlanFile, request: RunRequest, is_replay: bool
+    ) -> TrialResult:
+        session = self._runner.session(request)
+        self._sessions[session] = is_replay
         try:
-            if self.stops > again:
-                return Tried("interrupted")
-            ended = session.run()
+            if self.stops > is_replay:
+                return TrialResult("interrupted")
+            result = session.run()
         finally:
-            del self._running[session]
-        if ended.interrupted:
-            return Tried("interrupted")
-        if not ended.outcomes:
-            return Tried("error", because=ended.progress.error or "pytest could not run")
-        outcome = ended.outcomes[-1]
-        return tried(case, text, outcome, settings.reports / outcome.folder)
+            del self._sessions[session]
+        if result.interrupted:
+            return TrialResult("interrupted")
+        if not result.outcomes:
+            return TrialResult("error", reason=result.progress.error or "pytest could not run")
+        outcome = result.outcomes[-1]
+        return read_trial_result(trial, plan, outcome, request.reports / outcome.folder)
 
-    def _module(self, path: str, text: str, module: Path) -> str:
-        """Compile a plan that is in no file; only one at a time gains anything."""
-        with self._compiling:
-            build = Build(EditedInputs(str(self._root), {path: text}), None, self._project.config)
-            plan = build.model(path)
-            if plan is None:
-                wrong = [each for each in build.project.problems.all()
-                         if each.severity is Severity.ERROR]  # fmt: skip
-                raise Unusable(wrong[0].message if wrong else "it is no plan")
-            return emit(plan, partial(build.place, os.path.relpath(module, self._root))).text
+
+def compile_plan(project: Project, plan: PlanFile, module: Path) -> str:
+    """Return the pytest module for a plan in memory. Raise InvalidTrialError if it has errors."""
+    root = project.root.absolute()
+    build = Build(EditedInputs(str(root), {plan.path: plan.text}), None, project.config)
+    model = build.model(plan.path)
+    if model is None:
+        errors = [each for each in build.project.problems.all() if each.severity is Severity.ERROR]
+        raise InvalidTrialError(errors[0].message if errors else "the file is not a plan")
+    return emit(model, partial(build.place, os.path.relpath(module, root))).text
 
 
 @contextmanager
-def trying_here(project: Project, backend: str = "sim") -> Iterator[Trying]:
-    """Yield what runs plans on this machine; nothing is left of them afterwards."""
-    reports = project.reports(None)
-    # Inside of the project, where pytest finds the project's settings.
-    with scratch_dir(reports, "hunt-") as folder, ForkServerExecutor(project.root) as warm:
-        yield Trying(project, warm, folder, backend)
+def local_executor(project: Project, backend: str = "sim") -> Iterator[LocalTrialExecutor]:
+    """Provide an executor for this host, and remove the files of its trials afterwards."""
+    # The scratch folder is inside the project, so that pytest finds the project's settings.
+    with (
+        scratch_dir(project.reports(None), "hunt-") as scratch,
+        ForkServerExecutor(project.root) as runner,
+    ):
+        yield LocalTrialExecutor(project, runner, scratch, backend)

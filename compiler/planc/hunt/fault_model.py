@@ -1,4 +1,7 @@
-"""Clusters, and what a hunt may do to them: a find must be a bug, and no impossible demand."""
+"""Fault models: the faults that a hunt may inject into each cluster.
+
+A finding must be a bug, so a hunt injects only faults that the services are meant to tolerate.
+"""
 
 from __future__ import annotations
 
@@ -9,16 +12,15 @@ from typing import Any
 
 from planc import model as m
 from planc.errors import UsageError, suggestion
-from planc.hunt.invariants import clusters_of
 
-RELATED = (
+RELATED_KINDS = (
     ("crash", "restart", "stop"),
     ("lose_unsynced",),
     ("skew", "jump", "drift"),
     ("duplicate", "reorder"),
 )
-"""Who must bear one fault of a row must bear the others."""
-DELAYS = frozenset(
+"""A service that must tolerate one fault of a group must tolerate the others."""
+DELAY_KINDS = frozenset(
     {
         "pause",
         "partition",
@@ -31,34 +33,53 @@ DELAYS = frozenset(
         "slow_disk",
     }
 )
-"""What any network, disk and scheduler does. It takes nothing from a node: all must bear it."""
-DRAWN = DELAYS | {"crash", "restart", "lose_unsynced", "skew", "duplicate", "reorder"}
-ALL = "all"
-"""Stands behind the name of a fault that strikes all nodes at the same time."""
-DOWN = ("crash", "restart", "lose_unsynced", "stop")
-"""Faults that take from a node what it has in memory."""
-_BRIEFEST, _LONGEST = 0.1, 10.0
-"""Seconds between which a time of the plan may be one that a fault has to outlast."""
+"""Faults that any network, disk or scheduler causes. They destroy no state, so every service must
+tolerate them."""
+GENERATED_KINDS = DELAY_KINDS | {
+    "crash",
+    "restart",
+    "lose_unsynced",
+    "skew",
+    "duplicate",
+    "reorder",
+}
+"""The faults that strategies can generate."""
+DOWN_KINDS = ("crash", "restart", "lose_unsynced", "stop")
+"""Faults in which a node loses its memory."""
+_MIN_TIME_SCALE, _MAX_TIME_SCALE = 0.1, 10.0
+"""The range in seconds in which a plan's duration may be a timeout that faults must exceed."""
 
 
 @dataclass(frozen=True)
-class Arena:
-    """A cluster, and what may happen to it."""
+class FaultKinds:
+    """A set of fault kinds, and the subset that may hit all nodes of a cluster at once."""
 
-    name: str
+    kinds: frozenset[str] = frozenset()
+    cluster_wide: frozenset[str] = frozenset()
+
+    def __or__(self, other: FaultKinds) -> FaultKinds:
+        return FaultKinds(self.kinds | other.kinds, self.cluster_wide | other.cluster_wide)
+
+    def __and__(self, other: FaultKinds) -> FaultKinds:
+        return FaultKinds(self.kinds & other.kinds, self.cluster_wide & other.cluster_wide)
+
+
+@dataclass(frozen=True)
+class FaultModel:
+    """A cluster and the faults that it must tolerate."""
+
+    cluster: str
     nodes: tuple[str, ...]
     roles: tuple[str, ...]
-    """That its nodes can be in."""
-    kinds: frozenset[str]
-    """Faults that its services must bear; behind some stands ALL."""
-    most: int | None = None
-    """Nodes that may be down at the same time, where the project says it."""
+    tolerated: FaultKinds
+    configured_max_down: int | None = None
+    """The value of `hunt.down` in planc.yaml."""
     neighbours: tuple[str, ...] = ()
     """The nodes of the scenario's other clusters."""
-    times: tuple[int, ...] = (1000,)
-    """Milliseconds that matter to it: of a failover, a lease, a time-out."""
-    steps: tuple[str, ...] = ()
-    """Fields of the status that change when another node leads."""
+    time_scales: tuple[int, ...] = (1000,)
+    """Characteristic times in milliseconds, such as those of a failover, a lease or a timeout."""
+    epoch_fields: tuple[str, ...] = ()
+    """Status fields that change when another node becomes the leader."""
     params: frozenset[str] = frozenset()
 
     @property
@@ -66,50 +87,67 @@ class Arena:
         return "leader" in self.roles
 
     @property
-    def drawn(self) -> frozenset[str]:
-        """Return the faults that a schedule can have here."""
-        alone = len(self.nodes) + len(self.neighbours) < 2
-        lacking = {"partition", "partition_one_way"} if alone else set()
-        return DRAWN & (self.kinds - lacking - ({"bridge"} if len(self.nodes) < 3 else set()))
+    def usable_kinds(self) -> frozenset[str]:
+        """The faults that a generated schedule may contain."""
+        kinds = GENERATED_KINDS & self.tolerated.kinds
+        if len(self.nodes) + len(self.neighbours) < 2:
+            kinds -= {"partition", "partition_one_way"}
+        return kinds - {"bridge"} if len(self.nodes) < 3 else kinds
 
     @property
-    def bearable(self) -> int:
-        """How many nodes may be down at the same time.
+    def max_down(self) -> int:
+        """The number of nodes that may be down at the same time.
 
-        A minority, and of one or two nodes one; all where plans strike all at once. Only what lies
-        in memory alone is lost with a node: those that are cut off or asleep do not count.
+        The default is a minority, but at least one node. It is the whole cluster if a plan takes
+        all nodes down at once. Partitioned and paused nodes keep their memory and do not count.
         """
-        if self.most is not None:
-            return self.most
-        if any(each + ALL in self.kinds for each in DOWN):
+        if self.configured_max_down is not None:
+            return self.configured_max_down
+        if self.tolerated.cluster_wide.intersection(DOWN_KINDS):
             return len(self.nodes)
         return max(1, (len(self.nodes) - 1) // 2)
 
 
-def arenas_of(
-    plan: m.Plan, scenario: m.Scenario, seen: Mapping[str, set[str]], limits: Mapping[str, Any]
-) -> Iterator[Arena]:
-    """Yield the clusters of a scenario; `seen` is what `endured` says, `limits` planc.yaml."""
+def build_fault_models(
+    plan: m.Plan, scenario: m.Scenario, tested: Mapping[str, FaultKinds], config: Mapping[str, Any]
+) -> Iterator[FaultModel]:
+    """Yield a fault model for each cluster of a scenario.
+
+    `tested` is the result of `collect_tested_faults`, and `config` is `hunt` of planc.yaml.
+    """
     clusters = clusters_of(plan, scenario)
-    every = [node for each in clusters for node in each.node_names]
-    names = {each.name: tuple(f"{each.name}.{node}" if every.count(node) > 1 else node
-                              for node in each.node_names) for each in clusters}  # fmt: skip
-    times = _times(plan, scenario, clusters)
+    all_nodes = [node for cluster in clusters for node in cluster.node_names]
+    nodes = {
+        cluster.name: tuple(
+            f"{cluster.name}.{node}" if all_nodes.count(node) > 1 else node
+            for node in cluster.node_names
+        )
+        for cluster in clusters
+    }
+    time_scales = _time_scales(plan, scenario, clusters)
     for cluster in clusters:
         services = list(services_of(plan, [cluster]))
-        kinds = frozenset.intersection(*(bearable(seen.get(each.key, ())) for each in services))
-        kinds = allowed(kinds, limits.get("faults", ()), limits.get("without", ()))
-        yield Arena(
-            name=cluster.name,
-            nodes=names[cluster.name],
+        tolerated, *others = (infer_tolerated(tested.get(e.key, FaultKinds())) for e in services)
+        for other in others:
+            tolerated &= other
+        tolerated = _apply_config(tolerated, config.get("faults", ()), config.get("without", ()))
+        yield FaultModel(
+            cluster=cluster.name,
+            nodes=nodes[cluster.name],
             roles=tuple(dict.fromkeys(role for each in services for role in each.role_names())),
-            kinds=kinds if cluster.counted else frozenset(),
-            most=limits.get("down"),
-            neighbours=tuple(node for name, nodes in names.items() if name != cluster.name
-                             for node in nodes),
-            times=times,
+            tolerated=tolerated if cluster.counted else FaultKinds(),
+            configured_max_down=config.get("down"),
+            neighbours=tuple(
+                node for name in nodes if name != cluster.name for node in nodes[name]
+            ),
+            time_scales=time_scales,
             params=frozenset(name for each in services for name, _ in each.params),
-        )  # fmt: skip
+        )
+
+
+def clusters_of(plan: m.Plan, scenario: m.Scenario) -> list[m.Cluster]:
+    shared = [plan.declaration(key) for key in scenario.clusters]
+    return [*(each for each in shared if isinstance(each, m.Cluster)), *scenario.own_clusters]
 
 
 def services_of(plan: m.Plan, clusters: Iterable[m.Cluster]) -> Iterator[m.Service]:
@@ -118,82 +156,89 @@ def services_of(plan: m.Plan, clusters: Iterable[m.Cluster]) -> Iterator[m.Servi
             yield service
 
 
-def _times(plan: m.Plan, scenario: m.Scenario, clusters: Sequence[m.Cluster]) -> tuple[int, ...]:
-    """Return the times that a plan sets for its services, and that its own faults last."""
-    settings = dict(each for service in services_of(plan, clusters) for each in service.params)
-    settings |= dict(each for cluster in clusters for each in cluster.settings)
-    lasts = [
-        each.duration
-        for each in m.walk_scenario(plan, scenario)
-        if isinstance(each, m.FaultInjection)
-    ]
-    seconds = {each.value for each in (*settings.values(), *lasts)
-               if isinstance(each, m.Constant) and each.type == "duration"
-               and isinstance(each.value, int | float)}  # fmt: skip
-    told = (int(each * 1000) for each in seconds if _BRIEFEST <= each <= _LONGEST)
-    return tuple(sorted({300, 1000, *told}))
+def faults_of(plan: m.Plan, scenario: m.Scenario) -> list[m.FaultInjection]:
+    """Return the faults of a scenario, including those in the fault declarations that it uses."""
+    return [each for each in m.walk_scenario(plan, scenario) if isinstance(each, m.FaultInjection)]
 
 
-def endured(plans: Iterable[m.Plan]) -> dict[str, set[str]]:
-    """Return, for each service, the faults through which plans expect something of it."""
-    found: dict[str, set[str]] = defaultdict(set)
+def collect_tested_faults(plans: Iterable[m.Plan]) -> dict[str, FaultKinds]:
+    """Return, by service key, the faults under which plans expect the service to be correct."""
+    tested: dict[str, FaultKinds] = defaultdict(FaultKinds)
     for plan in plans:
-        for scenario in plan.scenarios:
-            if not _promises(scenario):
-                continue
-            kinds = {kind for each in m.walk_scenario(plan, scenario) if isinstance(each, m.FaultInjection)
-                     for kind in _kinds(each)}  # fmt: skip
+        for scenario in filter(_expects_correctness, plan.scenarios):
+            faults = faults_of(plan, scenario)
+            kinds = FaultKinds(
+                frozenset(fault.name for fault in faults),
+                frozenset(fault.name for fault in faults if _is_cluster_wide(fault)),
+            )
             for cluster in clusters_of(plan, scenario):
                 for service in cluster.node_services:
-                    found[service] |= kinds
-    return found
+                    tested[service] |= kinds
+    return tested
 
 
-def _kinds(trouble: m.FaultInjection) -> set[str]:
-    """Return what a fault is called, and what it is called where it strikes all at once."""
-    every = any(
-        isinstance(each, m.Apply)
-        and each.function == "all_of"
-        and isinstance(each.arguments[0], m.Reference)
-        for each in trouble.targets
-    )
-    return {trouble.name, *([trouble.name + ALL] if every else [])}
+def infer_tolerated(tested: FaultKinds) -> FaultKinds:
+    """Return the faults that a service must tolerate, given those that plans test it with.
 
-
-def _promises(scenario: m.Scenario) -> bool:
-    """Say whether a scenario holds its services to something, and shows no known weakness."""
-    parts = list(m.walk(scenario))
-    if any(isinstance(each, m.Always | m.Never) for each in parts):
-        return True
-    if told := [each.negated for each in parts if isinstance(each, m.ExpectHistory)]:
-        return not all(told)
-    checks = any(isinstance(each, m.Eventually | m.ExpectPython) for each in parts)
-    return checks and any(isinstance(each, m.Run) for each in parts)
-
-
-def bearable(seen: Collection[str]) -> frozenset[str]:
-    """Return the faults that follow from those that plans put a service through.
-
-    One of which no plan says anything must bear a crash, and so must one that bears a power cut.
+    A service must also tolerate a crash if no plan tests it with any fault, or if it tolerates the
+    loss of unsynced writes.
     """
-    wanted = {*seen, "crash"} if not seen or "lose_unsynced" in seen else set(seen)
-    alone = {kind for row in RELATED if wanted.intersection(row) for kind in row}
-    return DELAYS | alone | {each for each in seen if each.endswith(ALL)}
+    kinds = tested.kinds
+    if not kinds or "lose_unsynced" in kinds:
+        kinds |= {"crash"}
+    related = {kind for group in RELATED_KINDS if kinds.intersection(group) for kind in group}
+    return FaultKinds(DELAY_KINDS | related, tested.cluster_wide)
 
 
-def allowed(
-    kinds: frozenset[str], only: Collection[str], without: Collection[str]
-) -> frozenset[str]:
-    """Return the faults that a project lets hunts use; raises UsageError for a name of none."""
-    known = {kind.replace("_", " "): kind for kind in DRAWN}
+def _apply_config(
+    tolerated: FaultKinds, only: Collection[str], without: Collection[str]
+) -> FaultKinds:
+    """Apply `hunt.faults` and `hunt.without`. Raise UsageError for an unknown fault name."""
+    known = {kind.replace("_", " "): kind for kind in GENERATED_KINDS}
     for name in (*only, *without):
         if name not in known:
             raise UsageError(
-                f"planc.yaml: `hunt`: no hunt uses the fault `{name}`",
-                suggestion(name, known, f"there are {', '.join(sorted(known))}"),
+                f"planc.yaml: `hunt`: a hunt cannot inject the fault `{name}`",
+                suggestion(name, known, f"the supported faults are {', '.join(sorted(known))}"),
             )
-    given = {known[each] for each in only}
-    refused = {known[each] for each in without}
-    if given:
-        kinds = frozenset(given | {each for each in kinds if each.removesuffix(ALL) in given})
-    return frozenset(each for each in kinds if each.removesuffix(ALL) not in refused)
+    if selected := frozenset(known[name] for name in only):
+        tolerated = FaultKinds(selected, tolerated.cluster_wide & selected)
+    excluded = {known[name] for name in without}
+    return FaultKinds(tolerated.kinds - excluded, tolerated.cluster_wide - excluded)
+
+
+def _time_scales(
+    plan: m.Plan, scenario: m.Scenario, clusters: Sequence[m.Cluster]
+) -> tuple[int, ...]:
+    """Return the durations among the service parameters and the scenario's own faults."""
+    settings = dict(each for service in services_of(plan, clusters) for each in service.params)
+    settings |= dict(each for cluster in clusters for each in cluster.settings)
+    seconds = {
+        each.value
+        for each in (*settings.values(), *(fault.duration for fault in faults_of(plan, scenario)))
+        if isinstance(each, m.Constant)
+        and each.type == "duration"
+        and isinstance(each.value, int | float)
+    }
+    scales = (int(each * 1000) for each in seconds if _MIN_TIME_SCALE <= each <= _MAX_TIME_SCALE)
+    return tuple(sorted({300, 1000, *scales}))
+
+
+def _is_cluster_wide(fault: m.FaultInjection) -> bool:
+    return any(
+        isinstance(target, m.Apply)
+        and target.function == "all_of"
+        and isinstance(target.arguments[0], m.Reference)
+        for target in fault.targets
+    )
+
+
+def _expects_correctness(scenario: m.Scenario) -> bool:
+    """Return whether a scenario checks its services, instead of showing a known weakness."""
+    parts = list(m.walk(scenario))
+    if any(isinstance(each, m.Always | m.Never) for each in parts):
+        return True
+    if negated := [each.negated for each in parts if isinstance(each, m.ExpectHistory)]:
+        return not all(negated)
+    has_checks = any(isinstance(each, m.Eventually | m.ExpectPython) for each in parts)
+    return has_checks and any(isinstance(each, m.Run) for each in parts)

@@ -1,4 +1,4 @@
-"""What a hunt has found, as plans that stay."""
+"""Findings, and the store that names, formats and saves them as plans."""
 
 from __future__ import annotations
 
@@ -11,121 +11,133 @@ from pathlib import Path
 
 from planc.atomic_write import write_atomically
 from planc.errors import UsageError
-from planc.hunt.plan_printer import FOUND, Case, write
+from planc.hunt.plan_printer import FINDING_TITLE_PREFIX, fault_keywords, print_plan
+from planc.hunt.trial import PlanFile, Trial
+from planc.hunt.trial_result import TrialViolation
 from planc.pipeline.lint_driver import lint_files
 from planc.project.lint_selection import selection_of
 from planc.project.project import Project
-from planc.runner.violations import Violation
+from planc.source.load import from_text
+from planc.syntax import nodes as n
+from planc.syntax import parse
 
-FOLDER = "found"
-"""Below the project's plans."""
-_LONGEST = 50
-_WIDTH = 96
+DEFAULT_FOLDER = "found"
+"""Relative to the project's plans folder."""
+_MAX_NAME_LENGTH = 50
+_COMMENT_WIDTH = 96
 
 
 @dataclass(frozen=True)
-class Found:
-    path: str
-    text: str
-    broken: Violation
-    case: Case
+class Finding:
+    """A shrunk trial that reproducibly causes a violation."""
+
+    plan: PlanFile
+    violation: TrialViolation
+    trial: Trial
 
 
-class Finds:
-    """Names finds, words them and writes them."""
+class FindingStore:
+    """The saved findings of a project. `command` is the command line that is recorded in each."""
 
     def __init__(
-        self, project: Project, save: Path | None, command: str, backend: str = "sim"
+        self, project: Project, folder: Path | None, command: str, backend: str = "sim"
     ) -> None:
         self._backend = backend
         self._project = project
         self._root = project.root.absolute()
-        self._save = (
-            Path(os.path.abspath(save)) if save else self._root / project.config.plans / FOLDER
-        )
+        default = self._root / project.config.plans / DEFAULT_FOLDER
+        self._folder = Path(os.path.abspath(folder)) if folder else default
         self._command = command
-        self._taken: set[Path] = set()
-        if not self._save.is_relative_to(self._root):
-            raise UsageError(f"`{save}` lies outside the project", "a plan is found from its root")
+        self._reserved: set[Path] = set()
+        if not self._folder.is_relative_to(self._root):
+            raise UsageError(
+                f"`{folder}` is outside the project", "choose a folder inside the project"
+            )
 
-    def kept(self, case: Case, broken: Violation) -> Iterator[tuple[str, str]]:
-        """Yield the finds of earlier hunts that broke the same, each with its text."""
-        for path in sorted(self._folder(case).glob("*.plan")):
-            text = path.read_text(encoding="utf-8-sig", errors="replace")
-            head = "".join(text.partition("\nplan ")[0].replace("\n#", "").split())
-            same = all(use in text for use, _ in case.start.uses[:1])
-            if same and head.startswith("#" + "".join(_told(broken).split())):
-                yield path.relative_to(self._root).as_posix(), text
+    def is_finding(self, plan: str) -> bool:
+        header = self._read(self._root / plan)[1].header
+        return header is not None and _literal(header.title).startswith(FINDING_TITLE_PREFIX)
 
-    def is_find(self, plan: str) -> bool:
-        return f'plan "{FOUND}' in (self._root / plan).read_text("utf-8", "replace")
+    def earlier_findings(self, trial: Trial, violation: TrialViolation) -> Iterator[PlanFile]:
+        """Yield the saved findings that use the same library and record the same violation."""
+        libraries = {use.path for use in trial.base.uses[:1]}
+        for path in sorted(self._folder_for(trial).glob("*.plan")):
+            plan, tree = self._read(path)
+            used = {_literal(each.path) for each in tree.declarations if isinstance(each, n.Use)}
+            # The comment is wrapped at arbitrary points, so white space is ignored.
+            comments = "".join(each.text.removeprefix("#") for each in tree.comments)
+            recorded = "".join(comments.split()).startswith("".join(_headline(violation).split()))
+            if recorded and libraries <= used:
+                yield plan
 
-    def _folder(self, case: Case) -> Path:
-        return (self._root / case.start.plan).parent if case.start.bound else self._save
+    def reserve_path(self, trial: Trial, violation: TrialViolation) -> str:
+        """Return an unused path that is named after the violation and the faults."""
+        keywords = fault_keywords(trial)
+        words = " ".join([_subject(violation), *(["after", *keywords] if keywords else [])])
+        words = re.sub(r"[^a-z0-9]+", " ", words.lower())
+        name = "_".join(textwrap.shorten(words, _MAX_NAME_LENGTH, placeholder="").split())
+        name, folder = name or "finding", self._folder_for(trial)
+        number, path = 1, folder / f"{name}.plan"
+        while path.exists() or path in self._reserved:
+            number += 1
+            path = folder / f"{name}_{number}.plan"
+        self._reserved.add(path)
+        return path.relative_to(self._root).as_posix()
 
-    def draft(self, case: Case, broken: Violation) -> Found:
-        """Return the plan of a find: formatted, and with nothing that lint would ask about."""
-        path = self._place(case, broken).relative_to(self._root).as_posix()
-        return Found(path, self.worded(case, broken, path), broken, case)
-
-    def worded(self, case: Case, broken: Violation, path: str, story: Sequence[str] = ()) -> str:
+    def format(
+        self, trial: Trial, violation: TrialViolation, path: str, details: Sequence[str] = ()
+    ) -> Finding:
+        """Return a finding whose plan is formatted and passes lint. `details` are comment lines."""
         on = "" if self._backend == self._project.config.backend else f" --on {self._backend}"
-        plant = f" --plant {case.bug}" if case.bug else ""
-        notes = [
-            *textwrap.wrap(f"{_told(broken)} {broken.measured}", _WIDTH),
-            *story,
+        plant = f" --plant {trial.planted_bug}" if trial.planted_bug else ""
+        comments = [
+            *textwrap.wrap(f"{_headline(violation)} {violation.measured}", _COMMENT_WIDTH),
+            *details,
             f"Found by: {self._command}",
             f"Seen again by: planc run {path}{on}{plant}",
         ]
+        keywords = fault_keywords(trial)
+        title = _subject(violation) + (f" through {' and '.join(keywords)}" if keywords else "")
         allowed = [("fixed-seed", "a schedule that was found, kept as it was")]
-        title = _title(case, broken)
-        text = write(case, notes, allowed, title)
-        more = [(rule, "as it was found") for rule in self._asked(path, text)]
-        return write(case, notes, [*allowed, *more], title) if more else text
+        text = print_plan(trial, comments, allowed, title)
+        if rules := self._violated_lint_rules(path, text):
+            allowed += [(rule, "as it was found") for rule in rules]
+            text = print_plan(trial, comments, allowed, title)
+        return Finding(PlanFile(path, text), violation, trial)
 
-    def keep(self, found: Found) -> None:
-        path = self._root / found.path
+    def save(self, finding: Finding) -> None:
+        path = self._root / finding.plan.path
         try:
             path.parent.mkdir(parents=True, exist_ok=True)
-            write_atomically(path, found.text)
+            write_atomically(path, finding.plan.text)
         except OSError as error:
-            raise UsageError(f"cannot write `{found.path}`: {error.strerror}") from error
+            raise UsageError(f"cannot write `{finding.plan.path}`: {error.strerror}") from error
 
-    def _place(self, case: Case, broken: Violation) -> Path:
-        folder = self._folder(case)
-        kinds = dict.fromkeys(each.words.split()[0] for each in case.strikes)
-        words = " ".join(
-            (broken.text.removeprefix("expect "), *(["after", *kinds] if kinds else []))
+    def _folder_for(self, trial: Trial) -> Path:
+        return (
+            (self._root / trial.base.plan).parent if trial.base.uses_local_files else self._folder
         )
-        name = (
-            "_".join(
-                textwrap.shorten(
-                    re.sub(r"[^a-z0-9]+", " ", words.lower()), _LONGEST, placeholder=""
-                ).split()
-            )
-            or "find"
-        )
-        number, path = 1, folder / f"{name}.plan"
-        while path.exists() or path in self._taken:
-            number += 1
-            path = folder / f"{name}_{number}.plan"
-        self._taken.add(path)
-        return path
 
-    def _asked(self, path: str, text: str) -> Sequence[str]:
-        """Return the rules of lint that ask something about a plan."""
+    def _read(self, path: Path) -> tuple[PlanFile, n.File]:
+        text = path.read_text(encoding="utf-8-sig", errors="replace")
+        plan = PlanFile(Path(os.path.relpath(path, self._root)).as_posix(), text)
+        return plan, parse(from_text(text, plan.path))[0]
+
+    def _violated_lint_rules(self, path: str, text: str) -> Sequence[str]:
         linted = lint_files(
             str(self._root), [path], selection_of(self._project), texts={path: text}
         )
         return sorted({each.code for each in linted.found})
 
 
-def _title(case: Case, broken: Violation) -> str:
-    """Return what must hold through which faults."""
-    kinds = dict.fromkeys(each.words.split()[0] for each in case.strikes)
-    promise = re.sub(r'["{}\\]', "'", broken.text.removeprefix("expect "))
-    return " ".join([promise, *(["through", " and ".join(kinds)] if kinds else [])])
+def _literal(string: n.Text) -> str:
+    return "".join(part for part in string.parts if isinstance(part, str))
 
 
-def _told(broken: Violation) -> str:
-    return f"`{broken.text}` did not hold:"
+def _subject(violation: TrialViolation) -> str:
+    return violation.text.removeprefix("expect ")
+
+
+def _headline(violation: TrialViolation) -> str:
+    """Return the start of a finding's comment, by which later hunts recognize the finding."""
+    return f"`{violation.text}` did not hold:"

@@ -1,66 +1,73 @@
-"""What plans promise of a service at all times, whatever happens: each hunt holds it to all of it.
+"""Service invariants, collected from all plans of a project.
 
-`always` and `never` of scenarios with faults, as far as they speak of nothing but the cluster. So a
-load that was written to see whether writes get lost also shows whether two nodes lead in one term.
+An `always` or `never` statement is a service invariant if its scenario has faults and it refers to
+nothing but one cluster. A hunt checks it on every cluster of the same services. For example, a load
+that was written to detect lost writes then also detects two leaders in one term.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 
 from planc import model as m
+from planc.hunt.fault_model import clusters_of, faults_of
+from planc.hunt.syntax_nodes import name
 from planc.source.span import Span
+from planc.syntax import nodes as n
+from planc.syntax.traversal import substitute, walk
 
-CLUSTER = "\0"
-"""Stands where a promise names the cluster."""
-Promises = Mapping[frozenset[str], tuple[str, ...]]
-"""By the keys of a cluster's services."""
+_CLUSTER = name("<cluster>")
+"""The placeholder for the cluster in a stored invariant."""
 
 
-def promised(plans: Iterable[m.Plan], source: Callable[[str], str]) -> Promises:
-    found: dict[frozenset[str], dict[str, None]] = defaultdict(dict)
-    for plan in plans:
-        text = source(plan.path)
-        for scenario in plan.scenarios:
-            if is_troubled(plan, scenario):
-                clusters = {each.key: each for each in clusters_of(plan, scenario)}
-                for key, words in _held(scenario, text):
+class ServiceInvariants:
+    def __init__(self, plans: Iterable[m.Plan], trees: Mapping[str, n.File]) -> None:
+        self._by_services: dict[frozenset[str], dict[n.Node, None]] = defaultdict(dict)
+        for plan in plans:
+            statements = {
+                node.span: node
+                for node in walk(trees[plan.path])
+                if isinstance(node, n.Always | n.Never)
+            }
+            for scenario in plan.scenarios:
+                if not faults_of(plan, scenario):
+                    continue
+                clusters = {cluster.key: cluster for cluster in clusters_of(plan, scenario)}
+                for key, span, references in _single_cluster_invariants(scenario):
                     if key in clusters:
-                        found[frozenset(clusters[key].node_services)][words] = None
-    return {services: tuple(words) for services, words in found.items()}
+                        template = _with_placeholder(statements[span], references)
+                        self._by_services[frozenset(clusters[key].node_services)][template] = None
+
+    def for_clusters(self, clusters: Iterable[m.Cluster]) -> tuple[n.Node, ...]:
+        """Return the invariants of the clusters' services, applied to these clusters."""
+        return tuple(
+            dict.fromkeys(
+                _with_cluster(template, cluster.name)
+                for cluster in clusters
+                for template in self._by_services.get(frozenset(cluster.node_services), ())
+            )
+        )
 
 
-def is_troubled(plan: m.Plan, scenario: m.Scenario) -> bool:
-    return any(isinstance(each, m.FaultInjection) for each in m.walk_scenario(plan, scenario))
-
-
-def clusters_of(plan: m.Plan, scenario: m.Scenario) -> list[m.Cluster]:
-    shared = [plan.declaration(key) for key in scenario.clusters]
-    return [*(each for each in shared if isinstance(each, m.Cluster)), *scenario.own_clusters]
-
-
-def _held(scenario: m.Scenario, text: str) -> Iterator[tuple[str, str]]:
-    """Yield what must hold at all times of one cluster alone, with the cluster's key."""
-    for each in m.walk(scenario):
-        if isinstance(each, m.Always | m.Never):
-            parts = list(m.walk(each.condition))
-            named = [part for part in parts if isinstance(part, m.Reference)]
-            keys = {part.key for part in named if part.means == "cluster"}
-            others = [part for part in named if part.means not in ("cluster", "word")]
+def _single_cluster_invariants(scenario: m.Scenario) -> Iterator[tuple[str, Span, set[Span]]]:
+    """Yield the cluster's key, the statement's span and the spans of its cluster references."""
+    for statement in m.walk(scenario):
+        if isinstance(statement, m.Always | m.Never):
+            parts = list(m.walk(statement.condition))
+            references = [p for p in parts if isinstance(p, m.Reference) and p.means != "word"]
+            keys = {each.key for each in references}
             if (
                 len(keys) == 1
-                and not others
+                and all(each.means == "cluster" for each in references)
                 and not any(isinstance(part, m.NodeReference | m.Measure) for part in parts)
             ):
-                yield keys.pop(), _without_names(each.span, named, text)
+                yield keys.pop(), statement.span, {each.span for each in references}
 
 
-def _without_names(span: Span, named: Iterable[m.Reference], text: str) -> str:
-    """Return the words of a promise, spaced in one way, with no name of a cluster in it."""
-    words, at = [], span.start
-    for each in sorted(named, key=lambda part: part.span.start):
-        if each.means == "cluster":
-            words += [text[at : each.span.start], CLUSTER]
-            at = each.span.end
-    return " ".join("".join([*words, text[at : span.end]]).split())
+def _with_placeholder(statement: n.Node, references: set[Span]) -> n.Node:
+    return substitute(statement, lambda node: _CLUSTER if node.span in references else None)
+
+
+def _with_cluster(template: n.Node, cluster: str) -> n.Node:
+    return substitute(template, lambda node: name(cluster) if node == _CLUSTER else None)

@@ -1,109 +1,173 @@
-"""A start with other amounts: of nodes, clients, keys, operations, and parameters of services."""
+"""Variation of a base scenario's cluster size, workload amounts and service parameters."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from typing import Literal
 
 from planc.errors import UsageError, suggestion
-from planc.hunt.base_scenario import Load, Start
+from planc.hunt.base_scenario import BaseScenario
+from planc.hunt.syntax_nodes import GENERATED, name, number, quantity, words_in
+from planc.syntax import nodes as n
+from planc.syntax.traversal import with_fields
 from planc_vocabulary import limits
 from planc_vocabulary.units import UNITS
 
 NODES = "nodes"
-_AMOUNT = r"\s*(\d+(?:\.\d+)?)([A-Za-z%/]*)\s*"
+"""The key of `hunt.vary` for the cluster size."""
+WorkloadAmount = Literal["keys", "clients", "rate", "operations"]
+Amount = n.Number | n.Quantity
+_BOUND = r"\s*(\d+(?:\.\d+)?)([A-Za-z%/]*)\s*"
+"""One end of a range in planc.yaml: a number and an optional unit."""
 
 
-def scaled(start: Start, word: str, change: Callable[[int], float]) -> Start:
-    """Change a setting of all workloads, where it is a plain number."""
-    pattern = re.compile(rf"((?:^|{{)\s*{word}\s+)(\d+)(?=/s\b|\s|}})", re.MULTILINE)
-    return _edited(
-        start,
-        "workload ",
-        lambda text: pattern.sub(lambda old: f"{old[1]}{max(1, int(change(int(old[2]))))}", text),
+def scale_workloads(
+    base: BaseScenario, amount: WorkloadAmount, scale: Callable[[int], float]
+) -> BaseScenario:
+    """Scale one amount of the plan's own workloads, wherever it is an integer literal."""
+
+    def scaled(value: n.Expr) -> n.Expr:
+        match value:
+            case n.Number(value=int(count)):
+                return number(max(1, int(scale(count))))
+            case n.Quantity(value=int(count), unit="/s"):
+                return quantity(max(1, int(scale(count))), "/s")
+            case n.Binary(left=left):
+                return with_fields(value, left=scaled(left))
+        return value
+
+    def edit_item(item: n.Node) -> n.Node:
+        match item:
+            case n.Keys() if amount == "keys":
+                return with_fields(item, count=scaled(item.count))
+            case n.Rate() if amount == "rate":
+                return with_fields(item, start=scaled(item.start))
+            case n.Setting(arguments=(value,)) if item.word == amount:
+                return with_fields(item, arguments=(scaled(value),))
+        return item
+
+    def edit(node: n.Node) -> n.Node:
+        if isinstance(node, n.Workload):
+            return with_fields(node, body=tuple(map(edit_item, node.body)))
+        return node
+
+    return _edit_declarations(base, edit)
+
+
+def set_parameter(base: BaseScenario, parameter: str, value: Amount) -> BaseScenario:
+    """Set a parameter in each cluster whose services have it."""
+    clusters = {model.cluster for model in base.fault_models if parameter in model.params}
+    setting = n.Setting(GENERATED, "set", (name(parameter), value))
+
+    def is_replaced(item: n.Node) -> bool:
+        match item:
+            case n.Setting(word="set", arguments=(n.Name(id=assigned), _)):
+                return assigned == parameter
+        return False
+
+    def edit(node: n.Node) -> n.Node:
+        if isinstance(node, n.Cluster) and node.name.id in clusters:
+            return with_fields(node, body=(*(e for e in node.body if not is_replaced(e)), setting))
+        return node
+
+    return _edit_declarations(base, edit)
+
+
+def resize_cluster(base: BaseScenario, size: int) -> BaseScenario:
+    """Resize the only cluster, provided its nodes are alike and no step names a removed node."""
+    model, nodes = base.fault_models[0], tuple(f"n{index + 1}" for index in range(size))
+    members = [e for cluster in base.clusters for e in cluster.body if isinstance(e, n.Nodes)]
+    removed = set(model.nodes) - set(nodes)
+    if (
+        len(base.fault_models) > 1
+        or len(members) != 1
+        or not isinstance(members[0].count, n.Number | n.Name | n.Attribute)
+        or model.nodes[:1] != ("n1",)
+        or removed & words_in((*base.step_nodes(), *base.declarations))
+    ):
+        return base
+    resized = with_fields(members[0], count=number(size))
+
+    def edit(node: n.Node) -> n.Node:
+        if isinstance(node, n.Cluster):
+            return with_fields(
+                node, body=tuple(resized if e is members[0] else e for e in node.body)
+            )
+        return node
+
+    return replace(
+        _edit_declarations(base, edit),
+        fault_models=(replace(model, nodes=nodes),),
+        own_schedule=tuple(e for e in base.own_schedule if not removed & words_in(e.statements)),
     )
 
 
-def with_setting(start: Start, name: str, value: str) -> Start:
-    """Set a parameter in each cluster whose services have it."""
-
-    def edit(text: str) -> str:
-        rest = re.sub(rf"^\s*set\s+{re.escape(name)}\s*=[^\n}}]*", "", text, flags=re.MULTILINE)
-        return f"{rest.rstrip().removesuffix('}').rstrip()}\nset {name} = {value}\n}}"
-
-    for arena in start.arenas:
-        if name in arena.params:
-            start = _edited(start, f"cluster {arena.name} ", edit)
-    return start
-
-
-def with_nodes(start: Start, count: int) -> Start:
-    """Resize the one cluster of a start, where its nodes are alike and none is named."""
-    arena, names = start.arenas[0], tuple(f"n{each + 1}" for each in range(count))
-    lines = re.findall(r"\b(?:nodes|spare)\s+\S+\s+of\b", "\n".join(start.clusters))
-    steps = (" ".join(each.checks) if isinstance(each, Load) else each for each in start.steps)
-    named = set(re.findall(r"\w+", " ".join((*steps, *start.declarations))))
-    gone = set(arena.nodes) - set(names)
-    if len(start.arenas) > 1 or len(lines) != 1 or arena.nodes[:1] != ("n1",) or named & gone:
-        return start
-    start = _edited(start, "cluster ", lambda text: text.replace(lines[0], f"nodes {count} of"))
-    own = tuple(each for each in start.own if not gone.intersection(re.findall(r"\w+", each.words)))
-    return replace(start, arenas=(replace(arena, nodes=names),), own=own)
-
-
-def _edited(start: Start, head: str, edit: Callable[[str], str]) -> Start:
-    def each_of(texts: Sequence[str]) -> tuple[str, ...]:
-        return tuple(edit(each) if each.startswith(head) else each for each in texts)
-
+def _edit_declarations(base: BaseScenario, edit: Callable[[n.Node], n.Node]) -> BaseScenario:
     return replace(
-        start, declarations=each_of(start.declarations), settings=each_of(start.settings)
+        base,
+        declarations=tuple(map(edit, base.declarations)),
+        settings=tuple(map(edit, base.settings)),
     )
 
 
 @dataclass(frozen=True)
-class Range:
-    """What `hunt.vary` of planc.yaml says of one name: both ends, and their geometric mean."""
+class ParameterRange:
+    """One entry of `hunt.vary` in planc.yaml."""
 
     name: str
-    values: tuple[str, ...]
+    values: tuple[Amount, ...]
+    """The lower bound, the geometric mean and the upper bound."""
 
-    def applied(self, start: Start, value: str) -> Start:
+    def apply(self, base: BaseScenario, value: Amount) -> BaseScenario:
         if self.name == NODES:
-            return with_nodes(start, int(value))
-        return with_setting(start, self.name, value)
+            return resize_cluster(base, int(value.value))
+        return set_parameter(base, self.name, value)
 
 
-def ranges(said: Mapping[str, str], starts: Sequence[Start]) -> Iterator[Range]:
-    """Yield what a project lets hunts vary; raises UsageError."""
-    known = sorted({NODES}.union(*(each.known_params for each in starts)))
-    for name, text in said.items():
-        if name not in known:
+def parse_ranges(
+    config: Mapping[str, str], bases: Sequence[BaseScenario]
+) -> Iterator[ParameterRange]:
+    """Yield the ranges of `hunt.vary`. Raise UsageError for an invalid name or range."""
+    known = sorted({NODES}.union(*(base.known_params for base in bases)))
+    for parameter, text in config.items():
+        if parameter not in known:
             raise UsageError(
-                f"planc.yaml: `hunt.vary`: no service has the parameter `{name}`",
-                suggestion(name, known, f"there are {', '.join(known)}"),
+                f"planc.yaml: `hunt.vary`: no service has the parameter `{parameter}`",
+                suggestion(parameter, known, f"the known names are {', '.join(known)}"),
             )
-        values = _values(text)
-        if not values or (
-            name == NODES and not all(each.isdigit() and int(each) for each in values)
-        ):
+        values = _parse_range(text)
+        if not values or (parameter == NODES and not all(map(_is_cluster_size, values))):
             raise UsageError(
-                f"planc.yaml: `hunt.vary`: `{text}` is no range for `{name}`",
-                "write the least and the most, as in `3..5` or `100ms..2s`",
+                f"planc.yaml: `hunt.vary`: `{text}` is not a valid range for `{parameter}`",
+                "write the minimum and the maximum, as in `3..5` or `100ms..2s`",
             )
-        if name == NODES and (message := limits.NODES.violation(float(values[-1]))):
+        if parameter == NODES and (message := limits.NODES.violation(float(values[-1].value))):
             raise UsageError(f"planc.yaml: `hunt.vary`: {message}", limits.NODES.fix)
-        yield Range(name, values)
+        yield ParameterRange(parameter, values)
 
 
-def _values(text: str) -> tuple[str, ...]:
-    if (found := re.fullmatch(rf"{_AMOUNT}\.\.{_AMOUNT}", text)) is None:
+def _is_cluster_size(value: Amount) -> bool:
+    return isinstance(value, n.Number) and isinstance(value.value, int) and value.value > 0
+
+
+def _parse_range(text: str) -> tuple[Amount, ...]:
+    if (match := re.fullmatch(rf"{_BOUND}\.\.{_BOUND}", text)) is None:
         return ()
-    low, unit, high, other = float(found[1]), found[2], float(found[3]), found[4]
-    if unit or other:
-        if unit not in UNITS or other not in UNITS or UNITS[unit].type != UNITS[other].type:
+    low_digits, unit, high_digits, high_unit = match.groups()
+    low, high = float(low_digits), float(high_digits)
+    if unit or high_unit:
+        if unit not in UNITS or high_unit not in UNITS or UNITS[unit].type != UNITS[high_unit].type:
             return ()
-        high *= UNITS[other].factor / UNITS[unit].factor
-    middle = (low * high) ** 0.5 or high / 2
-    said = f"{middle:.3f}" if "." in found[1] + found[3] else str(round(middle))
-    return (found[1] + unit, said + unit, found[3] + other) if low <= high else ()
+        high *= UNITS[high_unit].factor / UNITS[unit].factor
+    if low > high:
+        return ()
+    mean = (low * high) ** 0.5 or high / 2
+    mean_digits = f"{mean:.3f}" if "." in low_digits + high_digits else str(round(mean))
+    return _amount(low_digits, unit), _amount(mean_digits, unit), _amount(high_digits, high_unit)
+
+
+def _amount(digits: str, unit: str) -> Amount:
+    value = float(digits) if "." in digits else int(digits)
+    return quantity(value, unit) if unit else number(value)

@@ -1,117 +1,140 @@
-"""A start and a schedule as the text of a plan."""
+"""Printer that turns a trial into the text of a plan."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
 from itertools import pairwise
 
 from planc.format import format_source
-from planc.hunt.base_scenario import Load, Start
-from planc.hunt.schedule import CALLS, Strike, duration
-from planc_vocabulary.simulator_versions import CURRENT
+from planc.hunt.base_scenario import Load, Step
+from planc.hunt.schedule import Schedule, ScheduledFault
+from planc.hunt.syntax_nodes import CALLS, GENERATED, declared_name, duration, names_in
+from planc.hunt.syntax_printer import SyntaxPrinter
+from planc.hunt.trial import Trial
+from planc.syntax import nodes as n
 
-FOUND = "Found by a hunt: "
-
-
-@dataclass(frozen=True)
-class Case:
-    """One plan that a hunt runs."""
-
-    start: Start
-    strikes: tuple[Strike, ...]
-    length: int | None
-    """Milliseconds of the load that is struck; None where its operations are counted."""
-    seed: int
-    promises: tuple[str, ...] = ()
-    """What must hold at all times beside what the start's own scenario says."""
-    bug: str | None = None
-    """The planted bug that is switched on."""
-    simulator: int = CURRENT
-    """The version of the simulator that the seed belongs to."""
-
-    @property
-    def steps(self) -> tuple[Strike, ...]:
-        return tuple(each for each in self.strikes if each.is_step)
+FINDING_TITLE_PREFIX = "Found by a hunt: "
+"""Identifies saved findings, including those of earlier versions."""
+_UNSAFE_IN_TITLE = str.maketrans(dict.fromkeys('"{}\\', "'"))
 
 
-def write(
-    case: Case,
-    notes: Sequence[str] = (),
-    allowed: Sequence[tuple[str, str]] = (),
+def print_plan(
+    trial: Trial,
+    comments: Sequence[str] = (),
+    allowed_rules: Sequence[tuple[str, str]] = (),
     title: str = "",
 ) -> str:
-    """Return the plan in the one style; `notes` are lines at its head.
+    """Return the formatted plan, with `comments` as its first lines.
 
-    With a title it is another scenario than that it was made of, and covers nothing by itself.
+    `allowed_rules` are lint rules with their reasons. A plan with its own `title` is a different
+    scenario than its base, so it does not inherit `covers`.
     """
-    start = case.start
-    covers, title = ("", title) if title else (start.covers, start.title)
-    lines = [f"# {note}" for note in notes]
-    head = "\n".join((" {", *start.head, "}")) if start.head else ""
-    lines += [f'plan "{FOUND}{title}"{head}', ""]
-    body = [covers, f"catches {case.bug}" if case.bug else "", *start.settings, f"seed {case.seed}"]
-    body += [f"simulator {case.simulator}"]
-    body += [f'allow {rule} "{reason}"' for rule, reason in allowed]
-    body += ["", *case.promises, *_steps(case)]
-    body = _in_use(body, ())
-    declared = _in_use(start.declarations, body)
-    words = set(re.findall(r"\w+", " ".join((*declared, *body))))
-    lines += [*(use for use, names in start.uses if names & words), ""]
-    lines += [part for text in declared for part in (text, "")]
-    # At the beginning of a line a cluster would be the plan's next declaration.
-    lines += [f'scenario "{title}" {{', *(f"  {each}" for each in body), "}", ""]
-    return format_source("\n".join(lines))
+    return format_source("\n".join(_PlanPrinter(trial).lines(comments, allowed_rules, title)))
 
 
-def _in_use(texts: Sequence[str], others: Sequence[str]) -> list[str]:
-    """Leave out names that only served what is gone; a call stays, for what it does."""
-    kept = list(texts)
-    for at in reversed(range(len(kept))):
-        found = re.match(r"(?:let|fault|client)\s+(\w+)\s*=?\s*(.*)", kept[at], re.DOTALL)
-        rest = " ".join((*kept[:at], *kept[at + 1 :], *others))
-        if found and not re.search(rf"(?<![\w.]){found[1]}\b", rest):
-            kept[at : at + 1] = [found[2]] if found[2].startswith(CALLS) else []
-    return kept
+def fault_keywords(trial: Trial) -> list[str]:
+    """Return the first word of each scheduled fault, without duplicates."""
+    printer = SyntaxPrinter(trial.base.sources)
+    return list(dict.fromkeys(printer.text(e.statements[0]).split()[0] for e in trial.schedule))
 
 
-def _steps(case: Case) -> Iterator[str]:
-    for at, step in enumerate(case.start.steps):
-        if isinstance(step, str):
-            yield step
-        elif at == case.start.struck:
-            yield from _load(step, case.length, case.strikes)
+class _PlanPrinter:
+    def __init__(self, trial: Trial) -> None:
+        self._trial = trial
+        self._syntax = SyntaxPrinter(trial.base.sources)
+
+    def lines(
+        self, comments: Sequence[str], allowed_rules: Sequence[tuple[str, str]], title: str
+    ) -> Iterator[str]:
+        trial, base, text = self._trial, self._trial.base, self._syntax.text
+        covers = [base.covers] if base.covers and not title else []
+        title = (title or base.title).translate(_UNSAFE_IN_TITLE)
+        fixed = [*base.settings, *trial.invariants]
+        fixed += (each for fault in trial.schedule for each in fault.statements)
+        steps = _without_unused(base.steps, fixed)
+        declarations = _without_unused(base.declarations, [*fixed, *steps])
+        used = _names([*fixed, *steps, *declarations])
+
+        yield from (f"# {comment}" for comment in comments)
+        header = "\n".join((" {", *map(text, base.header), "}")) if base.header else ""
+        yield from (f'plan "{FINDING_TITLE_PREFIX}{title}"{header}', "")
+        for use in base.uses:
+            if use.names & used:
+                yield f'use "{use.path}"' + (f" as {use.alias}" if use.alias else "")
+        yield ""
+        for declaration in declarations:
+            yield from (*self._step(declaration), "")
+
+        body = [*map(text, covers), f"catches {trial.planted_bug}" if trial.planted_bug else ""]
+        body += [*map(text, base.settings), f"seed {trial.seed}", f"simulator {trial.simulator}"]
+        body += [f'allow {rule} "{reason}"' for rule, reason in allowed_rules]
+        body += ["", *map(self._syntax.one_line, trial.invariants)]
+        body += [line for step in steps for line in self._step(step)]
+        # Without indentation, a cluster would be parsed as the plan's next declaration.
+        yield from (f'scenario "{title}" {{', *(f"  {line}" for line in body), "}", "")
+
+    def _step(self, step: Step) -> Iterator[str]:
+        if not isinstance(step, Load):
+            yield self._syntax.text(step)
+        elif step is self._trial.base.target_load:
+            yield from self._load(step, self._trial.load_duration, self._trial.schedule)
             yield ""
         else:
-            yield from _load(step, None if step.length is None else int(step.length * 1000), ())
+            yield from self._load(step, step.seconds and int(step.seconds * 1000), ())
+
+    def _load(self, load: Load, milliseconds: float | None, schedule: Schedule) -> Iterator[str]:
+        text = self._syntax.text
+        line = "run " + ", ".join(map(text, load.workloads))
+        line += "" if milliseconds is None else f" for {self._time(int(milliseconds))}"
+        line += f" at {text(load.rate)}" if load.rate else ""
+        body = [*self._timeline(schedule), *map(text, load.invariants)]
+        yield from (f"{line} {{", *body, "}") if body else (line,)
+
+    def _timeline(self, schedule: Schedule) -> Iterator[str]:
+        """Yield one statement for each fault. All chained faults share one `at` block."""
+        chain = [fault for fault in schedule if fault.chained]
+        for fault in schedule:
+            if fault.chained and fault is not chain[0]:
+                continue
+            text = "\n".join(self._chain(chain)) if fault.chained else self._fault(fault)
+            if "\n" in text:
+                yield f"at {self._time(fault.at)} {{\n{text}\n}}"
+            else:
+                yield text if fault.is_background else f"at {self._time(fault.at)} {text}"
+
+    def _chain(self, faults: Sequence[ScheduledFault]) -> Iterator[str]:
+        yield self._fault(faults[0])
+        for previous, fault in pairwise(faults):
+            if fault.at > previous.at:
+                yield f"wait {self._time(fault.at - previous.at)}"
+            yield self._fault(fault)
+
+    def _fault(self, fault: ScheduledFault) -> str:
+        text = "\n".join(map(self._syntax.text, fault.statements))
+        return f"{text} for {self._time(fault.duration)}" if fault.duration else text
+
+    def _time(self, milliseconds: int) -> str:
+        return self._syntax.text(duration(milliseconds))
 
 
-def _load(load: Load, length: int | None, strikes: Sequence[Strike]) -> Iterator[str]:
-    lasts = "" if length is None else f" for {duration(length)}"
-    rate = f" at {load.rate}" if load.rate else ""
-    inside = [*_timeline(strikes), *load.checks]
-    yield f"run {load.names}{lasts}{rate}" + (" {" if inside else "")
-    if inside:
-        yield from inside
-        yield "}"
+def _without_unused(items: Sequence[Step], users: Sequence[Step]) -> list[Step]:
+    """Drop each `let`, fault declaration and client that no other item or user refers to.
+
+    An unused `let` of a call becomes the call, because the call may have side effects.
+    """
+    remaining = list(items)
+    for index, item in reversed(list(enumerate(items))):
+        if isinstance(item, n.Let | n.FaultDeclaration | n.Client):
+            others = [*remaining[:index], *remaining[index + 1 :], *users]
+            if declared_name(item) in _names(others):
+                continue
+            if isinstance(item, n.Let) and isinstance(item.value, CALLS):
+                remaining[index] = n.CallStatement(GENERATED, item.value)
+            else:
+                del remaining[index]
+    return remaining
 
 
-def _timeline(strikes: Sequence[Strike]) -> Iterator[str]:
-    chain = [each for each in strikes if each.chained]
-    for each in strikes:
-        if each.chained and each is not chain[0]:
-            continue
-        text = "\n".join(_chain(chain)) if each.chained else each.text
-        if "\n" in text:
-            yield f"at {duration(each.at)} {{\n{text}\n}}"
-        else:
-            yield text if each.is_background else f"at {duration(each.at)} {text}"
-
-
-def _chain(strikes: Sequence[Strike]) -> Iterator[str]:
-    yield strikes[0].text
-    for before, each in pairwise(strikes):
-        if each.at > before.at:
-            yield f"wait {duration(each.at - before.at)}"
-        yield each.text
+def _names(steps: Sequence[Step]) -> set[str]:
+    nodes = ((s.workloads, s.rate, s.invariants) if isinstance(s, Load) else s for s in steps)
+    return set(names_in(tuple(nodes)))

@@ -1,67 +1,94 @@
-"""A scenario that failed, as a case of a hunt: the same load, with each fault when it struck."""
+"""Conversion of a recorded run into a trial, with each fault at the time when it was injected."""
 
 from __future__ import annotations
 
-import json
-import re
-from collections.abc import Iterator, Mapping
-from pathlib import Path
-from typing import Any
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 
-from planc.hunt.base_scenario import Start
-from planc.hunt.plan_printer import Case
-from planc.hunt.schedule import Strike
-from planc.hunt.state_coverage import events_in
+from planc.hunt.base_scenario import BaseScenario
+from planc.hunt.schedule import ScheduledFault
+from planc.hunt.syntax_nodes import GENERATED, group, name
+from planc.hunt.trial import InvalidTrialError, Trial
+from planc.source.load import from_text
+from planc.syntax import nodes as n
+from planc.syntax import parse
+from planc.syntax.traversal import substitute, with_fields
+from planc_runtime.results.events import Event, WorkloadEvent
+from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.simulator_versions import CURRENT
 
-_CALL = r"\w+\((?:[^()]|\([^()]*\))*\)"
-_DRAWN = re.compile(rf"\bany \d+ of (?:{_CALL}|[\w.]+)|\b(?!leader\b){_CALL}")
-"""Targets that may be others in the next run."""
 
+def trial_from_run(
+    base: BaseScenario, summary: ScenarioSummary, events: Iterable[Event], planted_bug: str | None
+) -> Trial | None:
+    """Return the trial that repeats a run, or None if no load started before the first fault.
 
-def recorded(start: Start, folder: Path, seed: int, bug: str | None) -> Case | None:
-    """Return what happened; None where faults struck before the load, or no load ran."""
-    try:
-        summary = json.loads((folder / "summary.json").read_text(encoding="utf-8"))
-        faults = summary["faults"]
-    except (OSError, ValueError, KeyError):
+    Raise InvalidTrialError if a recorded fault cannot be written as a statement.
+    """
+    faults = summary.faults
+    # The target load is the last one that started before the first fault.
+    loads = [each for each in _loads(events) if not faults or each[0] <= faults[0].start + 0.001]
+    if not loads:
         return None
-    loads = list(_loads(folder))
-    strikes = [each for each in faults if each["start"] is not None]
-    # The load that was struck is the last that had begun before the first fault.
-    begun = [load for load in loads if not strikes or load[0] <= strikes[0]["start"] + 0.001]
-    if not begun:
-        return None
-    begins, ends = begun[-1]
-    length = int((ends - begins) * 1000)
-    return Case(
-        start=start,
-        strikes=tuple(_strike(each, begins, length) for each in strikes if each["start"] < ends),
-        length=None if start.is_counted else length,
-        seed=seed,
-        promises=start.promises,
-        bug=bug,
-        simulator=summary.get("simulator") or CURRENT,
+    load_start, load_end = loads[-1]
+    load_duration = int((load_end - load_start) * 1000)
+    sources, schedule = dict(base.sources), []
+    for fault in (each for each in faults if each.start < load_end):
+        path = f"<fault {len(schedule)}>"
+        sources[path] = f'plan "recorded"\nscenario "recorded" {{\n  {fault.name}\n}}\n'
+        statement = _with_fixed_targets(_parse_statement(sources[path], path), fault.targets)
+        if isinstance(statement, n.Fault) and statement.every is None:
+            statement = with_fields(statement, span=GENERATED, duration=None)
+        at = max(1, int((fault.start - load_start) * 1000))
+        end = load_duration if fault.end is None else int((fault.end - load_start) * 1000)
+        duration = max(0, min(end, load_duration) - at)
+        schedule.append(ScheduledFault(at, duration, (statement,), from_scenario=True))
+    return Trial(
+        base=replace(base, sources=sources),
+        schedule=tuple(schedule),
+        load_duration=None if base.is_counted else load_duration,
+        seed=summary.seed,
+        invariants=base.invariants,
+        planted_bug=planted_bug,
+        simulator=summary.simulator or CURRENT,
     )
 
 
-def _loads(folder: Path) -> Iterator[tuple[float, float]]:
-    """Yield when each load began and ended."""
-    open_since: dict[str, float] = {}
-    for event in events_in(folder):
-        if event.get("kind") == "workload":
-            name, at = str(event.get("name")), float(event.get("t") or 0.0)
-            if event.get("phase") == "start":
-                open_since[name] = at
-            elif event.get("phase") == "end" and name in open_since:
-                yield open_since.pop(name), at
+def _loads(events: Iterable[Event]) -> Iterator[tuple[float, float]]:
+    """Yield the start and end time of each load."""
+    starts: dict[str, float] = {}
+    for event in events:
+        match event:
+            case WorkloadEvent(phase="start"):
+                starts[event.name] = event.t
+            case WorkloadEvent(phase="end") if event.name in starts:
+                yield starts.pop(event.name), event.t
 
 
-def _strike(fault: Mapping[str, Any], begins: float, length: int) -> Strike:
-    at = max(1, int((fault["start"] - begins) * 1000))
-    end = length if fault["end"] is None else int((fault["end"] - begins) * 1000)
-    struck = [str(each) for each in fault["targets"]]
-    words = re.sub(r" for (?:\S+|good)$", "", str(fault["name"]))
-    if len(_DRAWN.findall(words)) == 1:
-        words = _DRAWN.sub(", ".join(struck), words)
-    return Strike(at, max(0, min(end, length) - at), words, own=True)
+def _parse_statement(source: str, path: str) -> n.Node:
+    """Return the only statement of a plan. A run records its faults in plan syntax."""
+    tree, errors = parse(from_text(source, path))
+    match tree.declarations:
+        case (n.Scenario(body=(statement,)),) if not errors:
+            return statement
+    raise InvalidTrialError(errors[0].message if errors else "a recorded fault is not a statement")
+
+
+def _with_fixed_targets(statement: n.Node, targets: Sequence[str]) -> n.Node:
+    """Replace a target that may select other nodes in another run with the recorded nodes.
+
+    With several such targets, the recorded nodes cannot be attributed, so all of them are kept.
+    """
+    dynamic: list[n.Node] = []
+
+    def fix(node: n.Node) -> n.Node | None:
+        match node:
+            case n.Call(function=n.Name(id="leader")):
+                return None
+            case n.AnyOf(count=n.Number()) | n.Call():
+                dynamic.append(node)
+                return group(*map(name, targets))
+        return None
+
+    fixed = substitute(statement, fix)
+    return fixed if len(dynamic) == 1 else statement

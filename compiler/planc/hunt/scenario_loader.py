@@ -1,292 +1,323 @@
-"""From the scenarios of plans to the starts of a hunt."""
+"""Loader that derives the base scenarios of a hunt from the scenarios of plans."""
 
 from __future__ import annotations
 
 import os
-import re
-from collections.abc import Callable, Container, Iterator, Mapping, Sequence
-from dataclasses import replace
+from collections.abc import Container, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from planc import model as m
-from planc.analysis.project import ResolvedUse
 from planc.cache import Inputs
 from planc.errors import UsageError
-from planc.hunt.base_scenario import UNCOUNTED, Load, Start, in_one_line
-from planc.hunt.case_expansion import used_declarations
-from planc.hunt.cluster_variants import elsewhere, forms_of
-from planc.hunt.fault_model import arenas_of, endured, services_of
-from planc.hunt.invariants import CLUSTER, Promises, clusters_of, is_troubled, promised
-from planc.hunt.schedule import Strike
-from planc.hunt.statement_filter import (
-    is_fault,
-    is_of_the_history,
-    kept,
-    lasts,
-    names,
-    remaining,
-    walk,
+from planc.hunt.base_scenario import COUNTED_LOAD_SECONDS, BaseScenario, LibraryUse, Load, Step
+from planc.hunt.case_expansion import expand_cases
+from planc.hunt.cluster_variants import apply_cluster_variants, collect_cluster_variants
+from planc.hunt.fault_model import (
+    FaultKinds,
+    build_fault_models,
+    clusters_of,
+    collect_tested_faults,
+    faults_of,
+    services_of,
 )
+from planc.hunt.invariants import ServiceInvariants
+from planc.hunt.plan_printer import FINDING_TITLE_PREFIX
+from planc.hunt.schedule import ScheduledFault
+from planc.hunt.statement_filter import (
+    holds_under_any_faults,
+    is_history_check,
+    retained_parts,
+    select_statements,
+)
+from planc.hunt.syntax_nodes import (
+    GENERATED,
+    declared_name,
+    is_fault,
+    names_in,
+    quantity,
+    seconds_of,
+)
+from planc.hunt.syntax_printer import Sources, SyntaxPrinter
 from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
 from planc.project.project import Project
 from planc.syntax import nodes as n
-from planc_vocabulary.units import UNITS
+from planc.syntax.traversal import walk, with_fields
 
-_USUAL = 10.0
-"""Seconds of a load whose length is not known before it runs."""
-_RECOVERY = 30.0
-"""Seconds that nodes have at least to agree again: a plan's own bound is for its own faults."""
-_RESTING = 5
-_REST = f"wait {_RESTING}s"
-"""Stands for a wait whose end may never come under other faults, and before calls after them."""
-_ASKS = (n.Always, n.Never, n.Expect, n.Eventually, n.Stays, n.Mark)
-_BOUND = (n.PythonCall, n.Service, n.Client, n.Mock, n.Machine, n.Schedule)
-"""What may name files that lie beside the plan."""
-
-
-class Reader:
-    """Reads the starts of one plan."""
-
-    def __init__(
-        self,
-        root: str,
-        build: Build,
-        plan: m.Plan,
-        seen: Mapping[str, set[str]],
-        promises: Promises,
-    ) -> None:
-        self._root = root
-        self._build = build
-        self._plan = plan
-        self._seen = seen
-        self._promises = promises
-        self._file = build.project.load(plan.path)
-        self._text = build.source(plan.path).text
-
-    def starts(self, backend: str, line: int | None = None) -> Iterator[Start]:
-        """Yield those that run on a backend; with a line, that of the scenario there."""
-        nodes = [each for each in self._file.tree.declarations if isinstance(each, n.Scenario)]
-        for node, scenario in zip(nodes, self._plan.scenarios, strict=True):
-            there = backend in (scenario.only_on or (backend,)) and backend not in dict(
-                scenario.skip_on
-            )
-            loaded = any(isinstance(each, n.Run) for each in node.body)
-            if not there or not loaded or line not in (None, node.span.line):
-                continue
-            if node.loops or scenario.cases:
-                yield from self._of_rows(node, backend)
-            elif (start := self._start(node, scenario)) is not None:
-                yield start
-
-    def _of_rows(self, node: n.Scenario, backend: str) -> Iterator[Start]:
-        for text in used_declarations(node, self._text):
-            build = Build(
-                EditedInputs(self._root, {self._plan.path: text}), None, self._build.config
-            )
-            if (plan := build.model(self._plan.path)) is not None:
-                reader = Reader(self._root, build, plan, self._seen, self._promises)
-                yield from reader.starts(backend, node.span.line)
-
-    def _start(self, node: n.Scenario, scenario: m.Scenario) -> Start | None:
-        troubled, clusters = is_troubled(self._plan, scenario), clusters_of(self._plan, scenario)
-        always = self._always(clusters)
-        staying = [
-            each for each in kept(node, troubled) if in_one_line(self._of(each)) not in always
-        ]
-        runs = [each for each in staying if isinstance(each, n.Run)]
-        struck = max(runs, key=lambda each: (bool(each.body), _seconds(each.duration) or UNCOUNTED))
-        steps: list[str | Load] = []
-        guessed: list[str] = []
-        for each in staying:
-            if isinstance(each, n.Run):
-                steps.append(self._load(each, always if troubled else None))
-            elif each.span.start < runs[0].span.start or is_of_the_history(each):
-                steps.append(self._of(each))
-            else:
-                step = self._after(each, node, troubled) or self._of(each)
-                calls = not isinstance(each, n.Wait) and not step.startswith(("eventually", _REST))
-                steps += [_REST, step] if calls and _REST not in steps else [step]
-                guessed += [in_one_line(step)] if step.startswith(("expect", "eventually")) else []
-        own = [part for part in node.body if isinstance(part, n.Cluster)]
-        parts = [*own, *(part for each in staying for part in remaining(each))]
-        needed = self._needed(parts)
-        services, workloads = (
-            list(services_of(self._plan, clusters)),
-            list(self._workloads(scenario)),
-        )
-        covers = [self._of(each) for each in node.body
-                  if isinstance(each, n.Ids) and each.word == "covers"]  # fmt: skip
-        start = Start(
-            plan=self._plan.path,
-            line=node.span.line,
-            title=re.sub(r'["{}\\]', "'", scenario.name),
-            head=self._head(),
-            uses=tuple(self._uses([*parts, *needed])),
-            declarations=tuple(self._of(each) for each in needed),
-            settings=tuple(self._of(each) for each in node.body if isinstance(each, n.Cluster)
-                           or self._of(each).startswith(("mortal", "only ", "skip "))),
-            covers=covers[0] if covers else "",
-            steps=tuple(steps),
-            struck=[at for at, each in enumerate(steps) if isinstance(each, Load)][
-                [each is struck for each in runs].index(True)],
-            promises=always,
-            arenas=tuple(arenas_of(self._plan, scenario, self._seen, self._build.config.hunt)),
-            services=frozenset(each.key for each in services),
-            bugs=frozenset(plant.name for each in services for plant in each.plants),
-            bound=any(isinstance(part, _BOUND) for each in [*parts, *needed]
-                      for part in walk(each)),
-            roams=any(getattr(self._plan.declaration(each.client.key), "route", "") == "any"
-                      for each in workloads),
-            is_paced=all(each.rate for each in workloads),
-            own=tuple(self._own(struck)),
-            guessed=frozenset(guessed),
-        )  # fmt: skip
-        return start if start.arenas else None
-
-    def _of(self, node: n.Node) -> str:
-        return self._text[node.span.start : node.span.end]
-
-    def _after(self, node: n.Node, scenario: n.Scenario, troubled: bool) -> str:
-        """Return what a condition on the nodes behind the load becomes: it is given time."""
-        values = {each.name.id for each in scenario.body if isinstance(each, n.Let)}
-        match node:
-            case n.Eventually() | n.WaitUntil():
-                if not lasts(node, values, troubled):
-                    return _REST
-                condition, within = node.condition, _seconds(node.within) or 0.0
-            case n.Expect(expectation=n.ExpectCondition() as asked) if lasts(
-                node, values, troubled
-            ):
-                condition, within = asked.condition, 0.0
-            case n.Wait(duration=lasting) if (_seconds(lasting) or _RESTING) < _RESTING:
-                return _REST
-            case _:
-                return ""
-        return f"eventually within {max(within, _RECOVERY):.0f}s {self._of(condition)}"
-
-    def _own(self, run: n.Run) -> Iterator[Strike]:
-        """Yield what happens during a load, as far as it asks nothing and the project allows it."""
-        limits = self._build.config.hunt
-        limited = limits.get("faults") or limits.get("without") or limits.get("down") is not None
-        for each in run.body:
-            at, body = (
-                (_seconds(each.when), each.body) if isinstance(each, n.At) else (0.0, (each,))
-            )
-            asks = any(
-                isinstance(part, _ASKS) or (limited and is_fault(part)) for part in walk(each)
-            )
-            if at is None or asks or not body:
-                continue
-            words = "\n".join(map(self._of, body))
-            seconds = _seconds(body[0].duration) if isinstance(body[0], n.Fault) else None
-            if len(body) == 1 and seconds and (short := re.fullmatch(r"(.*) for\s+\S+", words)):
-                yield Strike(int(at * 1000), int(seconds * 1000), short[1], own=True)
-            else:
-                yield Strike(int(at * 1000), 0, words, own=True)
-
-    def _workloads(self, scenario: m.Scenario) -> Iterator[m.Workload]:
-        for run in m.walk(scenario):
-            for load in run.workloads if isinstance(run, m.Run) else ():
-                if isinstance(declared := self._plan.declaration(load.key), m.Workload):
-                    yield declared
-
-    def _always(self, clusters: Sequence[m.Cluster]) -> tuple[str, ...]:
-        """Return what plans promise of these clusters at all times."""
-        return tuple(dict.fromkeys(
-            words.replace(CLUSTER, each.name) for each in clusters
-            for words in self._promises.get(frozenset(each.node_services), ())
-        ))  # fmt: skip
-
-    def _load(self, node: n.Run, always: Container[str] | None) -> Load:
-        """Return a load, with what must hold meanwhile and does not stand in `always` already."""
-        found = [self._of(each) for each in node.body if isinstance(each, n.Always | n.Never)]
-        return Load(
-            names=", ".join(self._of(each) for each in node.workloads),
-            length=(_seconds(node.duration) or _USUAL) if node.duration is not None else None,
-            rate=self._of(node.rate) if node.rate is not None else "",
-            checks=tuple(each for each in found
-                         if always is not None and in_one_line(each) not in always),
-        )  # fmt: skip
-
-    def _head(self) -> tuple[str, ...]:
-        header = self._file.tree.header
-        return tuple(self._of(each) for each in (header.body if header else ())
-                     if getattr(each, "word", "") in ("owner", "tags", "severity"))  # fmt: skip
-
-    def _needed(self, kept: Sequence[n.Node]) -> list[n.Node]:
-        """Return the plan's own declarations that some nodes need, in their order."""
-        declared = {name.id: each for each in self._file.tree.declarations
-                    if isinstance(name := getattr(each, "name", None), n.Name)}  # fmt: skip
-        found: set[str] = set()
-        waiting = list(kept)
-        while waiting:
-            for name in names(waiting.pop()):
-                if name in declared and name not in found:
-                    found.add(name)
-                    waiting.append(declared[name])
-        return [each for name, each in declared.items() if name in found]
-
-    def _uses(self, kept: Sequence[n.Node]) -> Iterator[tuple[str, frozenset[str]]]:
-        """Yield a `use` for each library of which something is needed, found from the root."""
-        needed = {name for each in kept for name in names(each)}
-        for used in self._file.uses:
-            alias = used.node.alias
-            offered = {alias.id} if alias else _offered(used)
-            if offered & needed:
-                yield (
-                    f'use "{used.file.path}"' + (f" as {alias.id}" if alias else ""),
-                    frozenset(offered & needed),
-                )
+_DEFAULT_LOAD_SECONDS = 10.0
+"""The duration of a load whose own duration is not a literal."""
+_MIN_RECOVERY_SECONDS = 30.0
+"""The minimum time for nodes to agree again. A plan's own bound only suits its own faults."""
+_SETTLE_SECONDS = 5
+_SETTLE = n.Wait(GENERATED, quantity(_SETTLE_SECONDS, "s"))
+"""Replaces a wait for a condition that may never hold under other faults. It also precedes the
+calls after the load."""
+_CHECKS_AND_MARKS = (n.Always, n.Never, n.Expect, n.Eventually, n.Stays, n.Mark)
+_MAY_NAME_FILES = (n.PythonCall, n.Service, n.Client, n.Mock, n.Machine, n.Schedule)
 
 
-def _offered(used: ResolvedUse) -> set[str]:
-    return {name.id for each in used.file.tree.declarations
-            if isinstance(name := getattr(each, "name", None), n.Name)}  # fmt: skip
+def load_base_scenarios(
+    project: Project, plans: Sequence[str], backend: str = "sim"
+) -> list[BaseScenario]:
+    """Return the base scenarios of some plans that run on a backend, in source order.
 
-
-def _seconds(node: n.Node | None) -> float | None:
-    """Return a time that is written out."""
-    return node.value * UNITS[node.unit].factor if isinstance(node, n.Quantity) else None
-
-
-def starts_of(
-    project: Project,
-    plans: Sequence[str],
-    is_find: Callable[[str], bool] = lambda plan: False,
-    backend: str = "sim",
-) -> list[Start]:
-    """Return where a hunt through some plans can start, in their order.
-
-    What a hunt has found says nothing of what services must bear.
+    Fault models, invariants and cluster variants are derived from all plans of the project, except
+    saved findings: a finding does not specify what a service must tolerate.
     """
     root = project.root.absolute()
     build = Build(Inputs(str(root)), None, project.config)
-    every = dict.fromkeys([*plans, *(os.path.relpath(path.absolute(), root).replace(os.sep, "/")
-                                     for path in _all_files(project))])  # fmt: skip
-    models = {path: model for path in every if (model := build.model(path)) is not None}
-    written = [model for path, model in models.items() if not is_find(path)]
-    seen = endured(written)
-    promises = promised(written, text := lambda path: build.source(path).text)
-    forms = forms_of(written, text)
-    starts = [
-        start
+    others = (os.path.relpath(path.absolute(), root) for path in _plan_files(project))
+    paths = dict.fromkeys([*plans, *(path.replace(os.sep, "/") for path in others)])
+    models = {path: model for path in paths if (model := build.model(path)) is not None}
+    trees = {path: build.project.load(path).tree for path in models}
+    sources = {path: build.source(path).text for path in models}
+    authored = [plan for plan in models.values() if not plan.title.startswith(FINDING_TITLE_PREFIX)]
+    facts = _ProjectFacts(
+        str(root),
+        build,
+        sources,
+        collect_tested_faults(authored),
+        ServiceInvariants(authored, trees),
+    )
+    bases = [
+        base
         for path in plans
         if path in models
-        for start in Reader(str(root), build, models[path], seen, promises).starts(backend)
+        for base in _PlanLoader(facts, models[path]).base_scenarios(backend)
     ]
-    starts = [each for each in starts if each.has_checks] or starts
-    params = frozenset(name for plan in written for each in plan.declarations
-                       if isinstance(each, m.Service) for name, _ in each.params)  # fmt: skip
+    variants = collect_cluster_variants(authored, trees, sources)
+    services = (e for plan in authored for e in plan.declarations if isinstance(e, m.Service))
+    params = frozenset(name for service in services for name, _ in service.params)
     return [
-        replace(each, elsewhere=tuple(elsewhere(each, forms)), known_params=params)
-        for each in starts
+        replace(base, variants=tuple(apply_cluster_variants(base, variants)), known_params=params)
+        for base in [base for base in bases if base.has_checks] or bases
     ]
 
 
-def _all_files(project: Project) -> list[Path]:
+def _plan_files(project: Project) -> list[Path]:
     try:
         return project.files([])
     except UsageError:
-        # The plans that were named lie elsewhere, and there are no others.
+        # The plans folder is empty or missing, and the named plans are elsewhere.
         return []
+
+
+@dataclass(frozen=True)
+class _ProjectFacts:
+    root: str
+    build: Build
+    sources: Sources
+    tested_faults: Mapping[str, FaultKinds]
+    invariants: ServiceInvariants
+
+
+class _PlanLoader:
+    """Derives the base scenarios of one plan."""
+
+    def __init__(self, facts: _ProjectFacts, plan: m.Plan) -> None:
+        self._facts = facts
+        self._plan = plan
+        self._config = facts.build.config.hunt
+        self._file = facts.build.project.load(plan.path)
+
+    def base_scenarios(self, backend: str) -> Iterator[BaseScenario]:
+        nodes = [each for each in self._file.tree.declarations if isinstance(each, n.Scenario)]
+        for index, (node, scenario) in enumerate(zip(nodes, self._plan.scenarios, strict=True)):
+            excluded = backend in dict(scenario.skip_on)
+            if excluded or backend not in (scenario.only_on or (backend,)):
+                continue
+            if not any(isinstance(each, n.Run) for each in node.body):
+                continue
+            for plain, plan in self._expand(node, scenario):
+                base = self._base_scenario(plain, plan, plan.scenarios[index])
+                if base.fault_models:
+                    yield base
+
+    def _expand(
+        self, node: n.Scenario, scenario: m.Scenario
+    ) -> Iterator[tuple[n.Scenario, m.Plan]]:
+        """Yield each case of a scenario, with the model of a plan that contains only that case."""
+        if not node.loops and not scenario.cases:
+            yield node, self._plan
+            return
+        facts, path = self._facts, self._plan.path
+        for case in expand_cases(node):
+            text = SyntaxPrinter(facts.sources).file_with(case)
+            plan = Build(EditedInputs(facts.root, {path: text}), None, facts.build.config).model(
+                path
+            )
+            if plan is not None:
+                yield case, plan
+
+    def _base_scenario(self, node: n.Scenario, plan: m.Plan, scenario: m.Scenario) -> BaseScenario:
+        has_faults, clusters = bool(faults_of(plan, scenario)), clusters_of(plan, scenario)
+        invariants = self._facts.invariants.for_clusters(clusters)
+        selected = [each for each in select_statements(node, has_faults) if each not in invariants]
+        runs = [each for each in selected if isinstance(each, n.Run)]
+        target = max(
+            runs, key=lambda e: (bool(e.body), seconds_of(e.duration) or COUNTED_LOAD_SECONDS)
+        )
+        steps = _Steps(node, invariants, has_faults)
+        for statement in selected:
+            steps.add(statement, is_target=statement is target)
+        own_clusters = [each for each in node.body if isinstance(each, n.Cluster)]
+        roots = (*own_clusters, *(part for each in selected for part in retained_parts(each)))
+        declarations = self._needed_declarations(roots)
+        services = list(services_of(plan, clusters))
+        workloads = list(_workloads(plan, scenario))
+        header = self._file.tree.header.body if self._file.tree.header else ()
+        paths = {each.span.path for each in (node, *invariants)}
+        return BaseScenario(
+            plan=plan.path,
+            line=node.span.line,
+            title=scenario.name,
+            header=tuple(
+                each for each in header if _has_keyword(each, "owner", "tags", "severity")
+            ),
+            uses=tuple(self._needed_libraries((*roots, *declarations))),
+            declarations=declarations,
+            settings=tuple(
+                each
+                for each in node.body
+                if isinstance(each, n.Cluster) or _has_keyword(each, "mortal", "only on", "skip on")
+            ),
+            covers=next(
+                (e for e in node.body if isinstance(e, n.Ids) and e.word == "covers"), None
+            ),
+            steps=tuple(steps.steps),
+            target_index=steps.target_index,
+            invariants=invariants,
+            fault_models=tuple(
+                build_fault_models(plan, scenario, self._facts.tested_faults, self._config)
+            ),
+            services=frozenset(each.key for each in services),
+            planted_bugs=frozenset(plant.name for each in services for plant in each.plants),
+            uses_local_files=any(
+                isinstance(e, _MAY_NAME_FILES) for e in walk((roots, declarations))
+            ),
+            routes_to_any_node=any(
+                getattr(plan.declaration(each.client.key), "route", "") == "any"
+                for each in workloads
+            ),
+            is_rate_limited=all(each.rate for each in workloads),
+            own_schedule=tuple(self._own_schedule(target)),
+            inferred_checks=frozenset(steps.inferred_checks),
+            sources={path: self._facts.sources[path] for path in paths},
+        )
+
+    def _own_schedule(self, run: n.Run) -> Iterator[ScheduledFault]:
+        """Yield the actions during a load, except checks and faults that planc.yaml overrides."""
+        config = self._config
+        restricted = config.get("faults") or config.get("without") or config.get("down") is not None
+        for each in run.body:
+            at, body = (
+                (seconds_of(each.when), each.body) if isinstance(each, n.At) else (0.0, (each,))
+            )
+            excluded = any(
+                isinstance(part, _CHECKS_AND_MARKS) or (restricted and is_fault(part))
+                for part in walk(each)
+            )
+            if at is None or excluded or not body:
+                continue
+            seconds = 0.0
+            if len(body) == 1 and isinstance(fault := body[0], n.Fault):
+                seconds = _final_duration(fault)
+                body = (with_fields(fault, span=GENERATED, duration=None),) if seconds else body
+            yield ScheduledFault(int(at * 1000), int(seconds * 1000), body, from_scenario=True)
+
+    def _needed_declarations(self, roots: Sequence[n.Node]) -> tuple[n.Node, ...]:
+        """Return the plan's declarations that some nodes depend on, in source order."""
+        declared = {declared_name(each): each for each in self._file.tree.declarations}
+        needed: set[str] = set()
+        pending = list(roots)
+        while pending:
+            for name in names_in(pending.pop()):
+                if name in declared and name not in needed:
+                    needed.add(name)
+                    pending.append(declared[name])
+        return tuple(each for name, each in declared.items() if name in needed)
+
+    def _needed_libraries(self, roots: tuple[n.Node, ...]) -> Iterator[LibraryUse]:
+        needed = frozenset(names_in(roots))
+        for use in self._file.uses:
+            alias = use.node.alias.id if use.node.alias else None
+            offered = [alias] if alias else map(declared_name, use.file.tree.declarations)
+            if names := needed.intersection(offered):
+                yield LibraryUse(use.file.path, alias, names)
+
+
+class _Steps:
+    """Converts the selected statements of a scenario into the steps of a base scenario."""
+
+    def __init__(
+        self, scenario: n.Scenario, invariants: Container[n.Node], has_faults: bool
+    ) -> None:
+        self.steps: list[Step] = []
+        self.target_index = 0
+        self.inferred_checks: list[n.Node] = []
+        self._invariants = invariants
+        self._has_faults = has_faults
+        self._variables = {each.name.id for each in scenario.body if isinstance(each, n.Let)}
+
+    def add(self, statement: n.Node, *, is_target: bool) -> None:
+        if is_target:
+            self.target_index = len(self.steps)
+        if isinstance(statement, n.Run):
+            self.steps.append(self._load(statement))
+        elif is_history_check(statement) or not any(isinstance(e, Load) for e in self.steps):
+            self.steps.append(statement)
+        else:
+            step = self._with_recovery_time(statement)
+            if not isinstance(step, n.Wait | n.Eventually) and _SETTLE not in self.steps:
+                self.steps.append(_SETTLE)
+            self.steps.append(step)
+            if isinstance(step, n.Expect | n.Eventually):
+                self.inferred_checks.append(step)
+
+    def _load(self, run: n.Run) -> Load:
+        invariants = tuple(
+            each
+            for each in run.body
+            if isinstance(each, n.Always | n.Never)
+            and self._has_faults
+            and each not in self._invariants
+        )
+        seconds = (seconds_of(run.duration) or _DEFAULT_LOAD_SECONDS) if run.duration else None
+        return Load(run.workloads, seconds, run.rate, invariants)
+
+    def _with_recovery_time(self, statement: n.Node) -> n.Node:
+        """Adapt a statement after the load, so that the nodes have time to recover."""
+        holds = holds_under_any_faults(statement, self._variables, self._has_faults)
+        match statement:
+            case n.Eventually() | n.WaitUntil():
+                if not holds:
+                    return _SETTLE
+                condition, within = statement.condition, seconds_of(statement.within) or 0.0
+            case n.Expect(expectation=n.ExpectCondition() as expectation) if holds:
+                condition, within = expectation.condition, 0.0
+            case n.Wait() if (seconds_of(statement.duration) or _SETTLE_SECONDS) < _SETTLE_SECONDS:
+                return _SETTLE
+            case _:
+                return statement
+        return n.Eventually(
+            GENERATED, quantity(round(max(within, _MIN_RECOVERY_SECONDS)), "s"), condition
+        )
+
+
+def _has_keyword(node: n.Node, *keywords: str) -> bool:
+    return isinstance(node, n.Setting | n.Ids) and node.word in keywords
+
+
+def _final_duration(fault: n.Fault) -> float:
+    """Return the seconds of a literal `for` that ends the statement, or 0 without one."""
+    if fault.duration and fault.every and fault.every.span.start > fault.duration.span.start:
+        return 0.0
+    return seconds_of(fault.duration) or 0.0
+
+
+def _workloads(plan: m.Plan, scenario: m.Scenario) -> Iterator[m.Workload]:
+    for run in m.walk(scenario):
+        for reference in run.workloads if isinstance(run, m.Run) else ():
+            if isinstance(workload := plan.declaration(reference.key), m.Workload):
+                yield workload

@@ -1,7 +1,7 @@
-"""Faults with their times.
+"""Fault schedules: faults with their start times and durations.
 
-All times are whole milliseconds and stand in the plan as they are, so that a schedule can be read,
-changed and run again.
+All times are whole milliseconds and appear unchanged in the printed plan, so that a user can read,
+edit and replay a schedule.
 """
 
 from __future__ import annotations
@@ -9,76 +9,78 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from planc.hunt.fault_model import Arena
-
-CALLS = ("call ", "http ", "exec ", "python ")
+from planc.syntax import nodes as n
 
 
 @dataclass(frozen=True)
-class Strike:
-    """A fault with its times, in milliseconds from the beginning of the load."""
+class ScheduledFault:
+    """A fault, or a block of the base scenario's own statements, at a time within the load."""
 
     at: int
-    lasts: int
-    words: str
-    """The fault as the plan says it, without its times."""
-    targets: frozenset[str] = frozenset()
-    """What two faults must not have at the same time."""
-    down: int = 0
-    """How many nodes lose what they have in memory."""
+    """Milliseconds from the start of the load."""
+    duration: int
+    """Milliseconds that are printed after `for`. Zero prints no duration."""
+    statements: tuple[n.Node, ...]
+    """One fault without its duration, unless the entry comes from the base scenario."""
+    conflict_key: tuple[str, n.Expr] | None = None
+    """The effect and the target. Two faults with the same key must not overlap."""
+    nodes_down: int = 0
+    """The number of nodes that lose their memory."""
     chained: bool = False
-    """Whether it keeps its distance from the chained one before it, which may have had to wait for
-    its target: `at` is then the earliest that it can come."""
-    waits: int = 0
-    """How long it may well wait for its target."""
-    own: bool = False
-    """Whether it is a statement of the scenario itself."""
+    """Whether the fault keeps its distance from the previous chained fault. That fault may have to
+    wait for its target, so `at` is only the earliest possible start."""
+    expected_wait: int = 0
+    """Milliseconds that the fault is likely to wait for its target."""
+    from_scenario: bool = False
+    """Whether the entry comes from the base scenario instead of a strategy."""
 
     @property
     def end(self) -> int:
-        return self.at + self.lasts
+        return self.at + self.duration
 
     @property
-    def text(self) -> str:
-        return self.words + (f" for {duration(self.lasts)}" if self.lasts else "")
-
-    @property
-    def is_step(self) -> bool:
-        """Say whether it is no fault, but what an operator does."""
-        return self.own and self.words.startswith((*CALLS, "start "))
+    def is_operator_action(self) -> bool:
+        """Whether the entry is a call or a `start` of the base scenario, and thus not a fault."""
+        match self.statements[0]:
+            case n.CallStatement() | n.Fault(kind="start"):
+                return self.from_scenario
+        return False
 
     @property
     def is_background(self) -> bool:
-        """Say whether it is there from the beginning to the end of the load."""
-        return not self.at and not self.lasts
+        """Whether the fault is active for the whole load."""
+        return not self.at and not self.duration
+
+    @property
+    def is_on_links(self) -> bool:
+        return any(isinstance(each, n.Fault) and each.links for each in self.statements)
 
 
-def duration(milliseconds: int) -> str:
-    if milliseconds % 1000:
-        return f"{milliseconds}ms"
-    return f"{milliseconds // 1000}s"
+Schedule = tuple[ScheduledFault, ...]
 
 
-def in_whole_seconds(milliseconds: int) -> int:
-    """Round milliseconds up to those of whole seconds."""
+def round_up_to_seconds(milliseconds: int) -> int:
+    """Round milliseconds up to a multiple of 1000."""
     return -(-milliseconds // 1000) * 1000
 
 
-def in_order(strikes: Iterable[Strike]) -> tuple[Strike, ...]:
-    return tuple(sorted(strikes, key=lambda each: each.at))
+def sort_by_time(faults: Iterable[ScheduledFault]) -> Schedule:
+    return tuple(sorted(faults, key=lambda fault: fault.at))
 
 
-def end_of(strikes: Iterable[Strike]) -> int:
-    """Return when all of them are likely to be over."""
-    last = waited = 0
-    for each in strikes:
-        waited += each.waits
-        last = max(last, each.end + (waited if each.chained else 0))
-    return last
+def expected_end(faults: Iterable[ScheduledFault]) -> int:
+    """Return the time by which all faults are likely to have ended."""
+    end = waited = 0
+    for fault in faults:
+        waited += fault.expected_wait
+        end = max(end, fault.end + (waited if fault.chained else 0))
+    return end
 
 
-def fits(strike: Strike, others: Iterable[Strike], arena: Arena) -> bool:
-    beside = [each for each in others if each.at <= strike.end and strike.at <= each.end]
-    if any(each.targets & strike.targets for each in beside):
+def can_add(fault: ScheduledFault, others: Iterable[ScheduledFault], max_down: int) -> bool:
+    """Return whether a fault neither conflicts with others nor takes too many nodes down."""
+    overlapping = [each for each in others if each.at <= fault.end and fault.at <= each.end]
+    if fault.conflict_key and any(each.conflict_key == fault.conflict_key for each in overlapping):
         return False
-    return not strike.down or strike.down + sum(each.down for each in beside) <= arena.bearable
+    already_down = sum(each.nodes_down for each in overlapping)
+    return not fault.nodes_down or fault.nodes_down + already_down <= max_down

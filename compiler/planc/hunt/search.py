@@ -1,216 +1,187 @@
-"""The hunt itself: schedules by chance, as many at a time as there are workers."""
+"""The main loop of a hunt: workers generate trials, run them and confirm their failures."""
 
 from __future__ import annotations
 
 import threading
 import time
-from collections import Counter, deque
+from collections import Counter
 from collections.abc import Callable, Sequence
 from concurrent.futures import FIRST_EXCEPTION, ThreadPoolExecutor, wait
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from random import Random
-from typing import Protocol
 
-from planc.hunt.base_scenario import Start
+from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.confirmation import Confirmer
-from planc.hunt.executor import Unusable
-from planc.hunt.findings import Finds, Found
-from planc.hunt.parameter_variation import Range
-from planc.hunt.plan_printer import Case
-from planc.hunt.state_coverage import Visited
-from planc.hunt.trial_generator import Drawer
-from planc.hunt.trial_result import Tried
-from planc.runner.violations import Violation
+from planc.hunt.executor import TrialExecutor
+from planc.hunt.failover import Failover
+from planc.hunt.findings import Finding, FindingStore
+from planc.hunt.parameter_variation import ParameterRange
+from planc.hunt.stats import HuntStats, RunPurpose
+from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
+from planc.hunt.trial_generator import TrialGenerator
+from planc.hunt.trial_result import TrialResult, TrialViolation, ViolationKey
 
-_ROAMING = 3
-"""How often a load whose clients ask any node has its turn while others have one."""
-_IN_VAIN = 5
-"""Runs of a start that come to no verdict, one after the other, before it is left out."""
-CONCLUSIVE = ("passed", "failed")
-
-
-@dataclass
-class Score:
-    """What a hunt has seen so far."""
-
-    verdicts: Counter[str] = field(default_factory=Counter)
-    simulated: float = 0.0
-    began: float = field(default_factory=time.monotonic)
-    finds: list[Found] = field(default_factory=list)
-    kept: dict[str, str] = field(default_factory=dict)
-    """Finds of earlier hunts that still fail, with what they break."""
-    in_hand: list[Violation] = field(default_factory=list)
-    """Failures that are being made smaller."""
-    again: int = 0
-    """Runs that broke a guarantee of which there is a find already."""
-    unsteady: list[Violation] = field(default_factory=list)
-    """Failures that did not come again."""
-    unusable: dict[str, str] = field(default_factory=dict)
-    """Scenarios that cannot be tried without what was left out, with the reason."""
-    reasons: dict[str, str] = field(default_factory=dict)
-    """Why the last run was an error, or inconclusive."""
-    visited: Visited = field(default_factory=Visited)
-    known: frozenset[str] = frozenset()
-    """States that earlier hunts have been through."""
-    news: deque[float] = field(default_factory=lambda: deque(maxlen=10_000))
-    """When states were seen for the first time."""
-
-    @property
-    def runs(self) -> int:
-        return sum(self.verdicts.values())
-
-    def count(self, tried: Tried) -> None:
-        self.verdicts[tried.verdict] += 1
-        self.simulated += tried.simulated
-        self.news += [time.monotonic()] * len(
-            tried.visited.states - self.visited.states - self.known
-        )
-        self.visited.add(tried.visited)
-        if tried.because:
-            self.reasons[tried.verdict] = tried.because
+_ANY_NODE_WEIGHT = 3
+"""The relative weight of a base scenario whose clients call any node."""
+_MAX_CONSECUTIVE_ERRORS = 5
+"""A base scenario is excluded after this many consecutive errors or skips."""
 
 
-class Tries(Protocol):
-    """Where plans run: `Trying`, or `Scattered` over many machines."""
+@dataclass(frozen=True)
+class Budget:
+    """The limits on generating new schedules. A failure that is being shrunk is always finished."""
 
-    stops: int
-    backend: str
+    schedules: int | None = None
+    deadline: float | None = None
+    """A time on the monotonic clock."""
 
-    def stop(self) -> None: ...
+    def is_spent(self, schedules: int) -> bool:
+        is_late = self.deadline is not None and time.monotonic() >= self.deadline
+        return is_late or schedules == self.schedules
 
-    def run(self, case: Case, text: str | None = None, path: str | None = None) -> Tried: ...
+
+UNLIMITED = Budget()
 
 
-class Hunt:
+class Search:
     def __init__(
         self,
-        starts: Sequence[Start],
-        trying: Tries,
-        finds: Finds,
+        bases: Sequence[BaseScenario],
+        executor: TrialExecutor,
+        store: FindingStore,
         seed: int,
-        bug: str | None,
-        ranges: Sequence[Range] = (),
+        planted_bug: str | None,
+        ranges: Sequence[ParameterRange] = (),
     ) -> None:
-        self.score = Score()
-        exact = trying.backend == "sim"
-        self.drawer = Drawer(bug, ranges, self._run, exact)
-        self._confirmer = Confirmer(self._run, finds, exact)
-        self._starts = [each for each in starts for _ in range(_ROAMING if each.roams else 1)]
-        Random(seed).shuffle(self._starts)
-        self._trying = trying
+        self.stats = HuntStats()
+        deterministic = executor.backend == "sim"
+        self.generator = TrialGenerator(planted_bug, ranges, self._calibrate, deterministic)
+        self._confirmer = Confirmer(self._replay, store, deterministic)
+        self._bases = [
+            base
+            for base in bases
+            for _ in range(_ANY_NODE_WEIGHT if base.routes_to_any_node else 1)
+        ]
+        Random(seed).shuffle(self._bases)
+        self._executor = executor
         self._seed = seed
-        self._begun = 0
+        self._generated = 0
         self._lock = threading.Lock()
-        self._drawing = threading.Lock()
-        self._in_vain: Counter[str] = Counter()
-        self._known: set[tuple[frozenset[str], str]] = set()
-        self._misread: set[tuple[str, str]] = set()
-        """Steps of starts that are no guarantees, after all."""
+        self._generator_lock = threading.Lock()
+        self._consecutive_errors: Counter[str] = Counter()
+        self._claimed: set[tuple[frozenset[str], ViolationKey]] = set()
+        """The violations, by services, that have a finding or are being confirmed."""
+        self._invalid_checks: set[tuple[str, ViolationKey]] = set()
+        """The inferred checks, by base scenario, that fail without any fault."""
 
-    def go(
+    def run(
         self,
         workers: int,
-        most: int | None,
-        until: float | None,
-        tick: Callable[[Score], None],
-        tell: Callable[[Found], None],
-    ) -> Score:
-        """Hunt until so many runs have begun, or until a time on the monotonic clock."""
+        budget: Budget,
+        on_tick: Callable[[HuntStats], None],
+        on_finding: Callable[[Finding], None],
+    ) -> HuntStats:
+        """Search until the budget is spent or the executor is stopped."""
 
-        def hunt() -> None:
-            while (attempt := self.attempt(most, until)) is not None:
-                if (found := self.follow(*attempt)) is not None:
-                    tell(found)
+        def work() -> None:
+            while (attempt := self.run_next_trial(budget)) is not None:
+                if (finding := self.investigate(*attempt)) is not None:
+                    on_finding(finding)
 
         with ThreadPoolExecutor(workers, "worker") as pool:
-            waiting = {pool.submit(hunt) for _ in range(workers)}
+            pending = {pool.submit(work) for _ in range(workers)}
             try:
-                while waiting:
-                    tick(self.score)
-                    done, waiting = wait(waiting, 0.2, FIRST_EXCEPTION)
-                    for each in done:
-                        each.result()
+                while pending:
+                    on_tick(self.stats)
+                    done, pending = wait(pending, 0.2, FIRST_EXCEPTION)
+                    for future in done:
+                        future.result()
             except BaseException:
-                self._trying.stop()
+                self._executor.stop()
                 raise
-        return self.score
+        return self.stats
 
-    def attempt(
-        self, most: int | None = None, until: float | None = None
-    ) -> tuple[Case, Tried] | None:
-        """Try the next schedule; None when the hunt is over."""
+    def run_next_trial(self, budget: Budget = UNLIMITED) -> tuple[Trial, TrialResult] | None:
+        """Generate and run one trial. Return None when the search is over."""
         while True:
             try:
-                # One after the other: a schedule depends on seed and number, not on who is faster.
-                with self._drawing:
-                    over = until is not None and time.monotonic() >= until
-                    starts = [
-                        each for each in self._starts if each.place not in self.score.unusable
-                    ]
-                    if over or self._begun == most or self._trying.stops or not starts:
+                # The lock makes a schedule depend on the seed and its number, not on thread timing.
+                with self._generator_lock:
+                    bases = [e for e in self._bases if e.location not in self.stats.excluded]
+                    if budget.is_spent(self._generated) or self._executor.stops or not bases:
                         return None
-                    self._begun += 1
-                    start = starts[self._begun % len(starts)]
-                    case = self.drawer.draw(start, Random(f"{self._seed}/{self._begun}"))
-                tried = self._run(case)
-            except Unusable as trouble:
-                self._note(start, Tried("error", because=str(trouble)))
-                self.score.reasons["error"] = str(trouble)
+                    self._generated += 1
+                    base = bases[self._generated % len(bases)]
+                    trial = self.generator.generate(base, Random(f"{self._seed}/{self._generated}"))
+                result = self._run(trial, None, RunPurpose.SCHEDULE)
+            except InvalidTrialError as error:
+                self._track_errors(base, TrialResult("error", reason=str(error)))
+                self.stats.last_reasons["error"] = str(error)
             else:
-                self._note(start, tried)
-                return case, tried
+                self._track_errors(base, result)
+                return trial, result
 
-    def _note(self, start: Start, tried: Tried) -> None:
-        with self._lock:
-            in_vain = tried.verdict in ("error", "skipped")
-            self._in_vain[start.place] = self._in_vain[start.place] + 1 if in_vain else 0
-            if self._in_vain[start.place] >= _IN_VAIN:
-                self.score.unusable[start.place] = tried.because
+    def investigate(self, trial: Trial, result: TrialResult) -> Finding | None:
+        """Return the finding for a trial that caused a new violation.
 
-    def follow(self, case: Case, tried: Tried) -> Found | None:
-        """Return the find that a run leads to, where it broke something new.
-
-        What breaks together is taken to break for one reason.
+        Violations that occur together are assumed to have one cause.
         """
-        broken = [
-            each for each in tried.broken if (case.start.place, each.text) not in self._misread
+        base = trial.base
+        violations = [
+            e for e in result.violations if (base.location, e.key) not in self._invalid_checks
         ]
-        keys = {(case.start.services, each.text) for each in broken}
+        keys = {(base.services, each.key) for each in violations}
         with self._lock:
-            if not keys or keys & self._known:
-                self.score.again += bool(keys)
+            if not keys or keys & self._claimed:
+                self.stats.duplicates += bool(keys)
                 return None
-            self._known |= keys
-        if not self._is_misread(case, broken[0]):
-            if path := self._confirmer.found_before(case, broken[0]):
-                self.score.kept[path] = broken[0].text
-                return None
-            self.score.in_hand.append(broken[0])
-            found = self._confirmer.confirmed(case, broken[0])
-            self.score.in_hand.remove(broken[0])
-            if found is not None:
-                self.score.finds.append(found)
-                return found
-            self.score.unsteady += [] if self._trying.stops else [broken[0]]
-        with self._lock:
-            self._known -= keys
-        return None
-
-    def _is_misread(self, case: Case, broken: Violation) -> bool:
-        """Say whether what was guessed to hold under any faults needs the scenario's own."""
-        if case.start.guesses(broken.text) and self._run(
-            replace(case, strikes=case.steps, bug=None)
-        ).breaks(broken):
-            self._misread.add((case.start.place, broken.text))
-            self.score.unusable[f"{case.start.place}: `{broken.text}`"] = (
+            self._claimed |= keys
+        violation = violations[0]
+        if self._fails_without_faults(trial, violation):
+            self._invalid_checks.add((base.location, violation.key))
+            self.stats.excluded[f"{base.location}: `{violation.text}`"] = (
                 "it fails without any fault"
             )
-            return True
-        return False
+        elif path := self._confirmer.known_finding(trial, violation):
+            self.stats.known_findings[path] = violation.text
+            return None
+        else:
+            self.stats.shrinking.append(violation)
+            finding = self._confirmer.confirm(trial, violation)
+            self.stats.shrinking.remove(violation)
+            if finding is not None:
+                self.stats.findings.append(finding)
+                return finding
+            if not self._executor.stops:
+                self.stats.unreproduced.append(violation)
+        with self._lock:
+            self._claimed -= keys
+        return None
 
-    def _run(self, case: Case, text: str | None = None, path: str | None = None) -> Tried:
-        tried = self._trying.run(case, text, path)
-        if tried.verdict != "interrupted":
+    def _fails_without_faults(self, trial: Trial, violation: TrialViolation) -> bool:
+        """Return whether an inferred check depends on the scenario's own faults."""
+        if violation.check not in trial.base.inferred_checks:
+            return False
+        control = replace(trial, schedule=trial.operator_actions, planted_bug=None)
+        return self._replay(control, None).reproduced(violation) is not None
+
+    def _track_errors(self, base: BaseScenario, result: TrialResult) -> None:
+        with self._lock:
+            errors = self._consecutive_errors[base.location] + 1
+            errors = errors if result.verdict in ("error", "skipped") else 0
+            self._consecutive_errors[base.location] = errors
+            if errors >= _MAX_CONSECUTIVE_ERRORS:
+                self.stats.excluded[base.location] = result.reason
+
+    def _calibrate(self, trial: Trial) -> Failover | None:
+        return self._run(trial, None, RunPurpose.CALIBRATION).failover
+
+    def _replay(self, trial: Trial, finding: PlanFile | None) -> TrialResult:
+        return self._run(trial, finding, RunPurpose.REPLAY)
+
+    def _run(self, trial: Trial, finding: PlanFile | None, purpose: RunPurpose) -> TrialResult:
+        result = self._executor.run(trial, finding)
+        if result.verdict != "interrupted":
             with self._lock:
-                self.score.count(tried)
-        return tried
+                self.stats.record(result, purpose)
+        return result

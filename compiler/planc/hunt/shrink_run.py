@@ -1,65 +1,72 @@
-"""`planc run --shrink`: the least of a scenario that failed, as a plan of its own."""
+"""Shrinking of the scenarios that failed in a normal run (`planc run --shrink`)."""
 
 from __future__ import annotations
 
 import os
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
-from planc.hunt.base_scenario import Start
+from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.confirmation import Confirmer
-from planc.hunt.executor import Unusable, trying_here
-from planc.hunt.findings import Finds
-from planc.hunt.recorded_trial import recorded
-from planc.hunt.scenario_loader import starts_of
+from planc.hunt.executor import local_executor
+from planc.hunt.findings import FindingStore
+from planc.hunt.recorded_trial import trial_from_run
+from planc.hunt.scenario_loader import load_base_scenarios
+from planc.hunt.trial import InvalidTrialError
 from planc.project.project import Project
 from planc.runner.request import RunRequest
 from planc.runner.session import on_stop_signal
-from planc.runner.violations import read_violations
+from planc.runner.violations import violations_of
+from planc_runtime.results.events import read_events
 from planc_runtime.results.progress import ScenarioResult
+from planc_runtime.results.summary import ScenarioSummary
 
 
-def make_smaller(
-    project: Project, outcomes: Sequence[ScenarioResult], settings: RunRequest, command: str
-) -> None:
-    """Write a small plan for each scenario that broke a guarantee, and say where, or why not."""
-    failed = {each.case: each for each in outcomes if each.verdict == "failed"}
+def shrink_failures(
+    project: Project, outcomes: Sequence[ScenarioResult], request: RunRequest, command: str
+) -> Iterator[str]:
+    """Save a minimal plan for each safety violation, and yield a line per failed scenario."""
+    failed = {each.case: each for each in outcomes if each.verdict == "failed"}.values()
     if not failed:
         return
-    finds = Finds(project, None, command)
-    plans = sorted({_plan(each) for each in failed.values()})
-    starts = starts_of(project, plans, finds.is_find)
-    with trying_here(project) as trying, on_stop_signal(trying.stop):
-        confirmer = Confirmer(trying.run, finds, exact=True)
-        for each in failed.values():
-            place = f"{_plan(each)}:{each.line.rpartition(':')[2]}"
-            own = [start for start in starts if start.place == place]
-            print(f"{each.line}: {_smaller(confirmer, own, settings, each)}", flush=True)
+    store = FindingStore(project, None, command)
+    bases = load_base_scenarios(project, sorted({_plan_path(each) for each in failed}))
+    with local_executor(project) as executor, on_stop_signal(executor.stop):
+        confirmer = Confirmer(executor.run, store, deterministic=True)
+        for outcome in failed:
+            location = f"{_plan_path(outcome)}:{outcome.line.rpartition(':')[2]}"
+            cases = [base for base in bases if base.location == location]
+            yield f"{outcome.line}: {_shrink(confirmer, cases, request, outcome)}"
 
 
-def _plan(outcome: ScenarioResult) -> str:
-    """Return the path of an outcome's plan, from the root."""
+def _plan_path(outcome: ScenarioResult) -> str:
+    """Return the path of a scenario's plan, relative to the project root."""
     return os.path.normpath(outcome.replay.split("::")[0].split()[-1]).replace(os.sep, "/")
 
 
-def _smaller(
-    confirmer: Confirmer, starts: Sequence[Start], settings: RunRequest, outcome: ScenarioResult
+def _shrink(
+    confirmer: Confirmer,
+    cases: Sequence[BaseScenario],
+    request: RunRequest,
+    outcome: ScenarioResult,
 ) -> str:
-    """Make a failure smaller; its scenario has a start for each of its cases."""
-    folder = settings.reports / outcome.folder
-    if not starts:
-        return "not made smaller: that needs a load and a guarantee"
-    if all(each.concern in ("service", "step") for each in read_violations(folder)):
-        return "not made smaller: no guarantee was broken"
-    for start in starts:
-        if (case := recorded(start, folder, outcome.seed, settings.plant)) is None:
-            return "not made smaller: its faults struck before there was a load"
+    """Shrink one failure and describe the result. `cases` are the scenario's base scenarios."""
+    if not cases:
+        return "not shrunk: shrinking needs a load and an invariant"
+    folder = request.reports / outcome.folder
+    summary = ScenarioSummary.find(folder)
+    if summary is None or all(e.concern in ("service", "step") for e in violations_of(summary)):
+        return "not shrunk: no invariant was violated"
+    for base in cases:
         try:
-            broken = confirmer.run(case).broken
-        except Unusable as trouble:
-            return f"not made smaller: {trouble}"
-        for each in broken[:1]:
-            if path := confirmer.found_before(case, each):
+            trial = trial_from_run(base, summary, read_events(folder), request.plant)
+            if trial is None:
+                return "not shrunk: a fault was injected before the load started"
+            violations = confirmer.run(trial, None).violations
+        except InvalidTrialError as error:
+            return f"not shrunk: {error}"
+        if violations:
+            if path := confirmer.known_finding(trial, violations[0]):
                 return f"found before: {path}"
-            if found := confirmer.confirmed(case, each):
-                return f"made smaller: {found.path}"
-    return "not made smaller: with its faults at fixed times its guarantees hold"
+            if finding := confirmer.confirm(trial, violations[0]):
+                return f"shrunk: {finding.plan.path}"
+    return "not shrunk: the failure does not reproduce with the faults at fixed times"

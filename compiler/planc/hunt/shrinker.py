@@ -1,162 +1,175 @@
-"""The least of a case that still breaks the same guarantee."""
+"""Shrinker that reduces a failing trial to a minimal one with the same violation."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from random import Random
 
-from planc.hunt.base_scenario import CHECKS, in_one_line
-from planc.hunt.parameter_variation import scaled, with_nodes
-from planc.hunt.plan_printer import Case
-from planc.hunt.schedule import Strike, end_of, in_whole_seconds
+from planc.hunt.parameter_variation import WorkloadAmount, resize_cluster, scale_workloads
+from planc.hunt.schedule import ScheduledFault, expected_end, round_up_to_seconds
+from planc.hunt.trial import Trial
+from planc.syntax import nodes as n
 
-Fails = Callable[[Case], bool]
+FailurePredicate = Callable[[Trial], bool]
 
-SEEDS = 2
-"""Seeds that a smaller case is tried with: what is drawn from one changes with the case."""
-FEW = 3
-"""Faults that a reader takes in at a glance."""
-_EXCERPTS = 150
-"""Runs in which a failure that hangs on its timing may come again of fewer faults."""
-_LEAST = {"keys": 1, "clients": 2, "rate": 10, "operations": 10}
-"""Of a load that still proves something once the bug is mended."""
+SEEDS_PER_CANDIDATE = 2
+"""A seed has a different effect on a changed trial, so some candidates get several seeds."""
+_READABLE_FAULTS = 3
+"""The shrinker stops trying random excerpts at this number of faults."""
+_MAX_EXCERPTS = 150
+"""The number of attempts to reproduce a timing-dependent failure with fewer faults."""
+_MIN_CLUSTER_SIZE = 3
+_MIN_AMOUNTS: Mapping[WorkloadAmount, int] = {"keys": 1, "clients": 2, "rate": 10, "operations": 10}
+"""The smallest load that still gives a conclusive verdict after the bug is fixed."""
 _TAIL = 1000
-"""Milliseconds of load behind the last fault in which harm may show."""
+"""Milliseconds of load after the last fault, in which its effects can appear."""
 
 
-def shrink(case: Case, fails: Fails, broken: str = "") -> Case:
-    """Return a smaller case that fails; `case` itself does. `broken` is what it breaks."""
-    case = _beginning(case, fails)
-    case = _first(_shorter(case), fails, 1) or case
-    case = _fewer(case, fails)
-    random, left = Random(case.seed), _EXCERPTS
-    while len(case.strikes) > FEW and (left := left - 1):
-        if fails(excerpt := _excerpt(case, random)):
-            case = _fewer(excerpt, fails)
-    for smaller in (_unchained, _earlier, _fewer_nodes):
-        case = _first(smaller(case), fails) or case
-    for at in range(len(case.strikes)):
-        case = _first(_briefer(case, at), fails, 1) or case
-    case = _first(_shorter(case), fails) or case
-    for word in _LEAST:
-        case = _first(_less(case, word), fails, 1) or case
-    return _first(_asking_less(case, broken), fails, 1) or case
+def shrink(trial: Trial, fails: FailurePredicate, check: n.Node | None = None) -> Trial:
+    """Return a smaller trial that still fails. `check` is the statement that `trial` violates."""
+    trial = _shortest_prefix(trial, fails)
+    trial = _first_failing(_shorter_loads(trial), fails, 1) or trial
+    trial = _remove_faults(trial, fails)
+    random = Random(trial.seed)
+    for _ in range(1, _MAX_EXCERPTS):
+        if len(trial.schedule) <= _READABLE_FAULTS:
+            break
+        if fails(excerpt := _random_excerpt(trial, random)):
+            trial = _remove_faults(excerpt, fails)
+    for candidates in (_without_chaining, _earlier_starts, _smaller_clusters):
+        trial = _first_failing(candidates(trial), fails) or trial
+    for index in range(len(trial.schedule)):
+        trial = _first_failing(_shorter_faults(trial, index), fails, 1) or trial
+    trial = _first_failing(_shorter_loads(trial), fails) or trial
+    for amount in _MIN_AMOUNTS:
+        trial = _first_failing(_lighter_loads(trial, amount), fails, 1) or trial
+    return _first_failing(_without_other_checks(trial, check), fails, 1) or trial
 
 
-def _first(cases: Iterable[Case], fails: Fails, seeds: int | None = None) -> Case | None:
-    for case in cases:
-        for seed in range(case.seed, case.seed + (seeds or SEEDS)):
-            if fails(tried := replace(case, seed=seed)):
-                return tried
+def _first_failing(
+    candidates: Iterable[Trial], fails: FailurePredicate, seeds: int | None = None
+) -> Trial | None:
+    for candidate in candidates:
+        for seed in range(candidate.seed, candidate.seed + (seeds or SEEDS_PER_CANDIDATE)):
+            if fails(trial := replace(candidate, seed=seed)):
+                return trial
     return None
 
 
-def _beginning(case: Case, fails: Fails) -> Case:
-    """Leave out what comes after the harm is done, by halving: all before stays as it was."""
-    low, high = 0, len(case.strikes)
+def _shortest_prefix(trial: Trial, fails: FailurePredicate) -> Trial:
+    """Bisect away the faults after the decisive one. This leaves the run up to there unchanged."""
+    low, high = 0, len(trial.schedule)
     while low < high:
         middle = (low + high) // 2
-        if fails(replace(case, strikes=case.strikes[:middle])):
+        if fails(replace(trial, schedule=trial.schedule[:middle])):
             high = middle
         else:
             low = middle + 1
-    return replace(case, strikes=case.strikes[:high])
+    return replace(trial, schedule=trial.schedule[:high])
 
 
-def _fewer(case: Case, fails: Fails) -> Case:
-    """Leave out faults: all but the last, which did the harm; then halves, and at last each."""
-    if len(case.strikes) > 1 and (
-        alone := _first([replace(case, strikes=case.strikes[-1:])], fails)
+def _remove_faults(trial: Trial, fails: FailurePredicate) -> Trial:
+    """Try the last fault alone, then remove chunks of decreasing size, then the last fault."""
+    if len(trial.schedule) > 1 and (
+        last_only := _first_failing([replace(trial, schedule=trial.schedule[-1:])], fails)
     ):
-        return alone
-    size = len(case.strikes) // 2
+        return last_only
+    size = len(trial.schedule) // 2
     while size:
-        at = len(case.strikes) - 1
-        while at > 0:
-            less = case.strikes[: max(0, at - size)] + case.strikes[at:]
-            case, at = _first([replace(case, strikes=less)], fails) or case, at - size
+        for end in range(len(trial.schedule) - 1, 0, -size):
+            schedule = trial.schedule[: max(0, end - size)] + trial.schedule[end:]
+            trial = _first_failing([replace(trial, schedule=schedule)], fails) or trial
         size //= 2
-    return _first([replace(case, strikes=case.strikes[:-1])][: len(case.strikes)], fails, 1) or case
+    if not trial.schedule:
+        return trial
+    return _first_failing([replace(trial, schedule=trial.schedule[:-1])], fails, 1) or trial
 
 
-def _excerpt(case: Case, random: Random) -> Case:
-    """Return the last few faults as a short run of their own, with a new seed."""
-    stay = [each for each in case.strikes if not each.lasts and (each.own or "links" in each.words)]
-    stay = stay if len(stay) < len(case.strikes) - 1 else []
-    rest = [each for each in case.strikes if each not in stay]
-    few = rest[-min(random.choice((2, 2, 3, 3, 4, 5)), len(rest) - 1) :]
-    moved = [replace(each, at=each.at - few[0].at + rest[0].at) for each in few]
-    return replace(_with(case, [*stay, *moved]), seed=random.randrange(10_000))
+def _random_excerpt(trial: Trial, random: Random) -> Trial:
+    """Return the last few faults as a short trial with a new seed."""
+    fixed = [e for e in trial.schedule if not e.duration and (e.from_scenario or e.is_on_links)]
+    fixed = fixed if len(fixed) < len(trial.schedule) - 1 else []
+    rest = [fault for fault in trial.schedule if fault not in fixed]
+    last = rest[-min(random.choice((2, 2, 3, 3, 4, 5)), len(rest) - 1) :]
+    moved = [replace(fault, at=fault.at - last[0].at + rest[0].at) for fault in last]
+    return replace(_with_schedule(trial, [*fixed, *moved]), seed=random.randrange(10_000))
 
 
-def _with(case: Case, strikes: Sequence[Strike]) -> Case:
-    """Return a case with other faults, and as much load behind them."""
-    saved = (end_of(case.strikes) - end_of(strikes)) // 1000 * 1000
-    length = case.length and max(
-        case.length - saved, in_whole_seconds(max(each.at for each in strikes) + 1)
+def _with_schedule(trial: Trial, schedule: Sequence[ScheduledFault]) -> Trial:
+    """Replace the schedule, and keep the same amount of load after its end."""
+    saved = (expected_end(trial.schedule) - expected_end(schedule)) // 1000 * 1000
+    load_duration = trial.load_duration and max(
+        trial.load_duration - saved, round_up_to_seconds(max(fault.at for fault in schedule) + 1)
     )
-    return replace(case, strikes=tuple(strikes), length=length)
+    return replace(trial, schedule=tuple(schedule), load_duration=load_duration)
 
 
-def _shorter(case: Case) -> Iterator[Case]:
-    """End the load earlier, in whole seconds."""
+def _shorter_loads(trial: Trial) -> Iterator[Trial]:
     for tail in (_TAIL, 3 * _TAIL):
-        if (length := in_whole_seconds(end_of(case.strikes) + tail)) < (case.length or 0):
-            yield replace(case, length=length)
+        load_duration = round_up_to_seconds(expected_end(trial.schedule) + tail)
+        if load_duration < (trial.load_duration or 0):
+            yield replace(trial, load_duration=load_duration)
 
 
-def _unchained(case: Case) -> Iterator[Case]:
-    if any(each.chained for each in case.strikes) and not any(each.waits for each in case.strikes):
-        yield replace(case, strikes=tuple(replace(each, chained=False) for each in case.strikes))
+def _without_chaining(trial: Trial) -> Iterator[Trial]:
+    schedule = trial.schedule
+    if any(fault.chained for fault in schedule) and not any(e.expected_wait for e in schedule):
+        yield replace(trial, schedule=tuple(replace(fault, chained=False) for fault in schedule))
 
 
-def _earlier(case: Case) -> Iterator[Case]:
-    """Let the faults begin after one second, or two."""
-    begins = min((each.at for each in case.strikes if each.at), default=0)
-    for first in (1000, 2000):
-        if begins and (begins > first or begins < first == 1000):
-            moved = [
-                replace(each, at=each.at and each.at - begins + first) for each in case.strikes
-            ]
-            yield _with(case, moved)
+def _earlier_starts(trial: Trial) -> Iterator[Trial]:
+    """Shift the schedule so that its first fault starts after one or two seconds."""
+    start = min((fault.at for fault in trial.schedule if fault.at), default=0)
+    for new_start in (1000, 2000):
+        if start and (start > new_start or start < new_start == 1000):
+            moved = [replace(e, at=e.at and e.at - start + new_start) for e in trial.schedule]
+            yield _with_schedule(trial, moved)
 
 
-def _briefer(case: Case, at: int) -> Iterator[Case]:
-    """Let a fault last less long, or for a time that is easier to read."""
-    strike = case.strikes[at]
-    unit = next(each for each in (500, 100, 10, 1, 0) if each <= strike.lasts)
-    for lasts in dict.fromkeys(strike.lasts // part // unit * unit for part in (4, 2, 1) if unit):
-        if 0 < lasts < strike.lasts:
-            new = replace(strike, lasts=lasts)
-            yield replace(case, strikes=(*case.strikes[:at], new, *case.strikes[at + 1 :]))
+def _shorter_faults(trial: Trial, index: int) -> Iterator[Trial]:
+    """Shorten one fault, or round its duration down to a value that is easier to read."""
+    before, fault, after = (
+        trial.schedule[:index],
+        trial.schedule[index],
+        trial.schedule[index + 1 :],
+    )
+    unit = next((each for each in (500, 100, 10) if each <= fault.duration), 1)
+    for duration in dict.fromkeys(fault.duration // part // unit * unit for part in (4, 2, 1)):
+        if 0 < duration < fault.duration:
+            yield replace(trial, schedule=(*before, replace(fault, duration=duration), *after))
 
 
-def _fewer_nodes(case: Case) -> Iterator[Case]:
-    """Take three nodes of an odd number: even ones are sized by other rules than majorities."""
-    count = len(case.start.arenas[0].nodes)
-    if count > FEW and count % 2 and (start := with_nodes(case.start, FEW)) != case.start:
-        yield replace(case, start=start)
+def _smaller_clusters(trial: Trial) -> Iterator[Trial]:
+    """Reduce an odd cluster to three nodes. An even size suggests a rule other than majority."""
+    size = len(trial.base.fault_models[0].nodes)
+    if size > _MIN_CLUSTER_SIZE and size % 2:
+        base = resize_cluster(trial.base, _MIN_CLUSTER_SIZE)
+        if base != trial.base:
+            yield replace(trial, base=base)
 
 
-def _less(case: Case, word: str) -> Iterator[Case]:
-    for part in (8, 2):
-        start = scaled(case.start, word, partial(_divided, part, _LEAST[word]))
-        if start != case.start:
-            yield replace(case, start=start)
+def _lighter_loads(trial: Trial, amount: WorkloadAmount) -> Iterator[Trial]:
+    for divisor in (8, 2):
+        base = scale_workloads(trial.base, amount, partial(_divide, divisor, _MIN_AMOUNTS[amount]))
+        if base != trial.base:
+            yield replace(trial, base=base)
 
 
-def _divided(part: int, least: int, count: int) -> int:
-    return max(min(count, least), count // part)
+def _divide(divisor: int, minimum: int, count: int) -> int:
+    return max(min(count, minimum), count // divisor)
 
 
-def _asking_less(case: Case, broken: str) -> Iterator[Case]:
-    """Leave out what holds: of so little load it may be inconclusive once the bug is mended."""
-    start, promises = case.start, tuple(each for each in case.promises if each == broken)
-    steps = tuple(each for at, each in enumerate(start.steps)
-                  if at <= start.struck or not str(each).startswith("expect")
-                  or in_one_line(str(each)).startswith(broken))  # fmt: skip
-    less = replace(case, promises=promises, start=replace(start, steps=steps))
-    if less != case and broken.startswith(CHECKS):
-        yield less
+def _without_other_checks(trial: Trial, check: n.Node | None) -> Iterator[Trial]:
+    """Drop the checks that hold. With so little load, they could be inconclusive after the fix."""
+    base = trial.base
+    steps = tuple(
+        step
+        for index, step in enumerate(base.steps)
+        if index <= base.target_index or not isinstance(step, n.Expect) or step == check
+    )
+    invariants = tuple(each for each in trial.invariants if each == check)
+    reduced = replace(trial, invariants=invariants, base=replace(base, steps=steps))
+    if check is not None and reduced != trial:
+        yield reduced

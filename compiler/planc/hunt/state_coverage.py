@@ -1,138 +1,67 @@
-"""What a run has been through: which fault struck whom, and in which states the cluster was."""
+"""State coverage: the faults that hit each role, and the cluster states that were observed."""
 
 from __future__ import annotations
 
-import json
 from collections import Counter, defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
-from pathlib import Path
 from typing import Any
 
+from planc_runtime.results.events import Event, FaultEvent, StatusEvent
+
 NO_ROLE = "in no role"
-Event = Mapping[str, Any]
-_BRIEFEST = 200
-"""Milliseconds; what is quicker cannot be aimed at by who looks at nodes from outside."""
+"""The role of a node that has none. Corpora store this value, and the text of each state."""
 
 
 @dataclass
-class Visited:
-    """Of one run, or of all runs of a hunt together."""
+class StateCoverage:
+    """The coverage of one run, or the sum over many runs."""
 
-    strikes: Counter[tuple[str, str]] = field(default_factory=Counter)
-    """How often a kind of fault struck a node in a role."""
+    injections: Counter[tuple[str, str]] = field(default_factory=Counter)
+    """The number of injections by fault kind and role of the target node."""
     roles: Counter[str] = field(default_factory=Counter)
-    """In how many runs a node was seen in a role."""
+    """The number of runs in which a node was observed in each role."""
     states: set[str] = field(default_factory=set)
-    """The roles of all nodes together: with the fields of the status in which nodes differed when a
-    role changed, or with the faults that were in force."""
+    """Each state consists of the roles of all nodes, plus either the active faults or the status
+    fields in which the nodes differed when a role changed."""
 
-    def add(self, other: Visited) -> None:
-        self.strikes += other.strikes
+    def add(self, other: StateCoverage) -> None:
+        self.injections += other.injections
         self.roles += other.roles
         self.states |= other.states
 
-    def never(self, roles: Mapping[str, frozenset[str]]) -> Iterator[str]:
-        """Yield what did not occur, of the roles that there are with the faults they may meet."""
-        for role, kinds in roles.items():
+    def describe_gaps(self, kinds_by_role: Mapping[str, frozenset[str]]) -> Iterator[str]:
+        """Yield the roles that were never observed, and the faults that never hit each role."""
+        for role, kinds in kinds_by_role.items():
             if not self.roles[role]:
-                yield f"no node was seen as {role}"
-            elif missed := sorted(kind for kind in kinds if not self.strikes[kind, role]):
-                yield f"no {role} met {', '.join(each.replace('_', ' ') for each in missed)}"
+                yield f"no node had the role {role}"
+            elif missed := sorted(kind for kind in kinds if not self.injections[kind, role]):
+                yield f"no {role} was hit by {', '.join(e.replace('_', ' ') for e in missed)}"
 
 
-def visited(events: Sequence[Event]) -> Visited:
-    found = Visited()
+def measure_coverage(events: Iterable[Event]) -> StateCoverage:
+    coverage = StateCoverage()
     roles: dict[str, str] = {}
-    fields: dict[str, dict[str, Any]] = defaultdict(dict)
-    faults: dict[object, str] = {}
+    values: dict[str, dict[str, Any]] = defaultdict(dict)
+    active: dict[str, str] = {}
     for event in events:
         match event:
-            case {"kind": "status", "node": str(node), "role": told, "fields": status}:
+            case StatusEvent(node=node, fields=status):
                 for name, value in status.items() if isinstance(status, dict) else ():
-                    fields[name][node] = value
-                if status is not None and roles.get(node) != (role := str(told or NO_ROLE)):
-                    roles[node], found.roles[role] = role, 1
-                    split = (name for name, of in fields.items()
-                             if len(set(map(str, of.values()))) > 1)  # fmt: skip
-                    found.states.add(" ".join([*sorted(roles.values()), "differ in", *split]))
-            case {
-                "kind": "fault",
-                "phase": "start",
-                "trouble": str(kind),
-                "targets": [_, *_] as struck,
-            }:
-                found.strikes.update((kind, roles.get(node, NO_ROLE)) for node in struck)
-                faults[event.get("id")] = kind
-                found.states.add(
-                    " ".join([*sorted(roles.values()), "under", *sorted(faults.values())])
+                    values[name][node] = value
+                role = str(event.role or NO_ROLE)
+                if status is not None and roles.get(node) != role:
+                    roles[node], coverage.roles[role] = role, 1
+                    differing = (k for k, v in values.items() if len(set(map(str, v.values()))) > 1)
+                    coverage.states.add(
+                        " ".join([*sorted(roles.values()), "differ in", *differing])
+                    )
+            case FaultEvent(phase="start", fault_kind=str(kind), targets=[_, *_] as targets):
+                coverage.injections.update((kind, roles.get(node, NO_ROLE)) for node in targets)
+                active[event.id] = kind
+                coverage.states.add(
+                    " ".join([*sorted(roles.values()), "under", *sorted(active.values())])
                 )
-            case {"kind": "fault", "phase": "end"}:
-                faults.pop(event.get("id"), None)
-    return found
-
-
-@dataclass(frozen=True)
-class Failover:
-    takes: int
-    """Milliseconds from the first fault until another node leads."""
-    fields: tuple[str, ...]
-    """Numbers of the status that changed with it and hardly else: a term, an epoch, a view."""
-
-
-def failover(events: Sequence[Event]) -> Failover | None:
-    """Return how the cluster replaced the leader that the first fault struck, if it did."""
-    fault = next((each for each in events if each["kind"] == "fault" and each["targets"]), None)
-    if fault is None:
-        return None
-    told = [
-        each for each in events if each["kind"] == "status" and each["node"] not in fault["targets"]
-    ]
-    heir = next(
-        (each for each in told if each["t"] > fault["t"] and each["role"] == "leader"), None
-    )
-    if heir is None:
-        return None
-    before: dict[str, int] = {}
-    after: dict[str, set[int]] = defaultdict(set)
-    for each in told:
-        if each["node"] == heir["node"] and isinstance(each["fields"], dict):
-            for name, value in each["fields"].items():
-                if type(value) is int and each["t"] <= fault["t"]:
-                    before[name] = value
-                elif type(value) is int and each["t"] >= heir["t"]:
-                    after[name].add(value)
-    steps = (
-        name for name, values in after.items() if len(values) < 3 and before.get(name) not in values
-    )
-    return Failover(max(_BRIEFEST, int(round((heir["t"] - fault["t"]) * 1000, -2))), tuple(steps))
-
-
-def story(events: Sequence[Event]) -> Iterator[str]:
-    """Yield whom each fault struck, and who came to lead, in the order of time."""
-    roles: dict[str, str] = {}
-    for event in events:
-        match event:
-            case {"kind": "status", "node": str(node), "role": str(role)}:
-                if role == "leader" and roles.get(node) != role:
-                    yield f"{event['t']:6.2f} s  {node} leads"
-                roles[node] = role
-            case {
-                "kind": "fault",
-                "phase": "start",
-                "trouble": str(kind),
-                "targets": [_, *_] as struck,
-            }:
-                known = f" ({roles[struck[0]]})" if len(struck) == 1 and struck[0] in roles else ""
-                yield f"{event['t']:6.2f} s  {kind.replace('_', ' ')} {', '.join(struck)}{known}"
-
-
-def events_in(folder: Path) -> Iterator[Event]:
-    """Yield what a scenario's folder tells of it, in the order of time."""
-    try:
-        with (folder / "events.jsonl").open(encoding="utf-8") as lines:
-            for line in lines:
-                yield json.loads(line)
-    except (OSError, ValueError):
-        # Of a run that was killed the last line may be torn.
-        return
+            case FaultEvent(phase="end"):
+                active.pop(event.id, None)
+    return coverage

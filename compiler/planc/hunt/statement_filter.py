@@ -1,102 +1,105 @@
-"""Which statements of a scenario still make sense under other faults than its own.
+"""Selection of the statements of a scenario that remain valid under different faults.
 
-Guarantees on the history do. What a scenario asks after its load does where it says that nodes
-agree or that nothing is amiss; not where it says how much has happened, or to whom.
+Checks of the history always remain valid. A check after the load remains valid if it states that
+nodes agree or that nothing is wrong. It does not if it states how much happened, or to which node.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection
 
+from planc.hunt.syntax_nodes import CALLS, is_fault, names_in
 from planc.syntax import nodes as n
+from planc.syntax.traversal import walk
 
-_CALLS = (n.ClientCall, n.HttpCall, n.ExecCall, n.PythonCall)
-_SET_UP = (n.Let, n.CallStatement, n.Wait, n.WaitUntil, n.For, n.RepeatTimes)
-_CONSTANT = (n.Number, n.Quantity, n.Text, n.Bool, n.NoneLiteral, n.ListLiteral, n.Record)
+_SETUP = (n.Let, n.CallStatement, n.Wait, n.WaitUntil, n.For, n.RepeatTimes)
+_LITERALS = (n.Number, n.Quantity, n.Text, n.Bool, n.NoneLiteral, n.ListLiteral, n.Record)
 
 
-def kept(scenario: n.Scenario, troubled: bool) -> list[n.Node]:
-    """Return what sets up, the loads, and what must hold.
+def select_statements(scenario: n.Scenario, has_faults: bool) -> list[n.Node]:
+    """Return the setup statements, the loads and the checks that a base scenario keeps.
 
-    What is to hold at all times counts only where the scenario has faults itself: elsewhere it may
-    be meant for quiet days.
+    `always` and `never` are kept only if the scenario has faults. Otherwise they may be meant for
+    fault-free runs only.
     """
-    found: list[n.Node] = []
+    selected: list[n.Node] = []
+    # These variables were set before the load, or by a statement that is dropped.
     stale: set[str] = set()
-    """Names of what was so before the load, or after a step that is left out."""
-    loaded = struck = False
-    for each in scenario.body:
-        strikes = any(is_fault(part) for part in walk(each))
-        if isinstance(each, n.Run):
-            keeps = loaded = True
-        elif isinstance(each, n.Wait) or is_of_the_history(each):
-            keeps = True
-        elif isinstance(each, n.Always | n.Never):
-            keeps = troubled
-        elif strikes:
-            keeps, struck = False, True
-        elif not loaded:
-            checks = any(isinstance(part, n.Expect | n.Eventually) for part in walk(each))
-            waits = isinstance(each, n.WaitUntil | n.Fault)
-            keeps = not struck if waits else isinstance(each, _SET_UP) and not checks
-        elif isinstance(each, n.Eventually | n.WaitUntil):
-            keeps = True
+    after_load = after_fault = False
+    for statement in scenario.body:
+        if isinstance(statement, n.Run):
+            keep = after_load = True
+        elif isinstance(statement, n.Wait) or is_history_check(statement):
+            keep = True
+        elif isinstance(statement, n.Always | n.Never):
+            keep = has_faults
+        elif any(map(is_fault, walk(statement))):
+            keep, after_fault = False, True
+        elif not after_load:
+            checks = any(isinstance(part, n.Expect | n.Eventually) for part in walk(statement))
+            waits = isinstance(statement, n.WaitUntil | n.Fault)
+            keep = not after_fault if waits else isinstance(statement, _SETUP) and not checks
+        elif isinstance(statement, n.Eventually | n.WaitUntil):
+            keep = True
         else:
-            fresh = not struck and stale.isdisjoint(names(each))
-            keeps = fresh and (
-                isinstance(each, n.Let | n.CallStatement) or lasts(each, (), troubled)
+            is_current = not after_fault and stale.isdisjoint(names_in(statement))
+            keep = is_current and (
+                isinstance(statement, n.Let | n.CallStatement)
+                or holds_under_any_faults(statement, (), has_faults)
             )
-        if isinstance(each, n.Let) and not (keeps and loaded):
-            stale.add(each.name.id)
-        found += [each] if keeps else []
-    return _without_idle(found)
+        if isinstance(statement, n.Let) and not (keep and after_load):
+            stale.add(statement.name.id)
+        if keep:
+            selected.append(statement)
+    return _without_unused(selected)
 
 
-def _without_idle(steps: list[n.Node]) -> list[n.Node]:
-    """Leave out what only prepares for something that is left out."""
-    found: list[n.Node] = []
-    named: set[str] = set()
-    asked = False
-    for each in reversed(steps):
-        if isinstance(each, n.Let):
-            needed = each.name.id in named or (asked and isinstance(each.value, _CALLS))
+def _without_unused(statements: list[n.Node]) -> list[n.Node]:
+    """Drop the statements that only prepare for a statement that was dropped."""
+    needed: list[n.Node] = []
+    used_names: set[str] = set()
+    observed_later = False
+    for statement in reversed(statements):
+        if isinstance(statement, n.Let):
+            is_call = isinstance(statement.value, CALLS)
+            keep = statement.name.id in used_names or (observed_later and is_call)
         else:
-            needed = asked or not isinstance(each, n.CallStatement)
-        if needed:
-            found.append(each)
-            named.update(name for part in remaining(each) for name in names(part))
-            asked = asked or (isinstance(each, n.Run | n.Expect) and not is_of_the_history(each))
-    return found[::-1]
+            keep = observed_later or not isinstance(statement, n.CallStatement)
+        if keep:
+            needed.append(statement)
+            used_names.update(names_in(retained_parts(statement)))
+            if isinstance(statement, n.Run | n.Expect) and not is_history_check(statement):
+                observed_later = True
+    return needed[::-1]
 
 
-def lasts(step: n.Node, stale: Collection[str], troubled: bool) -> bool:
-    """Say whether what a step asks after the load must be so whatever struck during it."""
-    if any(isinstance(each, n.Measure) for each in walk(step)) or {*stale, "metric"} & set(
-        names(step)
-    ):
-        # What a node has counted begins anew with it.
+def holds_under_any_faults(statement: n.Node, stale: Collection[str], has_faults: bool) -> bool:
+    """Return whether a check after the load must hold whichever faults were injected."""
+    has_measure = any(isinstance(each, n.Measure) for each in walk(statement))
+    # A node's metrics are reset when it restarts.
+    if has_measure or not {*stale, "metric"}.isdisjoint(names_in(statement)):
         return False
-    match step:
+    match statement:
         case n.Expect(expectation=n.ExpectPython()):
-            return troubled
+            return has_faults
         case n.Expect(expectation=n.ExpectCondition(condition=condition, window=None)):
-            # A status that comes to be 0 is work that is done; one that still is, such as a term,
-            # says that the scenario's own faults were mild.
-            of_status = any(getattr(each, "name", "") == "status" for each in walk(condition))
-            return _is_invariant(condition, troubled and not of_status)
+            # A status field that eventually becomes 0 means that work has finished. A field that is
+            # still 0, such as a term, only means that the scenario's own faults were mild.
+            reads_status = any(getattr(each, "name", "") == "status" for each in walk(condition))
+            return _is_invariant(condition, has_faults and not reads_status)
         case n.Eventually(condition=condition) | n.WaitUntil(condition=condition):
-            return _is_invariant(condition, troubled)
+            return _is_invariant(condition, has_faults)
     return False
 
 
-def _is_invariant(condition: n.Node | None, troubled: bool) -> bool:
+def _is_invariant(condition: n.Node | None, has_faults: bool) -> bool:
     match condition:
         case n.Binary(op="and", left=left, right=right):
-            return _is_invariant(left, troubled) and _is_invariant(right, troubled)
+            return _is_invariant(left, has_faults) and _is_invariant(right, has_faults)
         case n.Call(function=n.Name(id="same")):
             return True
         case n.CallOutcome(has=has):
-            return _is_invariant(has, troubled)
+            return _is_invariant(has, has_faults)
         case n.Binary(
             op="==",
             left=n.Call(arguments=(n.Call(function=n.Name(id="leaders")),)),
@@ -104,48 +107,22 @@ def _is_invariant(condition: n.Node | None, troubled: bool) -> bool:
         ):
             return True
         case n.Binary(op="==" | "<=", right=n.Number(value=0) | n.ListLiteral(items=())):
-            return troubled
+            return has_faults
         case n.Binary(op="==", left=left, right=right):
-            return troubled and not isinstance(left, _CONSTANT) and not isinstance(right, _CONSTANT)
+            return has_faults and not any(isinstance(side, _LITERALS) for side in (left, right))
     return False
 
 
-def is_fault(node: n.Node) -> bool:
-    return isinstance(node, n.FaultCall) or (isinstance(node, n.Fault) and node.kind != "start")
+def is_history_check(node: n.Node) -> bool:
+    """Return whether a statement expects a property of the whole history."""
+    match node:
+        case n.Expect(expectation=n.ExpectHistory(negated=False, window=None)):
+            return True
+    return False
 
 
-def is_of_the_history(node: n.Node) -> bool:
-    return (
-        isinstance(node, n.Expect)
-        and isinstance(node.expectation, n.ExpectHistory)
-        and not node.expectation.negated
-        and node.expectation.window is None
-    )
-
-
-def remaining(node: n.Node) -> list[n.Node]:
-    """Return the parts of a step that stay: of a load not its end, of a value not its name."""
+def retained_parts(node: n.Node) -> tuple[n.Node, ...]:
+    """Return a statement's parts, without the end condition of a `run` or the name of a `let`."""
     if isinstance(node, n.Run):
-        return [*node.workloads, *([node.rate] if node.rate else []), *node.body]
-    return [node.value] if isinstance(node, n.Let) else [node]
-
-
-def walk(node: object) -> Iterator[n.Node]:
-    """Yield a node of the tree and all below it."""
-    waiting = [node]
-    while waiting:
-        current = waiting.pop()
-        if isinstance(current, n.Node):
-            yield current
-            waiting.extend(getattr(current, word) for word in current.__match_args__
-                           if word != "span")  # fmt: skip
-        elif type(current) is tuple:
-            waiting.extend(current)
-
-
-def names(node: n.Node) -> Iterator[str]:
-    """Yield what a node names; of `lib.kv` the library's alias, too."""
-    for each in walk(node):
-        if isinstance(each, n.Name):
-            yield each.id
-            yield each.id.partition(".")[0]
+        return (*node.workloads, *([node.rate] if node.rate else []), *node.body)
+    return (node.value,) if isinstance(node, n.Let) else (node,)

@@ -1,167 +1,211 @@
-"""Ways in which distributed systems are known to be broken, each a family of schedules.
+"""Strategies: families of fault schedules, each aimed at a known class of bugs.
 
-A schedule follows one of them, with few kinds of faults: all at once would hide each other (swarm
-testing, Groce et al. 2012). None knows a protocol; they know leaders, and that a status changes.
+A schedule follows one strategy and uses few kinds of faults, because many kinds at once mask each
+other (swarm testing, Groce et al. 2012). No strategy knows a protocol. They only rely on the role
+`leader` and on changes of a node's status.
+
+To add a strategy, write its function, describe it with a `Strategy`, and list it in
+`applicable_strategies`. This changes the schedules that existing seeds generate.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import dataclass
 from random import Random
+from typing import Literal
 
-from planc.hunt.fault_model import DOWN, Arena
-from planc.hunt.schedule import Strike, in_order
-from planc.hunt.schedule_builder import Dealer
+from planc.hunt.fault_model import DOWN_KINDS, FaultModel
+from planc.hunt.schedule import Schedule, sort_by_time
+from planc.hunt.schedule_builder import ScheduleBuilder
+from planc.hunt.syntax_nodes import OTHERS, group
 
-Tactic = Callable[[Dealer], None]
-_GONE = ("crash", "crash", "restart", "lose_unsynced", "lose_unsynced")
-_CUT_OFF = ("partition", "partition", "partition", "partition_one_way", "isolate")
-
-
-def scatter(deal: Dealer) -> None:
-    """Plain chance: faults of a few kinds, in rows side by side."""
-    every = (*_GONE, *_CUT_OFF, "pause", *sorted(deal.arena.drawn))
-    kinds = [deal.kind(*every) for _ in range(deal.random.randint(2, 4))]
-    for _ in range(deal.random.choice((1, 2, 2, 3))):
-        deal.begin()
-        while deal.goes_on():
-            kind = deal.random.choice(kinds)
-            lasts = deal.time(0.1 if kind in DOWN else 1, 4)
-            deal.strike(kind, deal.somebody(), lasts)
-            deal.wait(lasts + deal.time(0.2, 2))
+# A kind is repeated to increase its weight.
+_CRASHES = ("crash", "crash", "restart", "lose_unsynced", "lose_unsynced")
+_PARTITIONS = ("partition", "partition", "partition", "partition_one_way", "isolate")
 
 
-def stack(deal: Dealer) -> None:
-    """One node is cut off and misled about time, or loses its memory meanwhile: leases."""
-    while deal.goes_on():
-        kind = deal.kind("pause", "pause", "skew", "skew", deal.kind(*_GONE))
-        who, lasts = deal.somebody(), deal.time(2, 4)
-        deal.strike(deal.kind("partition"), who, longer := lasts + deal.time(1, 2), chained=True)
-        if kind in DOWN:
-            deal.wait(deal.time(0.1, 0.5))
-        deal.strike(kind, who, lasts, chained=True)
-        deal.wait(longer + deal.time(0.5, 1.5))
+@dataclass(frozen=True)
+class Strategy:
+    add_faults: Callable[[ScheduleBuilder], None]
+    slow_links: Literal["always", "sometimes", "never"] = "sometimes"
+    """Whether links are slow for the whole load. This leaves time between a request and its
+    response, and makes some node lag."""
+    load: Literal["any", "light", "many clients"] = "any"
+    """A light load keeps the nodes similar enough for each to be elected. Many clients keep some
+    requests flowing while others hang at a faulty node."""
+    cluster_size: int | None = None
+    """The smallest cluster that it needs. At that size, every node can decide an election."""
 
 
-def lost_answers(deal: Dealer) -> None:
-    """What is asked arrives, and nobody hears of it: retries that count twice."""
-    kind = deal.kind("partition_one_way", "partition_one_way", "cut", "pause")
-    between = deal.kind(*_GONE) if deal.random.random() < 0.4 else ""
-    while deal.goes_on():
-        lasts = deal.time(0.3, 1) if kind == "cut" else deal.time(1, 3)
-        deal.strike(kind, deal.somebody(), lasts)
-        deal.wait(lasts // 2)
-        deal.strike(between, deal.random.choice(deal.arena.nodes), deal.time(0.02, 0.3))
-        deal.wait(lasts // 2 + deal.time(0.2, 1))
+def _random_faults(builder: ScheduleBuilder) -> None:
+    """Add up to three concurrent sequences of faults of a few random kinds."""
+    candidates = (*_CRASHES, *_PARTITIONS, "pause", *sorted(builder.model.usable_kinds))
+    kinds = [builder.draw_kind(*candidates) for _ in range(builder.random.randint(2, 4))]
+    for _ in range(builder.random.choice((1, 2, 2, 3))):
+        builder.rewind()
+        while builder.has_room():
+            kind = builder.random.choice(kinds)
+            length = builder.draw_time(0.1 if kind in DOWN_KINDS else 1, 4)
+            builder.add(kind, builder.draw_target(), length)
+            builder.advance(length + builder.draw_time(0.2, 2))
 
 
-def late_answers(deal: Dealer) -> None:
-    """What a node hears is old, and then nobody hears it: leases that begin with the answer."""
-    while deal.goes_on():
-        who = deal.somebody()
-        deal.delay("others", who, late := deal.time(0.1, 0.7), lasts := deal.time(2.5, 4))
-        deal.wait(late + deal.time(0.05, 0.5))
-        deal.strike(deal.kind("partition_one_way"), who, lasts, chained=True)
-        deal.wait(lasts + deal.time(0.5, 1.5))
+def _stacked_faults(builder: ScheduleBuilder) -> None:
+    """Partition a node, and pause, skew or crash it meanwhile. This finds bugs in leases."""
+    while builder.has_room():
+        kind = builder.draw_kind("pause", "pause", "skew", "skew", builder.draw_kind(*_CRASHES))
+        target, length = builder.draw_target(), builder.draw_time(2, 4)
+        partition, longer = builder.draw_kind("partition"), length + builder.draw_time(1, 2)
+        builder.add(partition, target, longer, chained=True)
+        if kind in DOWN_KINDS:
+            builder.advance(builder.draw_time(0.1, 0.5))
+        builder.add(kind, target, length, chained=True)
+        builder.advance(longer + builder.draw_time(0.5, 1.5))
 
 
-def comeback(deal: Dealer) -> None:
-    """A leader is deposed, and may lead again before the answers of its last follower arrive."""
-    follower, lasts = deal.random.choice(deal.arena.nodes), deal.time(1, 1.3)
-    deal.strike(deal.kind("partition"), f"{deal.leader}, {follower}", lasts, chained=True)
-    deal.wait(early := deal.time(0.2, 0.6))
-    deal.delay(follower, "others", deal.time(2, 3), deal.time(2, 3))
-    deal.wait(lasts - early + deal.time(0.15, 0.3))
-    deal.strike(deal.kind("crash", "pause"), deal.leader, deal.time(2, 3), chained=True)
+def _lost_responses(builder: ScheduleBuilder) -> None:
+    """Deliver requests but lose their responses. This finds retries that are applied twice."""
+    kind = builder.draw_kind("partition_one_way", "partition_one_way", "cut", "pause")
+    crash = builder.draw_kind(*_CRASHES) if builder.random.random() < 0.4 else ""
+    while builder.has_room():
+        length = builder.draw_time(0.3, 1) if kind == "cut" else builder.draw_time(1, 3)
+        builder.add(kind, builder.draw_target(), length)
+        builder.advance(length // 2)
+        builder.add(crash, builder.draw_node(), builder.draw_time(0.02, 0.3))
+        builder.advance(length // 2 + builder.draw_time(0.2, 1))
 
 
-def laggard(deal: Dealer) -> None:
-    """A node falls behind, and is back just when another one goes."""
-    first, second = (deal.kind(*_GONE, *_CUT_OFF, "pause") for _ in range(2))
-    while deal.goes_on():
-        deal.strike(first, deal.random.choice(deal.arena.nodes), lasts := deal.time(1, 7))
-        deal.wait(lasts + deal.time(0.01, 0.2))
-        deal.strike(second, deal.somebody(), lasts := deal.time(1.5, 3))
-        deal.wait(lasts + deal.time(0.3, 1))
+def _late_responses(builder: ScheduleBuilder) -> None:
+    """Delay traffic to a node, then partition it. This finds leases timed from the response."""
+    while builder.has_room():
+        target = builder.draw_target()
+        delay, length = builder.draw_time(0.1, 0.7), builder.draw_time(2.5, 4)
+        builder.add_delay(OTHERS, target, delay, length)
+        builder.advance(delay + builder.draw_time(0.05, 0.5))
+        builder.add(builder.draw_kind("partition_one_way"), target, length, chained=True)
+        builder.advance(length + builder.draw_time(0.5, 1.5))
 
 
-def blackout(deal: Dealer) -> None:
-    """Again and again nodes have only what is on their disks: all at once, where they must."""
-    kind = deal.kind(*_GONE)
-    together = deal.bears_all(kind) and deal.random.random() < 0.6
-    while deal.goes_on():
-        deal.strike(
-            kind, deal.everybody if together else deal.somebody(), lasts := deal.time(0.05, 0.5)
+def _returning_leader(builder: ScheduleBuilder) -> None:
+    """Depose a leader, which may be re-elected before its last follower's responses arrive."""
+    follower, length = builder.draw_node(), builder.draw_time(1, 1.3)
+    minority = group(builder.leader, follower)
+    builder.add(builder.draw_kind("partition"), minority, length, chained=True)
+    builder.advance(offset := builder.draw_time(0.2, 0.6))
+    builder.add_delay(follower, OTHERS, builder.draw_time(2, 3), builder.draw_time(2, 3))
+    builder.advance(length - offset + builder.draw_time(0.15, 0.3))
+    kind = builder.draw_kind("crash", "pause")
+    builder.add(kind, builder.leader, builder.draw_time(2, 3), chained=True)
+
+
+def _lagging_node(builder: ScheduleBuilder) -> None:
+    """Make a node fall behind, and remove another node as soon as the first one returns."""
+    first, second = (builder.draw_kind(*_CRASHES, *_PARTITIONS, "pause") for _ in range(2))
+    while builder.has_room():
+        builder.add(first, builder.draw_node(), length := builder.draw_time(1, 7))
+        builder.advance(length + builder.draw_time(0.01, 0.2))
+        builder.add(second, builder.draw_target(), length := builder.draw_time(1.5, 3))
+        builder.advance(length + builder.draw_time(0.3, 1))
+
+
+def _repeated_crashes(builder: ScheduleBuilder) -> None:
+    """Make nodes recover from disk repeatedly, all at once if the cluster must tolerate that."""
+    kind = builder.draw_kind(*_CRASHES)
+    together = builder.tolerates_on_all_nodes(kind) and builder.random.random() < 0.6
+    while builder.has_room():
+        target = builder.all_nodes if together else builder.draw_target()
+        builder.add(kind, target, length := builder.draw_time(0.05, 0.5))
+        builder.advance(
+            length + (builder.draw_time(2, 4) if together else builder.draw_time(0.5, 2))
         )
-        deal.wait(lasts + (deal.time(2, 4) if together else deal.time(0.5, 2)))
 
 
-def relapse(deal: Dealer) -> None:
-    """One node dies again and again while it catches up, with time for it between two writes."""
-    kind, who = deal.kind("crash", "crash", "lose_unsynced"), deal.random.choice(deal.arena.nodes)
-    deal.background("slow_disk", who)
-    while deal.goes_on():
-        deal.strike(kind, who, lasts := deal.time(0.05, 0.5))
-        deal.wait(lasts + deal.time(1, 3))
+def _crash_during_recovery(builder: ScheduleBuilder) -> None:
+    """Crash one node repeatedly while it catches up. A slow disk widens the gap between writes."""
+    kind, node = builder.draw_kind("crash", "crash", "lose_unsynced"), builder.draw_node()
+    builder.add_background("slow_disk", node)
+    while builder.has_room():
+        builder.add(kind, node, length := builder.draw_time(0.05, 0.5))
+        builder.advance(length + builder.draw_time(1, 3))
 
 
-def succession(deal: Dealer) -> None:
-    """Each leader is gone before it has finished what the one before began."""
-    kind, heir = deal.kind(*["partition"] * 5, "crash", "pause"), deal.changed("leaders", "role")
-    while deal.goes_on():
-        deal.strike(kind, deal.leader, deal.time(2, 3), chained=True)
-        deal.strike(kind, heir, deal.time(3, 6), chained=True)
-        deal.strike(deal.kind("slow"), heir, deal.time(1, 2), chained=True)
-        deal.wait(deal.time(0.6, 2))
-        deal.strike(kind, deal.leader, lasts := deal.time(4, 6), chained=True)
-        deal.wait(lasts + deal.time(3, 4))
+def _leader_churn(builder: ScheduleBuilder) -> None:
+    """Remove each leader before it has finished the work of its predecessor."""
+    kind = builder.draw_kind(*["partition"] * 5, "crash", "pause")
+    successor = builder.next_to_change("leaders", "role")
+    while builder.has_room():
+        builder.add(kind, builder.leader, builder.draw_time(2, 3), chained=True)
+        builder.add(kind, successor, builder.draw_time(3, 6), chained=True)
+        builder.add(builder.draw_kind("slow"), successor, builder.draw_time(1, 2), chained=True)
+        builder.advance(builder.draw_time(0.6, 2))
+        builder.add(kind, builder.leader, length := builder.draw_time(4, 6), chained=True)
+        builder.advance(length + builder.draw_time(3, 4))
 
 
-def amnesia(deal: Dealer) -> None:
-    """A node restarts right after it has taken a step, while the others still count on it."""
-    kind = deal.kind("crash", "crash", "lose_unsynced")
-    group = deal.random.choice(("followers", "followers", "followers", "nodes", "leaders"))
-    who = deal.changed(group, deal.random.choice(deal.arena.steps or ("role",)))
-    rests = deal.random.random() < 0.2
-    while deal.goes_on():
-        deal.strike(kind, deal.leader, lasts := deal.time(0.02, 0.3), chained=True)
-        deal.wait(lasts + 10)
-        deal.strike(kind, who, lasts := deal.time(0.002, 0.03), chained=True)
-        deal.wait(deal.time(0.8, 1.5) if rests else lasts + 1)
+def _restart_after_change(builder: ScheduleBuilder) -> None:
+    """Restart a node right after its status changes, while the others still rely on the change."""
+    random = builder.random
+    kind = builder.draw_kind("crash", "crash", "lose_unsynced")
+    selector = random.choice(("followers", "followers", "followers", "nodes", "leaders"))
+    target = builder.next_to_change(
+        selector, random.choice(builder.model.epoch_fields or ("role",))
+    )
+    pauses = random.random() < 0.2
+    while builder.has_room():
+        builder.add(kind, builder.leader, length := builder.draw_time(0.02, 0.3), chained=True)
+        builder.advance(length + 10)
+        builder.add(kind, target, length := builder.draw_time(0.002, 0.03), chained=True)
+        builder.advance(builder.draw_time(0.8, 1.5) if pauses else length + 1)
 
 
-SIZES: dict[Tactic, int] = {amnesia: 3, succession: 3, comeback: 5}
-"""The fewest nodes that a tactic needs: of so few each one decides an election."""
+RANDOM_FAULTS = Strategy(_random_faults)
+STACKED_FAULTS = Strategy(_stacked_faults, load="many clients")
+LOST_RESPONSES = Strategy(_lost_responses)
+LATE_RESPONSES = Strategy(_late_responses, slow_links="never", load="many clients")
+RETURNING_LEADER = Strategy(_returning_leader, slow_links="never", cluster_size=5)
+LAGGING_NODE = Strategy(_lagging_node)
+REPEATED_CRASHES = Strategy(_repeated_crashes)
+CRASH_DURING_RECOVERY = Strategy(_crash_during_recovery, slow_links="never")
+LEADER_CHURN = Strategy(_leader_churn, slow_links="always", cluster_size=3)
+RESTART_AFTER_CHANGE = Strategy(
+    _restart_after_change, slow_links="always", load="light", cluster_size=3
+)
 
 
-def tactics_for(arena: Arena, *, exact: bool = True, largest: int = 0) -> list[Tactic]:
-    """Return those that can be played there, or on its `largest` size, as often as they have turns.
+def applicable_strategies(
+    model: FaultModel, *, deterministic: bool = True, max_size: int = 0
+) -> list[Strategy]:
+    """Return the strategies that suit a cluster, each repeated according to its weight.
 
-    Elections need luck, which the short runs of an `exact` backend can afford. Real servers have
-    few runs, and write their files beside their work.
+    `max_size` is the largest size to which the cluster may be resized. Election bugs need many
+    attempts, which only the short runs of a deterministic backend can afford. Real servers get few
+    runs, and they write their files in the background, so crashes during recovery weigh more there.
     """
-    crashes = arena.drawn.intersection(DOWN) and arena.bearable
-    found: list[Tactic] = [scatter, stack, lost_answers, laggard]
-    found += [blackout, *[relapse] * (1 if exact else 4)] if crashes else []
-    if arena.has_leader and len(arena.nodes) > 1:
-        elections: list[Tactic] = [succession, amnesia] if crashes else [succession]
-        elections += [comeback] if max(len(arena.nodes), largest) >= SIZES[comeback] else []
-        found += [late_answers, *elections * (3 if exact else 1)]
-    return found
+    can_crash = model.usable_kinds.intersection(DOWN_KINDS) and model.max_down
+    strategies = [RANDOM_FAULTS, STACKED_FAULTS, LOST_RESPONSES, LAGGING_NODE]
+    if can_crash:
+        strategies += [REPEATED_CRASHES, *[CRASH_DURING_RECOVERY] * (1 if deterministic else 4)]
+    if model.has_leader and len(model.nodes) > 1:
+        elections = [LEADER_CHURN, RESTART_AFTER_CHANGE] if can_crash else [LEADER_CHURN]
+        if max(len(model.nodes), max_size) >= (RETURNING_LEADER.cluster_size or 0):
+            elections.append(RETURNING_LEADER)
+        strategies += [LATE_RESPONSES, *elections * (3 if deterministic else 1)]
+    return strategies
 
 
-def deal(random: Random, arena: Arena, tactic: Tactic, tempo: int, room: int) -> tuple[Strike, ...]:
-    """Draw a schedule whose faults end within `room` milliseconds, in the order of time."""
-    dealer = Dealer(random, arena, tempo, room)
-    # On slow links there is time between a message and its answer, and somebody is behind.
-    if tactic in (succession, amnesia):
-        dealer.background("slow", dealer.everybody, (0.12, 0.3))
-    elif tactic not in (comeback, late_answers, relapse) and random.random() < 0.6:
-        dealer.background(
-            "slow", random.choice((dealer.everybody, dealer.everybody, random.choice(arena.nodes)))
-        )
-    dealer.begin()
-    tactic(dealer)
-    if all(each.is_background for each in dealer.strikes):
-        scatter(dealer)
-    return in_order(dealer.strikes)
+def generate_schedule(
+    random: Random, model: FaultModel, strategy: Strategy, time_scale: int, window: int
+) -> Schedule:
+    """Generate a schedule whose faults end within `window` milliseconds."""
+    builder = ScheduleBuilder(random, model, time_scale, window)
+    if strategy.slow_links == "always":
+        builder.add_background("slow", builder.all_nodes, (0.12, 0.3))
+    elif strategy.slow_links == "sometimes" and random.random() < 0.6:
+        targets = (builder.all_nodes, builder.all_nodes, builder.draw_node())
+        builder.add_background("slow", random.choice(targets))
+    builder.rewind()
+    strategy.add_faults(builder)
+    if all(fault.is_background for fault in builder.faults):
+        _random_faults(builder)
+    return sort_by_time(builder.faults)

@@ -1,81 +1,111 @@
-"""What a hunt says at its end: what it found, what it visited, and what it never did."""
+"""The summary of a hunt: its exit status, its closing lines and its Markdown report."""
 
 from __future__ import annotations
 
+import time
 from collections.abc import Iterator, Sequence
 
-from planc.cli.hunt_progress import line
 from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS, INCONCLUSIVE
-from planc.hunt.base_scenario import Start
-from planc.hunt.search import CONCLUSIVE, Score
-from planc.hunt.state_coverage import Visited
+from planc.hunt.base_scenario import BaseScenario
+from planc.hunt.state_coverage import StateCoverage
+from planc.hunt.stats import HuntStats, RunPurpose
 
-_IN_VAIN = {"inconclusive": "inconclusive", "error": "that could not run", "skipped": "skipped"}
-_ON_REQUEST = ("crash", "lose_unsynced", "skew")
+_WITHOUT_VERDICT = {"inconclusive": "inconclusive", "error": "could not run", "skipped": "skipped"}
+_OPT_IN_FAULTS = ("crash", "lose_unsynced", "skew")
+_CONCLUSIONS = {
+    CLEAN: "nothing was found",
+    INCONCLUSIVE: "the hunt is inconclusive",
+    CANNOT_RUN: "nothing could run",
+}
 
 
-def status(score: Score) -> int:
-    if score.finds or score.kept:
+def exit_status(stats: HuntStats) -> int:
+    if stats.findings or stats.known_findings:
         return FINDINGS
-    if any(score.verdicts[each] for each in CONCLUSIVE):
-        return INCONCLUSIVE if score.unsteady else CLEAN
-    unable = score.reasons and not score.verdicts["inconclusive"]
-    return CANNOT_RUN if unable else INCONCLUSIVE
+    if stats.verdicts["passed"] or stats.verdicts["failed"]:
+        return INCONCLUSIVE if stats.unreproduced else CLEAN
+    return CANNOT_RUN if stats.last_reasons and not stats.verdicts["inconclusive"] else INCONCLUSIVE
 
 
-def lines(score: Score, visited: Visited, starts: Sequence[Start]) -> Iterator[str]:
-    arenas = [arena for start in starts for arena in start.arenas]
-    roles: dict[str, frozenset[str]] = {}
-    for arena in arenas:
-        roles |= {role: roles.get(role, frozenset()) | arena.drawn for role in arena.roles}
-    if visited.strikes:
-        yield from (f"never: {each}" for each in visited.never(roles))
-    if spared := [each for each in _ON_REQUEST if not any(each in arena.drawn for arena in arenas)]:
-        names = ", ".join(spared).replace("_", " ")
-        yield f"not tried: {names}; a scenario that has one allows it, and so does `hunt.faults`"
-    if not any(each.has_checks for each in starts):
-        yield "these scenarios state no guarantee: only that no node ends by itself was asked"
-    yield line(score)
-    for place, reason in score.unusable.items():
-        yield f"left out: {place}: {reason}"
-    if score.again:
-        yield f"{score.again} broke again what a find breaks"
-    for verdict, words in _IN_VAIN.items():
-        if verdict in score.reasons:
-            # Where several things were in the way, the first says enough.
-            reason = score.reasons[verdict].partition("; ")[0]
-            yield f"{score.verdicts[verdict] or 'some'} {words}, the last: {reason}"
-    for each in score.unsteady:
-        yield f"seen once, and not again: `{each.text}`: {each.measured}"
-    for path, broken in score.kept.items():
-        yield f"found before: {path}: `{broken}` does not hold"
-    ends = {
-        CLEAN: "nothing was found",
-        INCONCLUSIVE: "nothing was proved",
-        CANNOT_RUN: "nothing could run",
-    }
-    yield from filter(None, [ends.get(status(score))])
+def progress_line(stats: HuntStats) -> str:
+    now, seconds = time.monotonic(), stats.simulated_seconds
+    simulated = f"{seconds / 3600:.1f} h" if seconds >= 3600 else f"{seconds / 60:.1f} min"
+    calibrations = stats.purposes[RunPurpose.CALIBRATION]
+    new_states = sum(each > now - 60 for each in stats.new_state_times.copy())
+    parts = [
+        plural(stats.purposes[RunPurpose.SCHEDULE], "schedule"),
+        plural(stats.purposes[RunPurpose.REPLAY], "replay"),
+        plural(calibrations, "calibration") if calibrations else "",
+        f"{simulated} simulated",
+        f"{stats.runs * 60 / max(now - stats.started, 1.0):.0f} runs/min",
+        f"{plural(new_states, 'new state')} in the last minute",
+        plural(len(stats.findings), "finding"),
+        f"shrinking {len(stats.shrinking)}" if stats.shrinking else "",
+    ]
+    return ", ".join(filter(None, parts))
 
 
-def page(score: Score, visited: Visited, starts: Sequence[Start], command: str) -> Iterator[str]:
-    """Yield the same as Markdown, with how often each fault met each role."""
-    yield from ("# Hunt", "", f"`{command}`", "")
-    yield from (
-        f"- found `{each.path}`: `{each.broken.text}` does not hold" for each in score.finds
+def summary_lines(
+    stats: HuntStats, coverage: StateCoverage, bases: Sequence[BaseScenario]
+) -> Iterator[str]:
+    """Yield the closing lines. `coverage` includes that of the corpus, if there is one."""
+    models = [model for base in bases for model in base.fault_models]
+    kinds_by_role: dict[str, frozenset[str]] = {}
+    for model in models:
+        for role in model.roles:
+            kinds_by_role[role] = kinds_by_role.get(role, frozenset()) | model.usable_kinds
+    if coverage.injections:
+        yield from (f"not covered: {gap}" for gap in coverage.describe_gaps(kinds_by_role))
+    if unused := [
+        kind for kind in _OPT_IN_FAULTS if not any(kind in e.usable_kinds for e in models)
+    ]:
+        names = ", ".join(unused).replace("_", " ")
+        yield f"not injected: {names}; use one in a scenario, or list it in `hunt.faults`"
+    if not any(base.has_checks for base in bases):
+        yield "these scenarios have no invariants, so the hunt checked only for unexpected exits"
+    yield progress_line(stats)
+    for location, reason in stats.excluded.items():
+        yield f"excluded: {location}: {reason}"
+    if stats.duplicates:
+        yield plural(stats.duplicates, "duplicate failure")
+    for verdict, description in _WITHOUT_VERDICT.items():
+        if verdict in stats.last_reasons:
+            # The first of several reasons is enough.
+            reason = stats.last_reasons[verdict].partition("; ")[0]
+            yield f"{stats.verdicts[verdict] or 'some'} {description}; last reason: {reason}"
+    for violation in stats.unreproduced:
+        yield f"failed once but did not reproduce: `{violation.text}`: {violation.measured}"
+    for path, check in stats.known_findings.items():
+        yield f"found before: {path}: `{check}` does not hold"
+    if conclusion := _CONCLUSIONS.get(exit_status(stats)):
+        yield conclusion
+
+
+def markdown_report(
+    stats: HuntStats, coverage: StateCoverage, bases: Sequence[BaseScenario], command: str
+) -> str:
+    """Return the summary, followed by a table of injections by fault and role."""
+    models = [model for base in bases for model in base.fault_models]
+    roles = sorted({role for _, role in coverage.injections}.union(*(e.roles for e in models)))
+    kinds = sorted(
+        {kind for kind, _ in coverage.injections}.union(*(e.usable_kinds for e in models))
     )
-    yield from (f"- {' '.join(each.split())}" for each in lines(score, visited, starts))
-    arenas = [arena for start in starts for arena in start.arenas]
-    roles = sorted({role for _, role in visited.strikes}.union(*(each.roles for each in arenas)))
-    kinds = sorted({kind for kind, _ in visited.strikes}.union(*(each.drawn for each in arenas)))
-    yield from (
-        "",
-        "## Visited",
-        "",
-        f"{len(visited.states):,} states. Nodes that were struck:",
-        "",
+    lines = ["# Hunt", "", f"`{command}`", ""]
+    lines += (
+        f"- found `{e.plan.path}`: `{e.violation.text}` does not hold" for e in stats.findings
     )
-    yield f"| fault | {' | '.join(roles)} |"
-    yield "| --- |" + " ---: |" * len(roles)
+    lines += (f"- {' '.join(line.split())}" for line in summary_lines(stats, coverage, bases))
+    lines += ["", "## Coverage", ""]
+    lines += [
+        f"{len(coverage.states):,} states were observed. Injections by the target's role:",
+        "",
+    ]
+    lines += [f"| fault | {' | '.join(roles)} |", "| --- |" + " ---: |" * len(roles)]
     for kind in kinds:
-        counts = (str(visited.strikes[kind, role] or "never") for role in roles)
-        yield f"| {kind.replace('_', ' ')} | {' | '.join(counts)} |"
+        counts = (str(coverage.injections[kind, role] or "never") for role in roles)
+        lines.append(f"| {kind.replace('_', ' ')} | {' | '.join(counts)} |")
+    return "\n".join([*lines, ""])
+
+
+def plural(count: int, noun: str) -> str:
+    return f"{count} {noun}{'' if count == 1 else 's'}"

@@ -1,147 +1,161 @@
-"""The next case: which start, on which cluster, under which load, by which tactic."""
+"""Generator of random trials: a cluster variant, a strategy, a schedule and a load for each."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from random import Random
 
-from planc.hunt.base_scenario import Start
-from planc.hunt.parameter_variation import NODES, Range, scaled, with_nodes
-from planc.hunt.plan_printer import Case
-from planc.hunt.schedule import Strike, end_of, in_order, in_whole_seconds
-from planc.hunt.state_coverage import Failover
-from planc.hunt.strategies import (
-    SIZES,
-    Tactic,
-    amnesia,
-    deal,
-    late_answers,
-    scatter,
-    stack,
-    tactics_for,
+from planc.hunt.base_scenario import COUNTED_LOAD_SECONDS, BaseScenario
+from planc.hunt.failover import Failover
+from planc.hunt.parameter_variation import NODES, ParameterRange, resize_cluster, scale_workloads
+from planc.hunt.schedule import (
+    Schedule,
+    ScheduledFault,
+    expected_end,
+    round_up_to_seconds,
+    sort_by_time,
 )
-from planc.hunt.trial_result import Tried
+from planc.hunt.strategies import RANDOM_FAULTS, Strategy, applicable_strategies, generate_schedule
+from planc.hunt.syntax_nodes import GENERATED, call, name
+from planc.hunt.trial import Trial
+from planc.syntax import nodes as n
 
-SEEDS = 10_000
-_ELSEWHERE = 0.7
-"""The share of runs with a cluster of another plan."""
-_OWN = 0.1
-"""The share of runs in which the scenario's own faults strike as well."""
-_TEMPOS, _LONGEST = 14, 20_000
-"""Tempos, and milliseconds, in which faults strike: many short runs find more than a long one."""
-_MISSED = 10_000
-"""Milliseconds for which a leader is taken away, to see how long a failover takes."""
+SEED_RANGE = 10_000
+_VARIANT_PROBABILITY = 0.7
+"""The share of trials that use the cluster of another plan."""
+_OWN_FAULTS_PROBABILITY = 0.1
+"""The share of trials that include the scenario's own faults."""
+_WINDOW_TIME_SCALES, _MAX_WINDOW = 14, 20_000
+"""The window in which faults are injected, in time scales and at most in milliseconds. Many short
+runs find more bugs than one long run."""
+_CALIBRATION_OUTAGE = 10_000
+"""Milliseconds for which the leader is removed to measure the failover time."""
 
 
-class Drawer:
-    """Draws cases; `run` tries those from which it learns the tempo of a cluster."""
+class TrialGenerator:
+    """Generates trials. `calibrate` runs a trial and returns the failover that it observed."""
 
     def __init__(
         self,
-        bug: str | None,
-        ranges: Sequence[Range],
-        run: Callable[[Case], Tried],
-        exact: bool = True,
+        planted_bug: str | None,
+        ranges: Sequence[ParameterRange],
+        calibrate: Callable[[Trial], Failover | None],
+        deterministic: bool = True,
     ) -> None:
-        self._bug = bug
-        self._exact = exact
+        self._planted_bug = planted_bug
         self._ranges = ranges
-        self._run = run
+        self._calibrate = calibrate
+        self._deterministic = deterministic
         self._failovers: dict[object, Failover | None] = {}
 
-    def draw(self, start: Start, random: Random) -> Case:
-        sizes = {len(each.arenas[0].nodes) for each in start.elsewhere}
-        sizes.update(
-            int(size) for each in self._ranges if each.name == NODES for size in each.values
+    def generate(self, base: BaseScenario, random: Random) -> Trial:
+        sizes = {len(variant.fault_models[0].nodes) for variant in base.variants}
+        sizes.update(int(size.value) for e in self._ranges if e.name == NODES for size in e.values)
+        base = self._vary_cluster(base, random)
+        usable = [index for index, model in enumerate(base.fault_models) if model.usable_kinds]
+        index = random.choice(usable or [0])
+        strategies = applicable_strategies(
+            base.fault_models[index],
+            deterministic=self._deterministic,
+            max_size=max(sizes, default=0),
         )
-        start = self._varied(start, random)
-        place = random.choice([at for at, each in enumerate(start.arenas) if each.drawn] or [0])
-        able = tactics_for(start.arenas[place], exact=self._exact, largest=max(sizes, default=0))
-        tactic = self.tactic(random, able)
-        if SIZES.get(tactic) in sizes and random.random() < 0.9:
-            start = with_nodes(start, SIZES[tactic])
-        arena = start.arenas[place]
-        if arena.has_leader and (failover := self._failover(start, place)):
-            arena = replace(arena, times=(failover.takes,), steps=failover.fields)
-        tempo = random.choice(arena.times)
-        room = int(start.length * 1000) if start.is_counted else min(_TEMPOS * tempo, _LONGEST)
-        strikes = deal(random, arena, tactic, tempo, room) if arena.drawn else ()
-        for other in start.arenas:
-            if other.name != arena.name and other.drawn and random.random() < 0.3:
-                strikes += deal(random, other, scatter, tempo, room)
-        strikes = in_order(_with_own(random, start, strikes, tempo))
-        return Case(
-            start=_loaded(start, tactic, random),
-            strikes=strikes,
-            length=None if start.is_counted else in_whole_seconds(end_of(strikes) + 2 * tempo),
-            seed=random.randrange(SEEDS),
-            promises=start.promises,
-            bug=self._bug,
-        )
-
-    def tactic(self, random: Random, tactics: Sequence[Tactic]) -> Tactic:
-        return random.choice(tactics)
-
-    def _varied(self, start: Start, random: Random) -> Start:
-        if start.elsewhere and random.random() < _ELSEWHERE:
-            # Small clusters are cheap, and of few nodes the wrong one comes soon.
-            sizes = [1 / len(each.arenas[0].nodes) ** 2 for each in start.elsewhere]
-            [other] = random.choices(start.elsewhere, sizes)
-            start = start if self._is_sluggish(other) else other
-        for each in self._ranges:
-            start = each.applied(start, random.choices(each.values, (3, 1, 2))[0])
-        return replace(start, elsewhere=())
-
-    def _is_sluggish(self, start: Start) -> bool:
-        """Say whether a run has no time for several failovers of a cluster."""
-        if not start.arenas[0].has_leader:
-            return False
-        failover = self._failover(start, 0)
-        return failover is None or failover.takes * _TEMPOS > 2 * _LONGEST
-
-    def _failover(self, start: Start, place: int) -> Failover | None:
-        """Return how a cluster replaces its leader: tried once for all that set the same times."""
-        times = re.findall(r"(\w+)\s*=\s*([\d.]+m?s)\b", " ".join(start.clusters))
-        key, able = (start.services, place, *sorted(times)), start.arenas[place].drawn
-        kind = next((each for each in ("pause", "isolate", "crash") if each in able), None)
-        if kind and key not in self._failovers:
-            strike = Strike(1000, _MISSED, f"{kind} leader({start.arenas[place].name})")
-            quiet = scaled(start, "rate", lambda rate: min(rate, 5))
-            case = Case(
-                replace(quiet, steps=quiet.steps[: quiet.struck + 1]),
-                (strike,),
-                strike.end,
-                0,
-                bug=self._bug,
+        strategy = self.choose_strategy(random, strategies)
+        if strategy.cluster_size and strategy.cluster_size in sizes and random.random() < 0.9:
+            base = resize_cluster(base, strategy.cluster_size)
+        model = base.fault_models[index]
+        if model.has_leader and (failover := self._failover(base, index)):
+            model = replace(
+                model, time_scales=(failover.duration,), epoch_fields=failover.epoch_fields
             )
-            self._failovers[key] = self._run(case).failover
+        time_scale = random.choice(model.time_scales)
+        window = min(_WINDOW_TIME_SCALES * time_scale, _MAX_WINDOW)
+        if base.is_counted:
+            window = int(COUNTED_LOAD_SECONDS * 1000)
+        schedule: Schedule = ()
+        if model.usable_kinds:
+            schedule = generate_schedule(random, model, strategy, time_scale, window)
+        for other in base.fault_models:
+            if other.cluster != model.cluster and other.usable_kinds and random.random() < 0.3:
+                schedule += generate_schedule(random, other, RANDOM_FAULTS, time_scale, window)
+        schedule = sort_by_time(_merge_own_schedule(random, base, schedule, time_scale))
+        load_duration = round_up_to_seconds(expected_end(schedule) + 2 * time_scale)
+        return Trial(
+            base=_vary_load(base, strategy, random),
+            schedule=schedule,
+            load_duration=None if base.is_counted else load_duration,
+            seed=random.randrange(SEED_RANGE),
+            invariants=base.invariants,
+            planted_bug=self._planted_bug,
+        )
+
+    def choose_strategy(self, random: Random, strategies: Sequence[Strategy]) -> Strategy:
+        return random.choice(strategies)
+
+    def _vary_cluster(self, base: BaseScenario, random: Random) -> BaseScenario:
+        if base.variants and random.random() < _VARIANT_PROBABILITY:
+            # Small clusters are cheap, and a fault is more likely to hit the node that matters.
+            weights = [1 / len(variant.fault_models[0].nodes) ** 2 for variant in base.variants]
+            [variant] = random.choices(base.variants, weights)
+            base = base if self._fails_over_slowly(variant) else variant
+        for each in self._ranges:
+            base = each.apply(base, random.choices(each.values, (3, 1, 2))[0])
+        return replace(base, variants=())
+
+    def _fails_over_slowly(self, base: BaseScenario) -> bool:
+        """Return whether a trial would be too short for several failovers."""
+        if not base.fault_models[0].has_leader:
+            return False
+        failover = self._failover(base, 0)
+        return failover is None or failover.duration * _WINDOW_TIME_SCALES > 2 * _MAX_WINDOW
+
+    def _failover(self, base: BaseScenario, index: int) -> Failover | None:
+        """Return a cluster's failover. It is measured once for each set of time parameters."""
+        key, model = (base.services, index, _time_parameters(base)), base.fault_models[index]
+        kind = next((e for e in ("pause", "isolate", "crash") if e in model.usable_kinds), None)
+        if kind and key not in self._failovers:
+            statement = n.Fault(GENERATED, kind, (call("leader", name(model.cluster)),))
+            fault = ScheduledFault(1000, _CALIBRATION_OUTAGE, (statement,))
+            quiet = scale_workloads(base, "rate", lambda rate: min(rate, 5))
+            quiet = replace(quiet, steps=quiet.steps[: quiet.target_index + 1])
+            trial = Trial(quiet, (fault,), fault.end, 0, planted_bug=self._planted_bug)
+            self._failovers[key] = self._calibrate(trial)
         return self._failovers.get(key)
 
 
-def _with_own(random: Random, start: Start, strikes: Sequence[Strike], tempo: int) -> list[Strike]:
-    """Add what the scenario itself does: seldom all of it, always what an operator does in it."""
-    if start.own and random.random() < _OWN:
-        return [*start.own, *(each for each in strikes if not each.down and random.random() < 0.3)]
-    calls = [each for each in start.own if each.is_step]
-    # They come first: one that gets no answer would end the run.
-    early = [replace(each, at=(place + 1) * tempo) for place, each in enumerate(calls)]
-    later = len(calls) * tempo + (tempo if calls else 0)
-    return [*early, *(replace(each, at=each.at + later) for each in strikes)]
+def _time_parameters(base: BaseScenario) -> tuple[tuple[str, float, str], ...]:
+    parameters = []
+    for item in (item for cluster in base.clusters for item in cluster.body):
+        match item:
+            case n.Setting(arguments=(n.Name() as key, n.Quantity(unit="s" | "ms") as time)):
+                parameters.append((key.id, time.value, time.unit))
+    return tuple(sorted(parameters))
 
 
-def _loaded(start: Start, tactic: Tactic, random: Random) -> Start:
-    """Vary the load: on few keys operations meet, and clients that hang at a node ask no other."""
-    if random.random() < 0.6 and not start.is_counted:
-        part = random.choice((4, 16))
-        start = scaled(start, "keys", lambda count: max(min(count, 3), count // part))
-    if tactic is amnesia:
-        # Where little is written, nodes are alike enough for each of them to be elected.
+def _merge_own_schedule(
+    random: Random, base: BaseScenario, schedule: Schedule, time_scale: int
+) -> list[ScheduledFault]:
+    """Add the scenario's operator actions, and occasionally its faults as well."""
+    if base.own_schedule and random.random() < _OWN_FAULTS_PROBABILITY:
+        mild = (fault for fault in schedule if not fault.nodes_down and random.random() < 0.3)
+        return [*base.own_schedule, *mild]
+    actions = [each for each in base.own_schedule if each.is_operator_action]
+    # The actions come before the faults, because a call without a response would end the run.
+    early = [replace(each, at=(index + 1) * time_scale) for index, each in enumerate(actions)]
+    offset = (len(actions) + 1) * time_scale if actions else 0
+    return [*early, *(replace(fault, at=fault.at + offset) for fault in schedule)]
+
+
+def _vary_load(base: BaseScenario, strategy: Strategy, random: Random) -> BaseScenario:
+    if random.random() < 0.6 and not base.is_counted:
+        # Operations conflict more often on few keys.
+        divisor = random.choice((4, 16))
+        base = scale_workloads(base, "keys", lambda count: max(min(count, 3), count // divisor))
+    if strategy.load == "light":
         share = random.choice((0.05, 0.2))
-        return scaled(start, "rate", lambda rate: max(2, rate * share))
-    if start.is_paced and (tactic in (stack, late_answers) or random.random() < 0.5):
-        return scaled(
-            start, "clients", lambda count: max(count, min(4 * count, 32)) if count > 1 else 1
+        return scale_workloads(base, "rate", lambda rate: max(2, rate * share))
+    if base.is_rate_limited and (strategy.load == "many clients" or random.random() < 0.5):
+        return scale_workloads(
+            base, "clients", lambda count: max(count, min(4 * count, 32)) if count > 1 else 1
         )
-    return start
+    return base

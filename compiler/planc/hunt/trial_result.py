@@ -1,95 +1,141 @@
-"""What came of one run of a hunt."""
+"""The result of one trial, derived from the scenario's summary and events."""
 
 from __future__ import annotations
 
-import json
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, replace
-from pathlib import Path
-from typing import Any
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path, PurePosixPath
 
-from planc.hunt.base_scenario import CHECKS, OVER_TIME, in_one_line
-from planc.hunt.fault_model import DOWN
-from planc.hunt.plan_printer import Case
-from planc.hunt.state_coverage import Failover, Visited, events_in, failover, story, visited
-from planc.runner.violations import Violation, read_violations
+from planc.hunt.failover import Failover, measure_failover
+from planc.hunt.fault_model import DOWN_KINDS
+from planc.hunt.state_coverage import StateCoverage, measure_coverage
+from planc.hunt.syntax_nodes import CHECKS
+from planc.hunt.trial import PlanFile, Trial
+from planc.runner.violations import SAFETY, violations_of
+from planc.source.load import from_text
+from planc.syntax import nodes as n
+from planc.syntax import parse
+from planc.syntax.traversal import walk
+from planc_runtime.results.events import Event, FaultEvent, StatusEvent, read_events
 from planc_runtime.results.progress import ScenarioResult
+from planc_runtime.results.summary import FaultSummary, ScenarioSummary
+
+ViolationKey = n.Node | str
 
 
 @dataclass(frozen=True)
-class Tried:
+class TrialViolation:
+    """A check that failed in a trial."""
+
+    text: str
+    measured: str
+    check: n.Node | None = None
+    """The statement, or None if the trial's plan has none, as for a node that exits by itself."""
+    concern: str = SAFETY
+
+    @property
+    def key(self) -> ViolationKey:
+        """Identifies the same violation in other trials, in which it is on another line."""
+        return self.check or self.text
+
+
+@dataclass(frozen=True)
+class TrialResult:
     verdict: str
-    broken: tuple[Violation, ...] = ()
-    """What did not hold, guarantees first."""
-    because: str = ""
-    simulated: float = 0.0
-    """Seconds of cluster life."""
-    visited: Visited = field(default_factory=Visited)
+    violations: tuple[TrialViolation, ...] = ()
+    """Safety violations first, then those of inferred checks."""
+    reason: str = ""
+    simulated_seconds: float = 0.0
+    coverage: StateCoverage = field(default_factory=StateCoverage)
     failover: Failover | None = None
-    story: tuple[str, ...] = ()
+    timeline: tuple[str, ...] = ()
+    """For a failed trial, one line for each injected fault and each new leader."""
 
-    def breaks(self, broken: Violation) -> Violation | None:
-        return next((each for each in self.broken if each.text == broken.text), None)
+    def reproduced(self, violation: TrialViolation) -> TrialViolation | None:
+        """Return this trial's occurrence of a violation, if it has one."""
+        return next((each for each in self.violations if each.key == violation.key), None)
 
 
-def tried(case: Case, text: str, outcome: ScenarioResult, folder: Path) -> Tried:
-    """Read a scenario's folder as a hunt does: faults that miss are usual, and lost calls."""
-    try:
-        summary = json.loads((folder / "summary.json").read_text("utf-8"))
-    except (OSError, ValueError):
-        return Tried("error", because=outcome.because)
-    verdict, because = outcome.verdict, outcome.because
-    failed = [
-        _as_written(_with_witness(each, summary), text)
-        for each in read_violations(folder)
-        if verdict == "failed"
-    ]
-    guessed = [each for each in failed if case.start.guesses(each.text) and each.concern != "step"]
-    broken = [*(each for each in failed if each.is_safety and each not in guessed), *guessed]
-    if broken and _is_unfair(case, summary["faults"]):
-        broken, because = [], "more nodes were down at once than they must bear"
-    if verdict in ("failed", "inconclusive") and not broken:
-        held = not failed and "passed" in (
-            {each["result"] for each in summary["expectations"]} or {"passed"}
-        )
-        struck = any(each["hold"] == "installed" for each in summary["faults"])
-        verdict = "passed" if held and struck else "inconclusive"
-    events = list(events_in(folder))
-    return Tried(
+def read_trial_result(
+    trial: Trial, plan: PlanFile, outcome: ScenarioResult, folder: Path
+) -> TrialResult:
+    """Evaluate a scenario's folder for a hunt.
+
+    Unlike in a normal run, faults without an effect and calls without a response are expected.
+    """
+    summary = ScenarioSummary.find(folder)
+    if summary is None:
+        return TrialResult("error", reason=outcome.because)
+    verdict, reason = outcome.verdict, outcome.because
+    failed = list(_violations(summary, plan)) if verdict == "failed" else []
+    inferred = [e for e in failed if e.check in trial.base.inferred_checks and e.concern != "step"]
+    violations = [*(e for e in failed if e.concern == SAFETY and e not in inferred), *inferred]
+    if violations and _exceeded_fault_model(trial, summary.faults):
+        violations, reason = [], "more nodes were down at once than the cluster must tolerate"
+    if verdict in ("failed", "inconclusive") and not violations:
+        results = [each.result for each in summary.expectations]
+        held = not failed and (not results or "passed" in results)
+        injected = any(fault.hold == "installed" for fault in summary.faults)
+        verdict = "passed" if held and injected else "inconclusive"
+    events = list(read_events(folder))
+    return TrialResult(
         verdict,
-        tuple(broken),
-        because,
-        summary["duration"] or 0.0,
-        visited(events),
-        failover(events),
-        tuple(story(events)) if broken else (),
+        tuple(violations),
+        reason,
+        summary.duration,
+        measure_coverage(events),
+        measure_failover(events),
+        tuple(_timeline(events)) if violations else (),
     )
 
 
-def _with_witness(broken: Violation, summary: Mapping[str, Any]) -> Violation:
-    """Add what was seen: of a condition over time, what is measured is only when."""
-    for each in summary["expectations"] if broken.text.startswith(OVER_TIME) else ():
-        if each["line"] == broken.line and each["evidence"]:
-            return replace(
-                broken, measured=f"{'; '.join(each['evidence'][:2])} ({broken.measured})"
-            )
-    return broken
+def _violations(summary: ScenarioSummary, plan: PlanFile) -> Iterator[TrialViolation]:
+    """Yield the violations with their statements. The runtime has no source file to quote from."""
+    tree, _ = parse(from_text(plan.text, plan.path))
+    checks = {str(node.span.line): node for node in walk(tree) if isinstance(node, CHECKS)}
+    lines = plan.text.split("\n")
+    for violation in violations_of(summary):
+        file, _, line = violation.line.rpartition(":")
+        is_own = PurePosixPath(file).name == PurePosixPath(plan.path).name
+        check = checks.get(line) if is_own else None
+        text = " ".join(lines[check.span.line - 1].split()) if check else violation.text
+        measured = violation.measured
+        if check is not None and not isinstance(check, n.Expect):
+            # For a condition over time, `measured` only states when it failed.
+            for each in summary.expectations:
+                if each.line == violation.line and each.evidence:
+                    measured = f"{'; '.join(each.evidence[:2])} ({measured})"
+                    break
+        yield TrialViolation(text, measured, check, violation.concern)
 
 
-def _as_written(broken: Violation, text: str) -> Violation:
-    """Return it in the plan's words, which a run does not know of a plan that is in no file."""
-    number = broken.line.rpartition(":")[2]
-    line = "".join(text.split("\n")[int(number) - 1 : int(number)]) if number.isdigit() else ""
-    return replace(broken, text=in_one_line(line)) if line.lstrip().startswith(CHECKS) else broken
+def _exceeded_fault_model(trial: Trial, faults: Sequence[FaultSummary]) -> bool:
+    """Return whether more nodes were down at once than the schedule allowed.
+
+    Faults that were generated apart can overlap if one of them has to wait for a leader.
+    """
+    models = trial.base.fault_models
+    if not any(fault.nodes_down and not fault.from_scenario for fault in trial.schedule):
+        return False
+    if all(model.max_down >= len(model.nodes) for model in models):
+        return False
+    limit = sum(min(model.max_down, len(model.nodes)) for model in models)
+    outages = [each for each in faults if each.kind in DOWN_KINDS and each.hold == "installed"]
+
+    def nodes_down(time: float) -> int:
+        return sum(len(e.targets) for e in outages if e.start <= time < (e.end or float("inf")))
+
+    return any(nodes_down(outage.start) > limit for outage in outages)
 
 
-def _is_unfair(case: Case, faults: Sequence[Mapping[str, Any]]) -> bool:
-    """Say whether faults came together that were drawn apart: one waits until there is a leader."""
-    drawn = [each for each in case.strikes if each.down and not each.own]
-    downs = [each for each in faults if each["kind"] in DOWN and each["hold"] == "installed"]
-    return bool(drawn) and any(
-        sum(len(other["targets"]) for other in downs
-            if other["start"] <= each["start"] < (other["end"] or float("inf")))
-        > sum(min(arena.bearable, len(arena.nodes)) for arena in case.start.arenas)
-        for each in downs
-    ) and any(arena.bearable < len(arena.nodes) for arena in case.start.arenas)  # fmt: skip
+def _timeline(events: Sequence[Event]) -> Iterator[str]:
+    roles: dict[str, str] = {}
+    for event in events:
+        match event:
+            case StatusEvent(node=node, role=str(role)):
+                if role == "leader" and roles.get(node) != role:
+                    yield f"{event.t:6.2f} s  {node} leads"
+                roles[node] = role
+            case FaultEvent(phase="start", fault_kind=str(kind), targets=[first, *others]):
+                role = f" ({roles[first]})" if not others and first in roles else ""
+                yield f"{event.t:6.2f} s  {kind.replace('_', ' ')} {', '.join(event.targets)}{role}"

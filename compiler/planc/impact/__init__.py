@@ -1,6 +1,6 @@
-"""The code of the systems under test, as `planc gaps` and `planc run --changed-since` see it.
+"""Change impact analysis for `planc run --changed-since`, `planc run --watch` and `planc gaps`.
 
-the project's files -> what kind each is -> what each scenario can reach of them -> what it did run
+    project files -> file kinds -> static dependencies of each scenario -> executed lines
 
-All of it is read as text; nothing is imported.
+The analysis parses the code of the systems under test and never imports it.
 """

@@ -1,8 +1,9 @@
-"""Which scenarios a change can affect: `planc run --changed-since REF`.
+"""Selection of the scenarios that a change can affect (`planc run --changed-since REF`).
 
-Plans and libraries are compared by what they mean, as `planc diff` does. Every other file that has
-changed is held against what each scenario can reach. Coverage only ever takes a scenario out where
-it is known to be of that scenario, whole, and still true. Where in doubt a scenario is affected.
+Plans and libraries are compared semantically, as in `planc diff`. Every other changed file is
+checked against the dependencies of each scenario. Coverage excludes a scenario only if it was
+measured for that scenario, is complete, and is still current. In case of doubt, a scenario counts
+as affected.
 """
 
 from __future__ import annotations
@@ -26,13 +27,13 @@ from planc.pipeline.diff_snapshots import snapshots
 from planc.project.project import CompiledPlan, Project
 from planc_runtime.results.line_coverage import read_line_coverage
 
-_NO_CHANGED_DEPENDENCY = "nothing has changed that it is made of or can read"
-_NOT_RUN = "its nodes ran none of the lines that have changed"
+_NO_CHANGED_DEPENDENCY = "none of its dependencies has changed"
+_NOT_RUN = "its nodes ran none of the changed lines"
 
 
 @dataclass(frozen=True)
 class PlannedRun:
-    """The run that scenarios are chosen for."""
+    """The run for which scenarios are selected."""
 
     reports: Path
     conditions: RunConditions | None = None
@@ -41,24 +42,24 @@ class PlannedRun:
 
 @dataclass
 class Impact:
-    """Why each scenario has to run again: the first reason that was found."""
+    """The affected scenarios, each with the first reason that was found."""
 
     scenarios: dict[tuple[str, str], str] = field(default_factory=dict)
-    """By plan and title."""
+    """Reasons by plan and scenario title."""
     plans: dict[str, str] = field(default_factory=dict)
-    """Of those whose scenarios have to run all."""
+    """Reasons for the plans in which all scenarios are affected."""
     all: str = ""
     excluded_by_coverage: set[tuple[str, str]] = field(default_factory=set)
-    """Those that can reach a changed file, and run nothing of what has changed in it."""
+    """Scenarios that depend on a changed file but execute none of its changed lines."""
     unmeasured: set[tuple[str, str]] = field(default_factory=set)
-    """Those that a measurement might have spared."""
+    """Scenarios that coverage data might have excluded."""
     idle: list[str] = field(default_factory=list)
-    """Files that have changed, and that no scenario can reach."""
+    """Changed files on which no scenario depends."""
     note: str = ""
-    """What the user should know about the commit."""
+    """A note for the user about the choice of the base commit."""
 
     def why(self, plan: str, title: str) -> str:
-        """Return the reason; empty where nothing can have changed."""
+        """Return why a scenario is affected, or "" if it is not."""
         return self.all or self.plans.get(plan) or self.scenarios.get((plan, title), "")
 
     def why_not(self, plan: str, title: str) -> str:
@@ -68,7 +69,9 @@ class Impact:
 def analyze_impact(
     project: Project, ref: str, plans: Sequence[CompiledPlan], run: PlannedRun | None = None
 ) -> Impact:
-    """Compare the work tree with where it left a commit; raises UsageError."""
+    """Compare the work tree with its merge base with `ref`. Raise UsageError if git cannot read
+    it.
+    """
     run = run or PlannedRun(project.reports(None))
     tree = WorkTree(project)
     try:
@@ -80,11 +83,13 @@ def analyze_impact(
         edited = _by_files(found, tree, changes, {*before, *tree.paths}, plans, run)
         _by_plans(found, repository, version, edited, run.profile)
     except GitError as error:
-        help = error.help if "planc diff" not in error.help else "leave out `--changed-since`"
+        help = error.help if "planc diff" not in error.help else "omit `--changed-since`"
         raise UsageError(error.message, help) from error
     for plan in edited:
         if not is_below(plan, posixpath.normpath(project.config.plans)):
-            found.plans.setdefault(plan, f"{plan} or one of its libraries, outside of the plans")
+            found.plans.setdefault(
+                plan, f"{plan} or one of its libraries, outside the plans folder"
+            )
     return found
 
 
@@ -95,15 +100,17 @@ def _by_plans(
     edited: Collection[str],
     profile: str | None,
 ) -> None:
-    """Add what has changed in meaning; `edited` are the plans whose text or libraries have."""
+    """Add the scenarios whose meaning changed. `edited` are the plans whose text or libraries
+    changed.
+    """
     with tempfile.TemporaryDirectory(prefix="planc-since-") as folder:
         repository.extract(version, Path(folder))
         try:
             compared = compare(*snapshots(folder, str(repository.root)))
         except ConfigError:
-            found.all = "planc.yaml had mistakes"
+            found.all = "planc.yaml had errors"
             return
-    found.plans |= {each.path: f"{each.path} had mistakes" for each in compared.broken}
+    found.plans |= {each.path: f"{each.path} had errors" for each in compared.broken}
     for change in compared.changes:
         if change.verdict is Verdict.NEUTRAL:
             continue
@@ -116,7 +123,8 @@ def _by_plans(
             found.scenarios.setdefault((change.plan, change.new[1:-1]), why)
         elif change.reaches or change.kind == "python":
             for each in change.reaches:
-                # Its files are judged one by one, but an edited plan may mean other files now.
+                # Python files are checked one by one, but an edited plan may now refer to different
+                # files.
                 if change.kind != "python" or each.plan in edited:
                     found.scenarios.setdefault((each.plan, each.scenario), why)
         else:
@@ -124,7 +132,7 @@ def _by_plans(
 
 
 def _is_of_this_run(setting: Change, profile: str | None) -> bool:
-    """Say whether a setting changes how scenarios run, or what they are held to."""
+    """Return whether a setting changes how scenarios run or which gates they must pass."""
     first, _, rest = setting.subject.strip("`").partition(".")
     if first == "profiles":
         return profile is not None and f"{rest}.".startswith(f"{profile}.")
@@ -139,7 +147,9 @@ def _by_files(
     plans: Sequence[CompiledPlan],
     run: PlannedRun,
 ) -> set[str]:
-    """Add whom changed files reach; return the plans that were edited, or whose libraries were."""
+    """Add the scenarios that depend on changed files. Return the plans whose text or libraries
+    changed.
+    """
     if not changes.all:
         return set()
     by_scenario = find_dependencies(tree, paths, [plan.source for plan in plans])
@@ -152,7 +162,7 @@ def _by_files(
         for scenario in plan.scenarios:
             key = (plan.source, scenario.title)
             if (dependencies := by_scenario.get(key)) is None:
-                found.scenarios[key] = f"{plan.source}, of which nobody knows what it runs"
+                found.scenarios[key] = f"{plan.source}, whose dependencies are unknown"
                 continue
             measured = measurements.get(f"{plan.source}::{scenario.test}")
             ran = measured.lines if measured else seen

@@ -1,4 +1,7 @@
-"""Whether a changed file that is no plan reaches a scenario. Where in doubt it does."""
+"""Rules that decide whether a changed file, other than a plan, affects a scenario.
+
+In case of doubt, the file affects the scenario.
+"""
 
 from __future__ import annotations
 
@@ -14,14 +17,14 @@ from planc.impact.scenario_dependencies import Dependencies
 from planc.impact.work_tree import Blobs, WorkTree
 
 _SAVES_COVERAGE_ON_KILL = ("sim", "local")
-"""Backends on which a node that is killed has said what it ran."""
+"""Backends on which a killed node has already saved its coverage."""
 
 
 class ChangedFiles:
     """The files that differ between a commit and the work tree."""
 
     def __init__(self, tree: WorkTree, before: Blobs, now: Blobs, ignored: Collection[str]) -> None:
-        """`aside` are files that are compared elsewhere."""
+        """`ignored` are files that are compared elsewhere."""
         self._tree = tree
         self._sides = (before, now)
         self._ignored = ignored
@@ -32,10 +35,12 @@ class ChangedFiles:
         self._named: frozenset[str] = frozenset()
         self.all = tree.differing(before, now)
         self.files = [path for path in self.all if self._is_relevant(path, before, now)]
-        """Those that are no plans, and differ by more than comments and formatting."""
+        """The changed files that are not plans and differ in more than comments and formatting."""
 
     def index_names(self, dependencies: Collection[Dependencies]) -> None:
-        """Learn who may read files: one that somebody names is not suspected of all others."""
+        """Record the file names that scenarios mention. Such a file affects only those
+        scenarios.
+        """
         self._named = frozenset().union(*(each.words for each in dependencies))
         self._named |= {posixpath.basename(path) for each in dependencies for path in each.copies}
 
@@ -47,31 +52,33 @@ class ChangedFiles:
         old, new = (self._content(path, side.get(path)) for side in (one, other))
         return old is None or new is None or semantic_hash(old) != semantic_hash(new)
 
-    # --- by what plans and code say -------------------------------------------------------------
+    # --- static dependencies ---
 
     def reason(self, path: str, scenario: Dependencies, ran: Collection[str] = ()) -> str:
-        """Return why a file may matter to a scenario; `ran` are files that were seen to."""
+        """Return why a file may affect a scenario, or "". `ran` are the files that it was measured
+        to execute.
+        """
         kind = self._kind(path)
         if path in scenario.copies:
-            return f"the file {path}, of which its nodes get a copy"
+            return f"the file {path}, which is copied to its nodes"
         if path in scenario.helpers.files:
-            return f"{path}, which its clients, steps or checks are made of"
+            return f"{path}, which its clients, steps or checks use"
         if path in scenario.nodes.files:
-            return f"{path}, which its services are made of"
+            return f"{path}, which its services use"
         if path in ran:
             return f"{path}, which its nodes ran"
         if kind is FileKind.SETUP and self._sets_up(path, scenario):
-            return f"{path}, which says what is installed or how it is run"
+            return f"{path}, which configures the installation or the test run"
         if kind is FileKind.GO and any(self._builds(path, module) for module in scenario.go):
-            return f"{path}, of the Go module that its nodes are built from"
+            return f"{path}, in the Go module that its nodes are built from"
         if posixpath.basename(path) in scenario.words and not path.endswith(SUFFIX):
-            return f"{path}, whose name stands in its plan or its code"
+            return f"{path}, whose name appears in its plan or its code"
         if kind is FileKind.AUXILIARY:
             return f"{path}, which its code may read" if self._is_template(path, scenario) else ""
         if scenario.program:
-            return f"{path}, since nobody knows what {scenario.program} runs"
+            return f"{path}, because the dependencies of {scenario.program} are unknown"
         if kind is FileKind.PYTHON and (loader := scenario.helpers.loads or scenario.nodes.loads):
-            return f"{path}, since {loader} loads modules by name"
+            return f"{path}, because {loader} loads modules dynamically"
         if kind is FileKind.DATA and self._may_read(path, scenario):
             return f"{path}, which its code may read"
         return ""
@@ -85,13 +92,15 @@ class ChangedFiles:
         )
 
     def _builds(self, path: str, module: str) -> bool:
-        """Say whether a file of Go is a module's own, or that takes others from folders nearby."""
+        """Return whether a Go file is in a module, or the module may use other local modules."""
         go_mod = self._tree.data(f"{module}/go.mod") or b""
         shared = b"=>" in go_mod or any(each.endswith("go.work") for each in self._sides[1])
         return shared or is_below(path, module)
 
     def _is_template(self, path: str, scenario: Dependencies) -> bool:
-        """Say whether what looks like a document may be a template of its code."""
+        """Return whether a file that looks like documentation may be a template that the code
+        reads.
+        """
         if path.endswith((SUFFIX, ".go")):
             return False
         embedded = any(is_below(posixpath.dirname(path), module) for module in scenario.go)
@@ -100,7 +109,7 @@ class ChangedFiles:
     def _may_read(self, path: str, scenario: Dependencies) -> bool:
         if any(is_below(path, module) for module in scenario.go):
             return True
-        if (self._tree.root / path).is_dir():  # A submodule or a link: any code may lie in it.
+        if (self._tree.root / path).is_dir():  # A submodule or link may contain any code.
             return True
         if not scenario.words.isdisjoint(_hints(path)):
             return True
@@ -112,14 +121,15 @@ class ChangedFiles:
                        if each.startswith("../"))  # fmt: skip
         return bool(scenario.files or scenario.go)
 
-    # --- by the lines that ran ------------------------------------------------------------------
+    # --- measured coverage ---
 
     def is_current(
         self, measured: Measurement, scenario: Dependencies, conditions: RunConditions | None
     ) -> bool:
-        """Say whether a scenario still goes through the lines that it went through then.
+        """Return whether a scenario still executes the same lines as when it was measured.
 
-        It does where all that is other than then, at the commit or now, is out of its way.
+        This is true if the base commit or the work tree differs from the measured state only in
+        code that the scenario does not execute.
         """
         if measured.conditions != conditions or conditions.backend not in _SAVES_COVERAGE_ON_KILL:
             return False
@@ -141,7 +151,7 @@ class ChangedFiles:
         return False
 
     def reason_by_lines(self, path: str, scenario: Dependencies, measured: Measurement) -> str:
-        """Return why a file matters to a scenario of which a measurement holds."""
+        """Return why a file affects a scenario whose measurement is current, or ""."""
         for side in self._sides:
             if found := self._matters(path, scenario, measured, side):
                 return found
@@ -162,7 +172,7 @@ class ChangedFiles:
 
 
 def _hints(path: str) -> set[str]:
-    """Return the words by which code may come to a file without naming it."""
+    """Return the words from which code could build a file's path without containing its name."""
     *folders, name = path.split("/")
     stem, suffix = posixpath.splitext(name)
     return {*folders, stem, suffix, f"*{suffix}"} - {"", ".."}

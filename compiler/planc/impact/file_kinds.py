@@ -1,4 +1,4 @@
-"""What a file is for, by its name."""
+"""Classification of project files by their names."""
 
 from __future__ import annotations
 
@@ -11,15 +11,17 @@ from planc.config import CONFIGS
 
 class FileKind(Enum):
     PLAN = auto()
-    """Plans, libraries and planc.yaml: they are compared by their meaning."""
+    """Plans, libraries and planc.yaml, which are compared semantically."""
     SETUP = auto()
-    """It says what is installed, or how pytest runs."""
+    """Files that configure the installed packages or pytest."""
     AUXILIARY = auto()
-    """For readers, tools and other tests: no system needs it, unless it says so."""
+    """Documentation, tool settings and other tests. A system depends on them only if it names
+    them.
+    """
     PYTHON = auto()
     GO = auto()
     DATA = auto()
-    """All else: any program may read it, or be built from it."""
+    """All other files. Any program may read them or be built from them."""
 
 
 _NAMES = {
@@ -54,18 +56,20 @@ def kind_of(path: str) -> FileKind:
 
 
 def is_in_test_folder(path: str) -> bool:
-    """Say whether a file lies where other tests keep what they need."""
+    """Return whether a file is in a folder of other tests or their data."""
     return bool({"tests", "test", "testdata"} & {*path.split("/")[:-1]})
 
 
 def top_folder(path: str) -> str:
-    """Return the first folder that a file lies in, in the project or beside it."""
+    """Return the top-level folder of a file inside or next to the project."""
     parts = path.split("/")[:-1]
     return "/".join(parts[: parts.count("..") + 1])
 
 
 def is_below(path: str, folder: str) -> bool:
-    """Say whether a file lies in a folder, however deep; both are seen from the project's root."""
+    """Return whether a file is in a folder or its subfolders. Both paths are relative to the
+    project root.
+    """
     if set(folder.split("/")) <= {"", ".", ".."}:  # The root, or a folder above it.
         return path.split("/").count("..") <= folder.split("/").count("..")
     return path.startswith(f"{folder}/")

@@ -1,7 +1,7 @@
-"""The Python of a project that a module can come to run: rather too much than too little.
+"""Import graph of a project's Python code. It over-approximates what a module can execute.
 
-Where modules are looked for is decided when they run, by `pythonpath`, by PYTHONPATH, by what is
-installed. So a name that is not found nearby stands for every module of that name, in any folder.
+The module search path is only known at run time, from `pythonpath`, PYTHONPATH and the installed
+packages. A name that is not found nearby therefore matches every module of that name in any folder.
 """
 
 from __future__ import annotations
@@ -25,34 +25,34 @@ from planc.impact.work_tree import WorkTree
 _DOTTED = re.compile(r"\w+(\.\w+)+")
 _WORD = re.compile(r"[\w.*-]+")
 _BY_NAME = frozenset({"import_module", "__import__", "run_module"})
-"""Functions that load the module whose name they are given."""
+"""Functions that import the module whose name they receive."""
 _LOADING = frozenset({
     "spec_from_file_location", "SourceFileLoader", "module_from_spec", "run_path", "resolve_name",
     "iter_modules", "walk_packages", "entry_points", "import_string", "exec", "eval",
     "django", "celery", "alembic", "pluggy", "stevedore", "hydra",
 })  # fmt: skip
-"""Functions and packages that load modules which no `import` names."""
+"""Functions and packages that load modules without an `import` statement."""
 _LISTING = frozenset({"listdir", "scandir", "iterdir", "glob", "rglob", "walk"})
 _STARTING = re.compile(
     r"subprocess|create_subprocess_\w+|subprocess_(exec|shell)|system|popen|exec[lv]p?e?"
     r"|posix_spawnp?|fork|multiprocessing|ProcessPoolExecutor|ctypes|cffi"
 )
-"""Those that start programs, or call into them."""
+"""Functions and packages that start programs or call native code."""
 
 
 @dataclass(frozen=True)
 class ImportClosure:
-    """Some Python with all that it imports."""
+    """A set of Python files with everything that they import."""
 
     files: frozenset[str] = frozenset()
     words: frozenset[str] = frozenset()
-    """Those of its texts: among them are the names of the files that it reads."""
+    """The words of its string literals, which include the names of the files that it reads."""
     loads: str = ""
-    """One of the files, if it loads modules whose names are only known when it runs."""
+    """A file that loads modules whose names are only known at run time, or ""."""
     starts: str = ""
-    """One of the files, if it starts programs."""
+    """A file that starts programs, or ""."""
     lists: bool = False
-    """Whether it looks into folders, and so comes to files of which it has no name."""
+    """Whether it lists folders, and can thus read files that it does not name."""
 
 
 @dataclass(frozen=True)
@@ -69,7 +69,7 @@ def words_of(texts: Iterable[str]) -> frozenset[str]:
 
 
 class ImportGraph:
-    """The Python files among `paths`; those that are gone are still found by who imports them."""
+    """The Python files among `paths`. A deleted file is still found through its importers."""
 
     def __init__(self, tree: WorkTree, paths: Iterable[str]) -> None:
         self._tree = tree
@@ -78,14 +78,14 @@ class ImportGraph:
         self._imports: dict[tuple[str, tuple[str, ...]], set[str]] = {}
         self._codes: dict[tuple[frozenset[str], tuple[str, ...]], ImportClosure] = {}
         self._folders: dict[str, set[str]] = {}
-        """By a name: the folders that hold a module, or a folder with modules, of that name."""
+        """For each name, the folders that contain a module or package of that name."""
         for path in self._paths:
             parts = path.removesuffix(SUFFIX).split("/")
             for depth, part in enumerate(parts):
                 self._folders.setdefault(part, set()).add("/".join(parts[:depth]))
 
     def find(self, name: str, near: Sequence[str]) -> frozenset[str]:
-        """Return the files of a module or of a script, with the packages around it."""
+        """Return the files of a module or script, with those of its parent packages."""
         if name.endswith(SUFFIX):
             tail = "/" + re.sub(r"^[./]*/", "", name)
             found = self._in(name, near)
@@ -99,7 +99,9 @@ class ImportGraph:
         return found | self._in(name, others)
 
     def code(self, files: Iterable[str], near: Sequence[str]) -> ImportClosure:
-        """Return files with all that they import; `near` is where the runtime looks first."""
+        """Return the import closure of some files. `near` are the folders that the runtime searches
+        first.
+        """
         key = (frozenset(files), tuple(near))
         if key not in self._codes:
             found: dict[str, _Module] = {}
@@ -120,7 +122,7 @@ class ImportGraph:
         return self._codes[key]
 
     def _imported(self, path: str, near: Sequence[str]) -> Iterator[str]:
-        yield self._tree.name(self._tree.root / path)  # What it is a link to.
+        yield self._tree.name(self._tree.root / path)  # The target, if the file is a link.
         for name, folders in self._module(path).imports:
             if name.startswith("."):
                 yield from self._in(name[1:] or "__init__", folders)
@@ -165,7 +167,7 @@ def _module(data: bytes, path: str) -> _Module:
         found += [(name, here) for name in programs_in_command(text)]
         found += [(text, here)] if _DOTTED.fullmatch(text) else []
     if "__all__" in (node.id for node in nodes if isinstance(node, ast.Name)):
-        # `from package import *` loads the modules that stand in it.
+        # `from package import *` imports the modules that `__all__` lists.
         found += [(f".{text}", here) for text in texts if text.isidentifier()]
     return _Module(
         tuple(found),

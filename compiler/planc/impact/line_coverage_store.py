@@ -1,7 +1,7 @@
-"""Which lines each scenario ran when it was last measured, and of which versions of the files.
+"""Store of the lines that each scenario executed, with the file versions that were measured.
 
-A run replaces the reports of its plans, also where it runs one scenario and measures nothing. So
-this is kept in a file of its own, scenario by scenario, until that scenario is measured again.
+A run replaces the reports of its plans, even if it runs one scenario without coverage. This store
+is therefore a separate file, and an entry stays until its scenario is measured again.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ _VERSION = 1
 
 @dataclass(frozen=True)
 class RunConditions:
-    """How scenarios are run: in another manner they take other ways through the code."""
+    """The options of a run. Under other conditions, a scenario may execute other lines."""
 
     backend: str
     seed: int | None = None
@@ -44,13 +44,13 @@ class RunConditions:
 class Measurement:
     conditions: RunConditions
     state: str
-    """The same for all that were measured with the same files."""
+    """A hash of all file versions, shared by the measurements of the same work tree."""
     files: Blobs
     lines: Mapping[str, Sequence[int]]
 
 
 def load_measurements(reports: Path) -> dict[str, Measurement]:
-    """Return the measurements by `PLAN::TEST`; a file that cannot be read knows of none."""
+    """Return the measurements by `PLAN::TEST`, or none if the store cannot be read."""
     try:
         stored = json.loads((reports / FILE).read_text(encoding="utf-8"))
         states = {name: dict(files) for name, files in stored["states"].items()}
@@ -71,7 +71,7 @@ def load_measurements(reports: Path) -> dict[str, Measurement]:
 def record_measurements(
     project: Project, reports: Path, conditions: RunConditions, plans: Iterable[CompiledPlan]
 ) -> Iterator[list[ScenarioResult]]:
-    """Keep what a run with coverage measures; it is to add its outcomes to what is yielded."""
+    """Store the coverage of the enclosed run, which must add its results to the yielded list."""
     outcomes: list[ScenarioResult] = []
     tree = WorkTree(project)
     files = tree.now()
@@ -79,7 +79,7 @@ def record_measurements(
     try:
         _store(tree, files, reports, conditions, plans, outcomes)
     except OSError as error:
-        print(f"warning: {reports / FILE} can't be written: {error.strerror}", file=sys.stderr)
+        print(f"warning: cannot write {reports / FILE}: {error.strerror}", file=sys.stderr)
 
 
 def _store(
@@ -90,14 +90,14 @@ def _store(
     plans: Iterable[CompiledPlan],
     outcomes: Sequence[ScenarioResult],
 ) -> None:
-    """Keep the lines of the scenarios that passed in all their cases; raises OSError.
+    """Store the lines of the scenarios that passed in all their cases. Raise OSError on failure.
 
-    `files` are those from before the run.
+    `files` are the file versions from before the run.
     """
     runs: dict[tuple[str, str], list[ScenarioResult]] = {}
     for outcome in outcomes:
         runs.setdefault((outcome.plan, outcome.function), []).append(outcome)
-    # Of a file that was written meanwhile nobody knows which version ran.
+    # If a file was modified during the run, the version that ran is unknown.
     now = tree.now()
     files = {path: name if now.get(path) == name else "" for path, name in files.items()}
     state = blob_hash(json.dumps(files, sort_keys=True).encode())
@@ -121,7 +121,7 @@ def _store(
 
 
 def _lines(tree: WorkTree, files: Blobs, folders: Iterable[Path]) -> dict[str, list[int]]:
-    """Return what some runs ran together; nothing where a part of it is lost."""
+    """Return the union of the lines that some runs executed, or nothing if any data is corrupt."""
     found: dict[str, set[int]] = {}
     for data in read_coverage_data(folders):
         if data is None:
@@ -133,7 +133,7 @@ def _lines(tree: WorkTree, files: Blobs, folders: Iterable[Path]) -> dict[str, l
 
 
 def read_coverage_data(folders: Iterable[Path]) -> Iterator[CoverageData | None]:
-    """Yield what the processes of scenarios have measured; None for what was cut short."""
+    """Yield the coverage data of each process of some scenarios, or None for a truncated file."""
     from coverage import CoverageData
     from coverage.exceptions import CoverageException
 

@@ -1,4 +1,4 @@
-"""What an edit touches: the scenarios that are not what they were when they last ran."""
+"""Fingerprints of compiled plans, with which `--watch` finds the scenarios that an edit changed."""
 
 from __future__ import annotations
 
@@ -20,27 +20,27 @@ if TYPE_CHECKING:
 _SCENARIO = re.compile(r"^(?=@planc\.scenario\()", re.MULTILINE)
 _FUNCTION = re.compile(r"^async def (\w+)\(", re.MULTILINE)
 _LINE = re.compile(r"  # :\d+$", re.MULTILINE)
-"""Where a statement stands in the plan, which changes nothing."""
+"""The comment with a statement's line in the plan, which does not affect behaviour."""
 
 
 @dataclass(frozen=True)
 class PlanFingerprint:
-    """What a plan's tests were made of."""
+    """The inputs of a plan's tests."""
 
     common: tuple[str, ...]
-    """What all of them share: declarations, libraries, the project's Python."""
+    """The inputs that all tests share: declarations, libraries and the project's Python."""
     tests: Mapping[str, str]
-    """Test -> its function."""
+    """The source of each test function, by name."""
 
     def changed(self, before: PlanFingerprint | None) -> list[str]:
-        """Return the tests that are not the same as before."""
+        """Return the tests that differ from an earlier fingerprint."""
         if before is None or before.common != self.common:
             return list(self.tests)
         return [name for name, text in self.tests.items() if before.tests.get(name) != text]
 
 
 def fingerprint_plans(result: Result) -> dict[str, PlanFingerprint]:
-    """Return what the tests of each plan are made of, by the plan's path."""
+    """Return the fingerprint of each plan, by path."""
     files = Inputs(result.root)
     libraries = {each.path: _without_lines(each) for each in result.modules if each.is_library}
     found = {}
@@ -55,7 +55,7 @@ def fingerprint_plans(result: Result) -> dict[str, PlanFingerprint]:
 
 
 def input_files(result: Result) -> set[str]:
-    """Return every file of the project that these plans are made of."""
+    """Return every project file that these plans depend on."""
     files = Inputs(result.root)
     found = {CONFIG}
     for plan in result.plans:
@@ -68,7 +68,9 @@ def _without_lines(plan: PlanResult) -> str:
 
 
 def _python_of(plan: PlanResult, files: Inputs) -> list[str]:
-    """Return the Python that a plan and its libraries name, and what of the project it imports."""
+    """Return the Python files that a plan and its libraries name, and the project files that they
+    import.
+    """
     found: set[str] = set()
     for path in (plan.path, *plan.uses):
         for place in possible_references(files.data(path) or b"", posixpath.dirname(path)):
@@ -80,7 +82,7 @@ Stamps = Mapping[str, tuple[int, int, int] | None]
 
 
 def read_stamps(root: Path, files: Iterable[str]) -> Stamps:
-    """Return what tells whether files were written since; of one that is not there None."""
+    """Return the mtime, size and inode of each file, or None for a missing file."""
     return {path: _stamp(root / path) for path in files}
 
 
@@ -93,6 +95,6 @@ def _stamp(path: Path) -> tuple[int, int, int] | None:
 
 
 def modified_files(before: Stamps, now: Stamps) -> Sequence[str]:
-    """Return the files that were written, removed or added."""
+    """Return the files that were modified, removed or added."""
     paths: Collection[str] = {*before, *now}
     return sorted(path for path in paths if before.get(path) != now.get(path))

@@ -1,7 +1,8 @@
-"""Whether two versions of a Python file differ in anything that a run came to.
+"""Comparison of two versions of a Python file, restricted to the code that a run executed.
 
-Statements are compared, not lines: one that spans several lines is measured by some of them only,
-and a comment moves all that follows. A block that was never entered may change as it likes.
+Statements are compared instead of lines, because coverage records only some lines of a multi-line
+statement, and a new comment shifts all later lines. A block that was never entered may change
+freely.
 """
 
 from __future__ import annotations
@@ -18,16 +19,17 @@ _Function = ast.FunctionDef | ast.AsyncFunctionDef
 
 
 def first_executed_difference(measured: bytes, other: bytes, ran: Collection[int]) -> int | None:
-    """Return the first line of the measured version where a run of the other one would part.
+    """Return the first line of the measured version at which the other version would behave
+    differently.
 
-    None where both do the same in a run that went through the lines `ran`.
+    Return None if both behave the same in a run that executed the lines `ran`.
     """
     old, new = parse_python(measured), parse_python(other)
     if old is None or new is None or not _compiles(other):
         return 1
     first = next(filter(_is_traceable, old.body), None)
     if first is None or first.lineno not in ran:
-        return 1  # It was imported before anybody measured: what ran then is not known.
+        return 1  # It was imported before the measurement started.
     try:
         return next(_in_block(old.body, new.body, frozenset(ran), 1), None)
     except RecursionError:
@@ -35,7 +37,7 @@ def first_executed_difference(measured: bytes, other: bytes, ran: Collection[int
 
 
 def _compiles(source: bytes) -> bool:
-    """Say whether Python takes it: an `await` outside of `async def` ends every import."""
+    """Return whether the source compiles. For example, a misplaced `await` breaks every import."""
     try:
         with warnings.catch_warnings(action="ignore"):
             compile(source, "", "exec", dont_inherit=True)
@@ -47,7 +49,9 @@ def _compiles(source: bytes) -> bool:
 def _in_block(
     old: Sequence[ast.stmt], new: Sequence[ast.stmt], ran: frozenset[int], head: int
 ) -> Iterator[int]:
-    """Yield where two blocks part; `head` is the line of what they belong to, which did run."""
+    """Yield the lines at which two blocks diverge. `head` is the executed line that owns the
+    block.
+    """
     at = 0
     while at < min(len(old), len(new)) and _head(old[at]) == _head(new[at]):
         if _has_run(old[at], ran):
@@ -65,7 +69,7 @@ def _in_block(
 def _in_statement(old: ast.AST, new: ast.AST, ran: frozenset[int]) -> Iterator[int]:
     line = old.pattern.lineno if isinstance(old, ast.match_case) else getattr(old, "lineno", 1)
     if isinstance(old, _Function) and isinstance(new, _Function) and _scope_differs(old, new):
-        # Whoever calls a generator runs none of its lines.
+        # Calling a generator function executes none of its lines.
         called = any(_has_run(each, ran) for each in old.body)
         if called or _yields(old) != _yields(new):
             yield line
@@ -77,7 +81,7 @@ def _in_statement(old: ast.AST, new: ast.AST, ran: frozenset[int]) -> Iterator[i
 
 
 def _head(node: ast.AST) -> list[object]:
-    """Return what a statement is without the blocks in it."""
+    """Return a comparable form of a statement without its nested blocks."""
     found: list[object] = [type(node)]
     for name, value in ast.iter_fields(node):
         parts = value if isinstance(value, list) else [value]
@@ -104,7 +108,9 @@ def _is_traceable(statement: ast.stmt) -> bool:
 
 
 def _scope_differs(old: _Function, new: _Function) -> bool:
-    """Say whether a statement counts without being run: `yield`, or one that makes a name local."""
+    """Return whether two functions differ in `yield` or local names, which matter even if never
+    executed.
+    """
     names = [{node.id for node in ast.walk(each) if isinstance(node, ast.Name)}
              for each in (old, new)]  # fmt: skip
     rebound = (_local_names(old) ^ _local_names(new)) & names[0] & names[1]
@@ -116,7 +122,7 @@ def _yields(function: _Function) -> bool:
 
 
 def _local_names(function: _Function) -> set[str]:
-    """Return the names that are a function's own."""
+    """Return the local names of a function."""
     found, foreign = set(), set()
     for node in _nodes_in_scope(function):
         match node:
@@ -132,7 +138,7 @@ def _local_names(function: _Function) -> set[str]:
 
 
 def _nodes_in_scope(node: ast.AST) -> Iterator[ast.AST]:
-    """Yield what a function is made of, without the insides of what has names of its own."""
+    """Yield the nodes of a function, without the contents of nested scopes."""
     scopes = (_Function, ast.Lambda, ast.ClassDef)
     for each in ast.iter_child_nodes(node):
         yield each

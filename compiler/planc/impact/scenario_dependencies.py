@@ -1,4 +1,4 @@
-"""What each scenario can reach of the project's files, going by its plan and by their text."""
+"""Static analysis of the project files that each scenario can depend on."""
 
 from __future__ import annotations
 
@@ -22,20 +22,20 @@ _SHELL = re.compile(r"(^|[\s/])(ba|da|z)?sh\s|\.sh\b|\bmake\b")
 @dataclass(frozen=True)
 class Dependencies:
     plans: frozenset[str]
-    """Its plan, and the libraries of that."""
+    """The scenario's plan and that plan's libraries."""
     nodes: ImportClosure
-    """What its nodes run."""
+    """The code that the nodes run."""
     helpers: ImportClosure
-    """Clients, checks, steps, commands around the nodes: nobody measures which lines they run."""
+    """Clients, checks, steps and commands outside the nodes. Their coverage is not measured."""
     copies: frozenset[str]
     words: frozenset[str]
-    """Those of all texts, in the plan and in the code."""
+    """The words of all string literals in the plan and in the code."""
     go: frozenset[str]
     """The folders of the Go modules that its programs are built from."""
     program: str
-    """What runs a program of which nobody knows what it is made of, if anything does."""
+    """A description of a command or file that runs a program with unknown dependencies, or ""."""
     mortal: bool
-    """Whether nodes may end by themselves, without saving what they ran."""
+    """Whether nodes may exit on their own, without saving their coverage."""
 
     @property
     def files(self) -> frozenset[str]:
@@ -45,7 +45,7 @@ class Dependencies:
 def find_dependencies(
     tree: WorkTree, paths: Iterable[str], plans: Iterable[str]
 ) -> dict[tuple[str, str], Dependencies]:
-    """Return the footprints of the scenarios of some plans, by plan and title, among `paths`."""
+    """Return the dependencies among `paths` of each scenario, by plan and title."""
     paths = list(paths)
     side = Revision(snapshot(str(tree.root), plans))
     reach, modules = DeclarationUsage(side), ImportGraph(tree, paths)
@@ -77,7 +77,7 @@ def _dependencies_of(
     for service in services:
         command = " ".join(_strings(service.command))
         own = files(programs_in_command(command))
-        if own:  # `flask --app shop`, and the like.
+        if own:  # For example, `flask --app shop`.
             nodes |= own | files(words_of([command]))
         if service.command is None or (
             (own or _is_installed(service)) and not _SHELL.search(command)
@@ -118,7 +118,7 @@ def _strings(part: Part | None) -> Iterator[str]:
 
 
 def _commands(parts: Iterable[Part]) -> Iterator[str]:
-    """Yield the commands that are run beside the nodes."""
+    """Yield the commands that run outside the nodes."""
     for item in m.walk(tuple(parts)):
         match item:
             case m.ExecCall(command=command) | m.Service(setup=command) if command is not None:
@@ -126,7 +126,7 @@ def _commands(parts: Iterable[Part]) -> Iterator[str]:
 
 
 def _is_installed(service: m.Service) -> bool:
-    """Say whether a service's programs come from wheels or packages, and not from the project."""
+    """Return whether a service's programs come from wheels or packages instead of the project."""
     sources = [
         source.form for need in service.needs if need.form == "binary" for source in need.sources
     ]
@@ -134,7 +134,7 @@ def _is_installed(service: m.Service) -> bool:
 
 
 def _go_module(service: m.Service, modules: set[str]) -> str | None:
-    """Return the Go module in which a service's binary lies, unless that is the whole project."""
+    """Return the Go module that contains a service's binary, unless it is the whole project."""
     for source in (
         source for need in service.needs for source in need.sources if source.form == "path"
     ):

@@ -1,6 +1,6 @@
-"""The files in and around a project: as they are, as they were, and how often they changed.
+"""Access to a project's files: current content, earlier versions and commit counts.
 
-A system's source may lie beside the project, in the same repository: its paths begin with `../`.
+A system's source may be next to the project in the same repository. Such paths start with `../`.
 """
 
 from __future__ import annotations
@@ -18,21 +18,21 @@ from planc.project.project import Project
 from planc_vocabulary.git_blobs import blob_hash
 
 Blobs = Mapping[str, str]
-"""Files by their paths from the project's root, each with git's name for its content."""
+"""Git object IDs by path, relative to the project root."""
 
 _GENERATED = frozenset({".git", ".planc", "__pycache__", "node_modules"})
-"""Folders that tools fill, whether or not anybody told git to ignore them."""
+"""Folders that tools generate. They are excluded even if git does not ignore them."""
 _GENERATED_MARKERS = (
     ("pyvenv.cfg",),
     ("conda-meta",),
     ("CACHEDIR.TAG",),
     ("run.json", "pytest.log"),
 )
-"""What lies in an environment, a cache, and a folder of reports, whatever these are called."""
+"""Files that identify a virtual environment, a cache or a report folder, whatever its name."""
 
 
 class Git(Repository):
-    """A whole repository: paths are relative to its top."""
+    """A whole git repository. Paths are relative to its top folder."""
 
     def __init__(self, inside: Path) -> None:
         super().__init__(inside)
@@ -41,7 +41,7 @@ class Git(Repository):
         )
 
     def listed(self) -> set[str]:
-        """Return the files that are tracked, or could be."""
+        """Return the tracked files and the untracked files that are not ignored."""
         output = self._read("ls-files", "-z", "--cached", "--others", "--exclude-standard")
         return {path.rstrip("/") for path in os.fsdecode(output).split("\0") if path}
 
@@ -50,7 +50,7 @@ class Git(Repository):
         return {path: name for _, _, name, path in self._tree(commit)}
 
     def converts(self, file: Path) -> bool:
-        """Say whether git stores a file with other line ends than it checks it out with."""
+        """Return whether git converts a file's line endings on checkout."""
         if self._converts_all:
             return True
         output = self._query("check-attr", "text", "eol", "--", str(file)) or ""
@@ -64,7 +64,7 @@ class Git(Repository):
         return self._query("rev-parse", "--verify", "--quiet", "HEAD") or ""
 
     def commits(self) -> Counter[str]:
-        """Return how many commits have changed each file, under its former names too."""
+        """Return the number of commits that changed each file, following renames."""
         output = self._read("log", "--format=", "--name-status", "--find-renames", "-z")
         words = iter(os.fsdecode(output).split("\0"))
         present: dict[str, str] = {}
@@ -79,7 +79,7 @@ class Git(Repository):
 
 
 class WorkTree:
-    """The work tree, without what git ignores and what planc and other tools have made."""
+    """The work tree, without ignored files and the output of planc and other tools."""
 
     def __init__(self, project: Project) -> None:
         self.root = project.root.resolve()
@@ -92,7 +92,7 @@ class WorkTree:
     @cached_property
     def paths(self) -> list[str]:
         listed = {self._from_top(path) for path in self.git.listed()} if self.git else set()
-        if all(path.startswith("../") for path in listed):  # No git, or it ignores the project.
+        if all(path.startswith("../") for path in listed):  # No git, or the project is ignored.
             listed |= set(self._walk())
         there = (path for path in listed if os.path.lexists(self.root / path))
         return sorted(path for path in there if not self._is_generated(posixpath.dirname(path)))
@@ -101,7 +101,7 @@ class WorkTree:
         return {path: _object_id(self.root / path) for path in self.paths}
 
     def at(self, commit: str) -> dict[str, str]:
-        """Return the files of a commit; raises VersionError."""
+        """Return the files of a commit. Raise GitError if it cannot be read."""
         entries = self.git.entries(commit) if self.git else {}
         found = {self._from_top(path): name for path, name in entries.items()}
         return {path: name for path, name in found.items()
@@ -114,7 +114,9 @@ class WorkTree:
             return None
 
     def version(self, path: str, name: str | None) -> bytes | None:
-        """Return one version of a file, as it lies there or as git has it; None if neither does."""
+        """Return one version of a file from the work tree or from git, or None if neither has
+        it.
+        """
         if name is None:
             return None
         data = self.data(path)
@@ -126,7 +128,7 @@ class WorkTree:
             return None
 
     def differing(self, one: Blobs, other: Blobs) -> list[str]:
-        """Return the files that are not the same; line ends that git converts do not count."""
+        """Return the files that differ, ignoring line endings that git converts."""
 
         def is_converted(path: str) -> bool:
             data = self.data(path) or b""
@@ -139,11 +141,13 @@ class WorkTree:
         return [path for path in paths if not (self._is_unfetched(path) or is_converted(path))]
 
     def _is_unfetched(self, path: str) -> bool:
-        """Say whether a path is a submodule that nobody has fetched."""
+        """Return whether a path is a submodule that has not been fetched."""
         return (self.root / path).is_dir() and not os.listdir(self.root / path)
 
     def commits(self) -> dict[str, int]:
-        """Return in how many commits each file was changed; nothing outside of git."""
+        """Return the number of commits that changed each file, or nothing outside a git
+        repository.
+        """
         try:
             counted = self.git.commits() if self.git else Counter()
         except GitError:
@@ -151,7 +155,7 @@ class WorkTree:
         return {self._from_top(path): count for path, count in counted.items()}
 
     def name(self, path: str | Path) -> str:
-        """Return an absolute path as seen from the project's root."""
+        """Return a path relative to the project root."""
         return os.path.relpath(os.path.realpath(path), self.root).replace(os.sep, "/")
 
     def _from_top(self, path: str) -> str:
@@ -180,7 +184,7 @@ class WorkTree:
 
 
 def _object_id(path: Path) -> str:
-    """Return what git would call a file, a link or a submodule; "" where git has no name for it."""
+    """Return the git object ID of a file, link or submodule, or "" if it has none."""
     try:
         if path.is_symlink():
             return blob_hash(os.fsencode(os.readlink(path)))

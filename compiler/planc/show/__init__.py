@@ -1,9 +1,9 @@
-"""Pictures of plans for those who review them: clusters, timelines, state machines.
+"""Diagrams and prose descriptions of plans for reviewers (`planc show`, `planc explain`).
 
-    plan -> pictures as data (clusters, timelines, machines) -> mermaid, svg, text: one file each
+    plan -> diagram model (clusters, timelines, state machines) -> mermaid, svg or text
 
-What is drawn is what the model says will be done; nothing is run to find it out. `sentences` says
-the same as prose.
+Everything is derived from the model, and nothing is run. `plan_prose` describes a plan in
+sentences.
 """
 
 from planc.show.diagram_model import Diagrams, build_diagrams

@@ -1,4 +1,4 @@
-"""Everything of a plan that can be drawn: its clusters, its scenarios in time, its machines."""
+"""Format-independent diagram model of a plan: its clusters, timelines and state machines."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ class Node:
 
 @dataclass(frozen=True)
 class Load:
-    """A workload, and the client through which it talks to the cluster."""
+    """A workload and the client through which it calls the cluster."""
 
     name: str
     client: str
@@ -28,14 +28,14 @@ class Load:
 
 @dataclass(frozen=True)
 class Topology:
-    """A cluster with its nodes, its network when nothing is broken, and who drives it."""
+    """A cluster with its nodes, its baseline network and its workloads."""
 
     name: str
     nodes: tuple[Node, ...]
     network: str
     loads: tuple[Load, ...]
     more: bool = False
-    """Whether there may be further nodes: how many is known only when the test runs."""
+    """Whether the number of nodes is only known at run time."""
 
     @property
     def size(self) -> str:
@@ -72,7 +72,7 @@ class Diagrams:
 
 
 def build_diagrams(plan: m.Plan, words: SourceText) -> Diagrams:
-    """Collect what can be drawn of a plan, in its own order."""
+    """Build the diagrams of a plan, in source order."""
     own = [each for scenario in plan.scenarios for each in scenario.own_clusters]
     shared = [each for each in plan.declarations if isinstance(each, m.Cluster)]
     return Diagrams(
@@ -114,7 +114,7 @@ def _pace(workload: m.Workload, words: SourceText) -> str:
 
 
 def _network(cluster: m.Cluster) -> str:
-    """Return the normal network as a plan writes it, with its numbers."""
+    """Return the baseline network in plan syntax."""
     links = cluster.links
     if links is None:
         return ""

@@ -1,7 +1,7 @@
-"""Pictures as Mermaid, which GitHub and GitLab draw by themselves in any Markdown.
+"""Mermaid renderer. GitHub and GitLab display Mermaid diagrams in any Markdown.
 
-Mermaid gives meaning to `:`, `;`, `#`, `%%` and quotes, also inside of labels; a plan may come from
-a stranger's fork. So labels are made of what no part of Mermaid reads as its own.
+Mermaid interprets `:`, `;`, `#`, `%%` and quotes even inside labels, and a plan may come from an
+untrusted fork. Labels therefore contain only characters that Mermaid does not interpret.
 """
 
 from __future__ import annotations
@@ -22,11 +22,11 @@ _GANTT_KEYWORD = re.compile(
     r"includes|excludes|weekday|weekend|gantt|vert|acc|[0-9%])",
     re.IGNORECASE,
 )
-"""With what a line of a gantt diagram begins that is no task."""
+"""Prefixes with which a line of a Gantt diagram would not be parsed as a task."""
 _SECTIONS = (("load", "load"), ("fault", "faults"), ("check", "expectations"), ("step", "steps"))
 _DAY = 86_400
 _FIRST_DAY = datetime(2001, 1, 1)
-"""In the reader's own time zone: in January no clock is put forward."""
+"""Mermaid uses the reader's time zone, and January has no daylight saving transition."""
 _STEPS = (
     *((n / 1000, f"{n}millisecond") for n in (10, 50, 100, 200, 500)),
     *((n, f"{n}second") for n in (1, 2, 5, 10, 20, 30)),
@@ -34,28 +34,29 @@ _STEPS = (
     *((n * 3600, f"{n}hour") for n in (1, 2, 6, 12)),
     *((n * _DAY, f"{n}day") for n in (1, 2, 5, 10)),
 )
-"""Seconds between two marks of an axis, and what Mermaid calls it: a step of its own unit that is
-longer than the next larger one would be a mark at each of those."""
+"""Tick intervals in seconds, with their Mermaid names. An interval that exceeds the next larger
+unit would produce a tick at each of those units.
+"""
 _PADDING = 75
 _CHART = 884 - 2 * _PADDING
-"""Pixels of Mermaid's margins, and of the chart between them where GitHub shows a comment."""
+"""The widths in pixels of Mermaid's margins and of the chart in a GitHub comment."""
 _MOMENT = 20
-"""Pixels of the sign for what happens at once."""
+"""The width of a milestone marker in pixels."""
 _LETTER = 6.3
-"""Pixels of a letter, rather too many than too few."""
+"""An upper estimate of the width of a character in pixels."""
 _TAGS = {"load": "active", "fault": "crit", "check": "done", "step": "active"}
 
 
 def render(diagrams: Diagrams) -> str:
-    """Return a Markdown document: a heading and a diagram for everything there is."""
+    """Return a Markdown document with a heading and a diagram for each element of the plan."""
     parts = [f"## {label(diagrams.title)}", ""]
     if diagrams.clusters:
         parts += ["### Clusters", "", *fenced(topologies(diagrams.clusters))]
     for each in diagrams.timelines:
         parts += [f"### {label(each.title)}", ""]
-        parts += fenced(gantt(each)) if each.bars else ["Nothing of it takes time.", ""]
+        parts += fenced(gantt(each)) if each.bars else ["No step of this scenario takes time.", ""]
     for machine in diagrams.machines:
-        parts += [f"### The machine {label(machine.name)}", "", *fenced(states(machine))]
+        parts += [f"### State machine {label(machine.name)}", "", *fenced(states(machine))]
     return "\n".join(parts)
 
 
@@ -64,7 +65,7 @@ def fenced(lines: list[str]) -> list[str]:
 
 
 def label(text: str) -> str:
-    """Return a text that no diagram takes for more than text."""
+    """Return a string that Mermaid treats as plain text."""
     shown = "".join(c if c.isprintable() else " " for c in text).translate(_SAFE_CHARACTERS)
     return " ".join(shown.split()) or "-"
 
@@ -105,11 +106,11 @@ def topology(cluster: Topology, name: str) -> list[str]:
 
 
 def gantt(timeline: Timeline) -> list[str]:
-    """Draw a scenario; the axis counts from its first statement.
+    """Draw a scenario, with the axis starting at its first statement.
 
-    Moments are times of a day that begins with it: what counts from 1970 would be shown in the
-    reader's time zone, and some of those are off by half an hour. What takes longer than a day
-    begins with the first day of a year.
+    Times are written as times of day. Unix timestamps would be displayed in the reader's time zone,
+    and some zones have a half-hour offset. A scenario that is longer than a day starts on January
+    1.
     """
     days = _takes_days(timeline.length)
     dates = "YYYY-MM-DD HH:mm:ss.SSS" if days else "HH:mm:ss.SSS"
@@ -127,12 +128,12 @@ def gantt(timeline: Timeline) -> list[str]:
 
 
 def _takes_days(seconds: float) -> bool:
-    """Say whether a scenario ends on another day than it began; its end is drawn as well."""
+    """Return whether a scenario's end, which is also drawn, falls on a later day than its start."""
     return seconds >= _DAY
 
 
 def axis(seconds: float) -> list[str]:
-    """Return how the axis is marked: in steps that read well, five to ten of them."""
+    """Return the axis settings for five to ten round ticks."""
     step, every = next((each for each in _STEPS if seconds <= each[0] * 10), _STEPS[-1])
     shown = "%S.%L" if step < 1 else "%M:%S" if seconds < 3600 else "%H:%M:%S"
     if _takes_days(seconds):
@@ -160,10 +161,10 @@ def task(bar: Bar, name: str, among: Sequence[Bar], *, days: bool = False) -> st
 
 
 def _fit_label(text: str, bar: Bar, among: Sequence[Bar]) -> str:
-    """Shorten what would run past an edge of the picture.
+    """Shorten a label that would extend past the edge of the diagram.
 
-    Mermaid writes a label into its bar, else to the right of it, else to the left, whatever room
-    there is. The whole line is in the plan, and in `planc explain`.
+    Mermaid places a label inside its bar, to the right of it, or to the left of it, without
+    checking that it fits. The plan and `planc explain` show the full text.
     """
     first, last = min(each.start for each in among), max(each.end for each in among)
     start, end = (_CHART * (each - first) / ((last - first) or 1) for each in (bar.start, bar.end))
@@ -172,7 +173,7 @@ def _fit_label(text: str, bar: Bar, among: Sequence[Bar]) -> str:
     return text if len(text) <= most else f"{text[: most - 1].rstrip()}…"
 
 
-# --- machines -----------------------------------------------------------------------------------
+# --- state machines ---
 
 
 def states(machine: StateMachine) -> list[str]:

@@ -1,4 +1,4 @@
-"""What the compiler has understood of the operations that a plan's loads do."""
+"""Prose description of how the compiler interprets the operations of a plan's workloads."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def explain_operations(plan: m.Plan) -> Iterator[str]:
 def _operation(client: m.Client, operation: m.Operation) -> str:
     meaning = parse_meaning(operation.means)
     verb = VERBS.get(meaning.verb)
-    does = f"{meaning.verb}: {verb.meaning}" if verb else "nothing that the checkers know"
+    does = f"{meaning.verb}: {verb.meaning}" if verb else "unknown to the checkers"
     pairs = zip(operation.parameters, meaning.roles, strict=True)
     parts = [f"`{name}` is {_noun(role)}" for name, role in pairs]
     called = f"{client.name}.{operation.name}({', '.join(operation.parameters)})"
@@ -32,13 +32,13 @@ def _operation(client: m.Client, operation: m.Operation) -> str:
 
 def _noun(role: str) -> str:
     return {
-        "part": "the rest of its address",
-        "client": "who asks",
-        "other": "something that no checker looks at",
-        "number": "the value, a whole number",
-        "old": "the value expected",
-        "new": "the value written instead",
-        "target": "the key where it goes",
-        "sequence": "the client's running number",
-        "ttl": "the seconds it lasts",
+        "part": "the rest of the address",
+        "client": "the calling client",
+        "other": "ignored by the checkers",
+        "number": "the value, an integer",
+        "old": "the expected value",
+        "new": "the new value",
+        "target": "the destination key",
+        "sequence": "the client's sequence number",
+        "ttl": "the time to live in seconds",
     }.get(role, f"the {role}")

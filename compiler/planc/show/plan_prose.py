@@ -1,7 +1,7 @@
-"""A plan in plain sentences: a paragraph for each scenario, as one engineer would tell another.
+"""Prose description of a plan for `planc explain`, with one paragraph per scenario.
 
-Every number and every name is the plan's own; where the language already reads as English, its own
-words are used. Nothing is left out but addresses and how calls are written.
+All numbers and names come from the plan, and statements that already read as English are quoted.
+Only addresses and the implementation of calls are omitted.
 """
 
 from __future__ import annotations
@@ -27,9 +27,14 @@ class _PlanDescriber(StatementDescriber):
         if shared_declarations := self.shared_declarations():
             parts += [shared_declarations, ""]
         if operations := list(explain_operations(plan)):
-            parts += ["What its loads and checkers take the operations for:", "", *operations, ""]
+            parts += [
+                "The workloads and checkers interpret the operations as follows:",
+                "",
+                *operations,
+                "",
+            ]
         if faults := self.faults():
-            parts += ["Its own faults:", "", *faults, ""]
+            parts += ["The plan declares these faults:", "", *faults, ""]
         for each in plan.scenarios:
             parts += [f"## {each.name}", "", self.scenario(each), ""]
         return "\n".join(parts)
@@ -41,10 +46,10 @@ class _PlanDescriber(StatementDescriber):
         tests = f"{number} scenario{'s' * (number != 1)}"
         return f"This plan has {tests}; a failure would be of {plan.severity} severity.{owner}"
 
-    # --- what there is --------------------------------------------------------------------------
+    # --- declarations ---
 
     def shared_declarations(self) -> str:
-        """Tell of clusters, load and stand-ins, which all scenarios share."""
+        """Describe the clusters, workloads and mocks that all scenarios share."""
         description: list[str] = []
         for each in self.plan.declarations:
             match each:
@@ -53,11 +58,11 @@ class _PlanDescriber(StatementDescriber):
                 case m.Workload():
                     description.append(self.workload(each))
                 case m.Mock():
-                    description.append(f"The mock `{each.name}` stands in for a service.")
+                    description.append(f"The mock `{each.name}` replaces a service.")
         return " ".join(description)
 
     def faults(self) -> list[str]:
-        """Tell once what each declared fault is made of."""
+        """Describe each declared fault once."""
         description = []
         for each in self.plan.declarations:
             if isinstance(each, m.FaultDeclaration):
@@ -77,10 +82,10 @@ class _PlanDescriber(StatementDescriber):
         description = f"The cluster `{cluster.name}` has {join_words(members)}"
         if cluster.links is not None:
             links = cluster.links
-            jitter = f" give or take {seconds(links.jitter)}" if links.jitter else ""
+            jitter = f" +/- {seconds(links.jitter)}" if links.jitter else ""
             loss = f" and loses {links.loss * 100:.6g}% of the packets" if links.loss else ""
             description += (
-                f"; its network takes {seconds(links.delay)}{jitter}{loss} also on good days"
+                f"; without faults, its network has a delay of {seconds(links.delay)}{jitter}{loss}"
             )
         keys = dict.fromkeys(each.service.key for each in cluster.members if not each.spare)
         for owner in (*map(self.plan.declaration, keys), cluster):
@@ -93,14 +98,14 @@ class _PlanDescriber(StatementDescriber):
     def workload(self, load: m.Workload) -> str:
         clients = self.text(load.clients) if load.clients else "one"
         noun = "client" if clients in ("1", "one") else "clients"
-        who = f"`{load.name}` is {clients} {noun} of `{load.cluster.name}`"
+        who = f"`{load.name}` runs {clients} {noun} against `{load.cluster.name}`"
         if load.rate is None:
-            pace = "each of which waits for its answer before it asks again"
+            pace = "each waiting for a response before it sends the next request"
         elif load.rate.end is None:
-            pace = f"asking at {self.text(load.rate.start)} whether or not answers come"
+            pace = f"sending requests at {self.text(load.rate.start)} regardless of responses"
         else:
-            pace = (f"asking at {self.text(load.rate.start)}, rising to "
-                    f"{self.text(load.rate.end)}, whether or not answers come")  # fmt: skip
+            pace = (f"sending requests at {self.text(load.rate.start)}, rising to "
+            f"{self.text(load.rate.end)}, regardless of responses")  # fmt: skip
         mix = [f"{share * 100:.6g}% {name}" for name, share in load.mix]
         description = f"{who}, {pace}{': ' + join_words(mix) if mix else ''}."
         if load.values is None or load.values.described is None:
@@ -130,7 +135,7 @@ class _PlanDescriber(StatementDescriber):
         if scenario.only_on:
             description.append(f"This runs only on {join_words(list(scenario.only_on))}.")
         if scenario.mortal:
-            description.append("Its nodes may end by themselves.")
+            description.append("Its nodes may exit on their own.")
         for backend, reason in scenario.skip_on:
             description.append(f"It is skipped on {backend}{f': {reason}' if reason else ''}.")
         return description
@@ -138,7 +143,7 @@ class _PlanDescriber(StatementDescriber):
     def claims(self, scenario: m.Scenario) -> list[str]:
         description = []
         if scenario.timeout is not None:
-            description.append(f"All of it must be done within {seconds(scenario.timeout)}.")
+            description.append(f"The scenario must finish within {seconds(scenario.timeout)}.")
         if scenario.covers:
             description.append(f"This covers {join_words(list(scenario.covers))}.")
         if scenario.catches:

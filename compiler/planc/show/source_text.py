@@ -1,4 +1,4 @@
-"""Parts of a plan in the plan's own words, in one line."""
+"""One-line excerpts of plan source, and formatting of durations and lists."""
 
 from __future__ import annotations
 
@@ -8,13 +8,13 @@ from planc.source import SourceFile, Span
 
 
 class SourceText:
-    """The text of every file that a plan was made of."""
+    """The source text of a plan and its libraries."""
 
     def __init__(self, sources: Mapping[str, SourceFile]) -> None:
         self.sources = sources
 
     def of(self, span: Span | None, longest: int = 80) -> str:
-        """Return what stands at a place: its first line, comments and needless space left out."""
+        """Return the first line of a span, with normalized whitespace and a limited length."""
         source = self.sources.get(span.path) if span else None
         if span is None or source is None:
             return ""
@@ -26,7 +26,7 @@ class SourceText:
 
 
 def seconds(value: float) -> str:
-    """Return a duration as a plan would write it."""
+    """Format a duration in plan syntax."""
     if value < 0:
         return f"-{seconds(-value)}"
     for unit, size in (("h", 3600.0), ("min", 60.0), ("s", 1.0), ("ms", 1e-3), ("us", 1e-6)):
@@ -43,7 +43,7 @@ def share(value: float) -> str:
 
 
 def join_words(words: list[str], last: str = "and") -> str:
-    """Join words as a sentence does."""
+    """Join words into an English list: `a, b and c`."""
     if len(words) < 2:
         return "".join(words)
     return f"{', '.join(words[:-1])} {last} {words[-1]}"

@@ -1,4 +1,4 @@
-"""The statements of a scenario as sentences, and as parts of sentences."""
+"""Prose description of individual statements, for `planc explain`."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from planc.show.source_text import SourceText, join_words
 
 
 class StatementDescriber:
-    """Tell statements of one plan."""
+    """Describes the statements of one plan."""
 
     def __init__(self, plan: m.Plan, words: SourceText) -> None:
         self.plan = plan
@@ -18,7 +18,7 @@ class StatementDescriber:
         self.declared = {each.key: each for each in plan.declarations}
 
     def statements(self, body: Iterable[m.Statement]) -> list[str]:
-        """Tell statements as sentences; expectations that follow each other share one."""
+        """Describe statements as sentences. Consecutive expectations share one sentence."""
         description: list[str] = []
         expected: list[str] = []
         for each in body:
@@ -45,7 +45,7 @@ class StatementDescriber:
         return join_words([self.statement(each) for each in body], "and then") or "do nothing"
 
     def text(self, part: m.Item) -> str:
-        """Return an expression as it stands, with the value of a name beside it."""
+        """Return the source of an expression. For a named constant, add its value."""
         words = self.words.of(part.span)
         if isinstance(part, m.Reference) and part.known and part.means == "let":
             let = self.declared.get(part.key)
@@ -63,7 +63,7 @@ class StatementDescriber:
         lasting = f" for {self.text(part.duration)}" if part.duration else " until it is done"
         if part.until is not None:
             within = self.text(part.duration) if part.duration else ""
-            lasting = f" until {self.code(part.until)}, which must be so within {within}"
+            lasting = f" until {self.code(part.until)}, which must hold within {within}"
         rate = f" at {self.text(part.rate)}" if part.rate else ""
         return f"run {loads}{lasting}{rate}{self.meanwhile(part.body)}"
 
@@ -77,7 +77,7 @@ class StatementDescriber:
         rules = [each for each in body if isinstance(each, m.Always | m.Never)]
         description = f"; meanwhile {'; '.join(map(self.statement, events))}" if events else ""
         if rules:
-            description += f"; all the time {join_words([self.invariant(each) for each in rules])}"
+            description += f"; throughout, {join_words([self.invariant(each) for each in rules])}"
         return description
 
     def at(self, part: m.At) -> str:
@@ -93,7 +93,7 @@ class StatementDescriber:
         count = self.text(part.count) if part.count else "one"
         chances = [f"{self.block(each.body)} (weight {self.text(each.weight)})"
                    for each in part.choices]  # fmt: skip
-        return f"let chance pick {count} of: {'; '.join(chances)}"
+        return f"randomly pick {count} of: {'; '.join(chances)}"
 
     def generated(self, form: str, described: m.Expression) -> str:
         what = "that {} describes" if form == "python" else f"{form} {{}}"
@@ -123,7 +123,7 @@ class StatementDescriber:
     def wait(self, part: m.Wait) -> str:
         return f"wait {self.text(part.duration)}"
 
-    # --- what is done ---------------------------------------------------------------------------
+    # --- actions ---
 
     def fault_statement(self, part: m.FaultInjection) -> str:
         return self.words.of(part.span, 120)
@@ -131,11 +131,11 @@ class StatementDescriber:
     def fault(self, part: m.FaultUse) -> str:
         arguments = join_words([self.text(each) for each in part.arguments])
         name = part.name.replace("_", " ")
-        return f"cause *{name}* on {arguments}" if arguments else f"cause *{name}*"
+        return f"inject *{name}* on {arguments}" if arguments else f"inject *{name}*"
 
     def bind(self, part: m.Bind) -> str:
         if part.call is not None:
-            return f"take as `{part.name}` the result of {self.call(part.call)}"
+            return f"let `{part.name}` be the result of {self.call(part.call)}"
         value = self.text(part.value) if part.value else ""
         return f"let `{part.name}` be {value}"
 
@@ -169,7 +169,10 @@ class StatementDescriber:
 
     def explore(self, part: m.Explore) -> str:
         name, steps = part.machine.name, self.text(part.steps)
-        return f"walk the state machine `{name}` at random for {steps} steps, forbidden ones too"
+        return (
+            f"walk the state machine `{name}` at random for {steps} steps, including illegal "
+            "transitions"
+        )
 
     def play(self, part: m.Play) -> str:
         level = f" at {self.text(part.level)}" if part.level else ""
@@ -180,24 +183,24 @@ class StatementDescriber:
         return f"heal {self.text(part.target)}" if part.target else "heal everything"
 
     def mark(self, part: m.Mark) -> str:
-        return f"remember this moment as {self.text(part.name)}"
+        return f"mark this time as {self.text(part.name)}"
 
-    # --- what must hold -------------------------------------------------------------------------
+    # --- checks ---
 
     def invariant(self, part: m.Always | m.Never) -> str:
         if isinstance(part, m.Always):
-            return f"it must hold that {self.code(part.condition)}"
-        return f"it must never be that {self.code(part.condition)}"
+            return f"{self.code(part.condition)} must always hold"
+        return f"{self.code(part.condition)} must never hold"
 
     def eventually(self, part: m.Eventually) -> str:
-        return f"within {self.text(part.within)} it must come to {self.code(part.condition)}"
+        return f"within {self.text(part.within)}, {self.code(part.condition)} must hold"
 
     def until(self, part: m.WaitUntil) -> str:
-        return (f"wait until {self.code(part.condition)}, which must be so within "
-                f"{self.text(part.within)}")  # fmt: skip
+        return (f"wait until {self.code(part.condition)}, which must hold within "
+        f"{self.text(part.within)}")  # fmt: skip
 
     def stays(self, part: m.Stays) -> str:
-        return f"for {self.text(part.duration)} it must stay so that {self.code(part.condition)}"
+        return f"for {self.text(part.duration)}, {self.code(part.condition)} must keep holding"
 
     def expected(self, part: m.Expect) -> str:
         expectation = part.expectation
@@ -216,7 +219,7 @@ class StatementDescriber:
             case m.ExpectReached():
                 return f"a node has {self.words.of(expectation.span)}"
             case m.ExpectPython():
-                return f"the check `{expectation.call.reference}` is content"
+                return f"the check `{expectation.call.reference}` passes"
         return self.code(expectation)
 
     def measured(self, part: m.ExpectMeasure) -> str:

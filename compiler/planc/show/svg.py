@@ -1,4 +1,4 @@
-"""Pictures as one SVG file that needs nothing else: for reports, wikis, slides."""
+"""SVG renderer that produces one self-contained file for reports, wikis and slides."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _ROW = 22.0
 _NODE = (92.0, 40.0)
 _STATE = (112.0, 34.0)
 _LABELS = 430.0
-"""Where the scale of a timeline begins; its labels stand left of it."""
+"""The x coordinate at which a timeline's scale starts. Labels are to the left of it."""
 
 
 def render(diagrams: Sequence[Diagrams]) -> str:
@@ -65,7 +65,7 @@ def topology(canvas: Canvas, cluster: Topology) -> None:
 
 
 def _nodes(canvas: Canvas, nodes: list[Node], zone: str, left: float, top: float) -> float:
-    """Draw nodes in rows; return how far down they go."""
+    """Draw nodes in rows, and return the y coordinate of the bottom edge."""
     width, height = _NODE
     room = int((_RIGHT - left - 12) // (width + 8))
     rows = -(-len(nodes) // room)
@@ -88,11 +88,11 @@ def _nodes(canvas: Canvas, nodes: list[Node], zone: str, left: float, top: float
 
 
 def scenario(canvas: Canvas, timeline: Timeline) -> None:
-    """Draw one row for each bar, in the order of time, below a scale."""
+    """Draw a scale, and below it one row for each bar in chronological order."""
     canvas.text(_LEFT, canvas.y + 14, truncate(timeline.title, WIDTH - 48, 7.2), "s")
     canvas.y += 26
     if not timeline.bars:
-        canvas.text(_LEFT, canvas.y + 10, "nothing of it takes time", "q")
+        canvas.text(_LEFT, canvas.y + 10, "no step takes time", "q")
         canvas.y += 30
         return
     bars = sorted(timeline.bars, key=lambda bar: (bar.start, bar.end))
@@ -128,7 +128,7 @@ def place(at: float, length: float) -> float:
 
 
 def ticks(length: float) -> list[float]:
-    """Return about six round moments from 0 to the end."""
+    """Return about six round times from 0 to the end."""
     raw = length / 6
     base = 10.0 ** len(str(int(raw))) / 10 if raw >= 1 else 0.1
     while base * 10 < raw:
@@ -139,11 +139,11 @@ def ticks(length: float) -> list[float]:
     return [step * number for number in range(int(length / step + 1e-9) + 1)]
 
 
-# --- machines -----------------------------------------------------------------------------------
+# --- state machines ---
 
 
 def states(canvas: Canvas, machine: StateMachine) -> None:
-    """Draw the states in a row: transitions forwards run above them, those back below."""
+    """Draw the states in a row, with forward transitions above and backward transitions below."""
     names = machine.states
     width, height = _STATE
     gap = max((_RIGHT - _LEFT - width * len(names)) / max(len(names), 1), 24.0)

@@ -1,6 +1,6 @@
-"""A drawing that grows downwards: shapes as SVG elements, all text escaped, nothing from outside.
+"""SVG canvas that grows downwards and escapes all text.
 
-No script, no link, no font and no image is in it, so that it may be shown anywhere as it is.
+The output contains no scripts, links, fonts or images, so it is safe to embed anywhere.
 """
 
 from __future__ import annotations
@@ -27,18 +27,18 @@ def escape(text: str) -> str:
 
 
 def text_width(text: str, size: float = 6.6) -> float:
-    """Estimate how wide a text is drawn."""
+    """Estimate the rendered width of a string."""
     return len(text) * size
 
 
 def truncate(text: str, width: float, size: float = 6.6) -> str:
-    """Return as much of a text as fits."""
+    """Shorten a string to fit a width."""
     room = max(int(width / size), 1)
     return text if len(text) <= room else text[: max(room - 1, 1)] + "…"
 
 
 class Canvas:
-    """Elements so far, and how far down they go."""
+    """A list of SVG elements and the current vertical position."""
 
     def __init__(self) -> None:
         self.elements: list[str] = []

@@ -1,4 +1,4 @@
-"""Pictures for the terminal: bars of characters on a scale of seconds."""
+"""Terminal renderer that draws timelines as bars of characters."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from planc.show.source_text import seconds
 from planc.show.timelines import Bar, Timeline, span_text
 
 _WIDTH = 44
-"""Columns of the scale."""
+"""The width of the scale in columns."""
 _SIGNS = {"load": "=", "fault": "#", "check": "-", "step": "."}
 
 
@@ -42,7 +42,7 @@ def topology(cluster: Topology) -> list[str]:
 def timeline(result: Timeline) -> list[str]:
     lines = [f'"{result.title}"']
     if not result.bars:
-        return [*lines, "  nothing of it takes time"]
+        return [*lines, "  no step takes time"]
     length = result.length
     end = seconds(length) if result.certain else f"about {seconds(length)}"
     lines.append(f"  0{end:>{_WIDTH - 1}}")
@@ -59,7 +59,7 @@ def scale(bar: Bar, length: float) -> str:
 
 
 def states(machine: StateMachine) -> list[str]:
-    start = f", begins as {machine.initial}" if machine.initial else ""
+    start = f", initial state {machine.initial}" if machine.initial else ""
     lines = [f"machine {machine.name}{start}"]
     lines += [f"  {edge.source} -> {edge.target} by {edge.event}" for edge in machine.edges]
     return lines

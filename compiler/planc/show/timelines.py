@@ -1,7 +1,7 @@
-"""When what happens in a scenario, as far as the plan says it: bars from a start to an end.
+"""Static timeline of a scenario: a bar with a start and an end for each statement.
 
-Time counts from the first statement. What ends when something is done (`operations 1000`, an
-exploration, a call) has no length that anybody knows: it is drawn as a short bar that says so.
+Time starts at the first statement. A statement that runs until it is done, such as `operations
+1000`, an exploration or a call, has no known duration. It is drawn as a short bar with a note.
 """
 
 from __future__ import annotations
@@ -15,20 +15,20 @@ from planc.show.source_text import SourceText, seconds
 
 Kind = Literal["load", "fault", "check", "step"]
 UNKNOWN = 2.0
-"""Seconds that are drawn for what takes as long as it takes."""
+"""The seconds that are drawn for an unknown duration."""
 _HEALING = ("start", "resume")
 
 
 @dataclass(frozen=True)
 class Bar:
-    """Something that goes on; of a moment the end is its start."""
+    """An activity on the timeline. For an instant, the end equals the start."""
 
     kind: Kind
     label: str
     start: float
     end: float
     certain: bool = True
-    """Whether the plan says how long it is."""
+    """Whether the plan specifies its duration."""
     line: int = 0
 
     @property
@@ -52,7 +52,7 @@ class Timeline:
 
 
 def timeline(plan: m.Plan, scenario: m.Scenario, words: SourceText) -> Timeline:
-    """Lay out a scenario in time."""
+    """Build the timeline of a scenario."""
     result = Timeline(scenario.name, scenario.span.line)
     walker = _TimelineBuilder(plan, words, result)
     end = walker.steps(scenario.body, 0.0)
@@ -66,12 +66,12 @@ class _TimelineBuilder:
         self.words = words
         self.result = result
         self.open: list[tuple[str, m.Item, float]] = []
-        """Rules that hold until the scenario's end."""
+        """Invariants that hold until the end of the scenario."""
 
     # --- values ---------------------------------------------------------------------------------
 
     def number(self, value: m.Expression | None) -> float | None:
-        """Return a number that the plan knows; of a range its middle."""
+        """Return a number that is known at compile time. For a range, return its midpoint."""
         match value:
             case m.Constant(value=int() | float() as found):
                 return float(found)
@@ -87,7 +87,7 @@ class _TimelineBuilder:
     def add(
         self, kind: Kind, part: m.Item, start: float, end: float | None, label: str = ""
     ) -> float:
-        """Draw a bar and return where it ends; `None` is an end that nobody knows."""
+        """Add a bar and return its end. An `end` of None means that the duration is unknown."""
         certain = end is not None
         self.result.certain &= certain
         until = end if end is not None else start + UNKNOWN
@@ -99,10 +99,10 @@ class _TimelineBuilder:
         self.result.bars.append(Bar(kind, self.words.of(part.span), at, at, True, part.span.line))
         return at
 
-    # --- one after the other --------------------------------------------------------------------
+    # --- sequences ---
 
     def steps(self, body: Iterable[m.Statement], now: float, until: float | None = None) -> float:
-        """Draw statements that follow each other; `until` is the end of the block around them."""
+        """Add consecutive statements. `until` is the end of the enclosing block."""
         for each in body:
             now = self.step(each, now, until)
         return now
@@ -175,7 +175,7 @@ class _TimelineBuilder:
         return until
 
     def pace(self, reference: m.Reference, part: m.Run | m.Over) -> str:
-        """Say how much load a workload makes."""
+        """Describe the amount of load that a workload generates."""
         declared = next((d for d in self.plan.declarations if d.key == reference.key), None)
         if not isinstance(declared, m.Workload):
             return ""
@@ -202,7 +202,7 @@ class _TimelineBuilder:
         return now
 
     def fault(self, part: m.FaultUse, now: float, until: float | None) -> float:
-        """Draw a declared fault: itself, and below it what it is made of."""
+        """Add one bar for a declared fault, which spans all of its statements."""
         declared = next((d for d in self.plan.declarations if d.key == part.key), None)
         if not isinstance(declared, m.FaultDeclaration):
             return self.add("fault", part, now, None)
@@ -218,7 +218,7 @@ class _TimelineBuilder:
         return f"every {self.words.of(part.every.span)}: {inside}"
 
     def picked(self, part: m.Pick, now: float, until: float | None) -> float:
-        """Draw a choice as long as the longest of what may be picked."""
+        """Add one bar for a `pick`, as long as its longest choice."""
         scratch = Timeline("", 0)
         inner = _TimelineBuilder(self.plan, self.words, scratch)
         for each in part.choices:
@@ -228,7 +228,7 @@ class _TimelineBuilder:
         self.add("fault", part, now, end if end > now else None, label)
         return end if until is None else now
 
-    # --- what holds -----------------------------------------------------------------------------
+    # --- invariants ---
 
     def rule(self, part: m.Item, now: float, until: float | None) -> None:
         if until is not None:
@@ -237,7 +237,7 @@ class _TimelineBuilder:
             self.open.append(("check", part, now))
 
     def finish(self, end: float) -> None:
-        """End the rules that hold until the scenario does."""
+        """Add the bars of the invariants that hold until the end of the scenario."""
         for _, part, start in self.open:
             self.add("check", part, start, max(end, start + UNKNOWN))
 

@@ -7,6 +7,7 @@ which ones.
 
 from __future__ import annotations
 
+import json
 import os
 import xml.etree.ElementTree as ET
 from collections.abc import Iterable
@@ -54,3 +55,11 @@ def read_line_coverage(files: Iterable[Path]) -> LineCoverage:
                 number = int(line.get("number", 0))
                 known[number] = known.get(number, False) or line.get("hits") != "0"
     return covered
+
+
+def read_source_versions(plan_folder: Path) -> dict[str, str]:
+    """Return the git object ID of each measured file, or nothing if the record is unreadable."""
+    try:
+        return dict(json.loads((plan_folder / "coverage/sources.json").read_text(encoding="utf-8")))
+    except (OSError, ValueError, TypeError):
+        return {}

@@ -13,6 +13,7 @@ from planc.cli.arguments import Parser, backend_name, expression, whole_number
 from planc.cli.console import print_line, rich_console, text_width
 from planc.cli.output import bug_matrix, control_matrix
 from planc.cli.output.diagnostics import compile_plans
+from planc.cli.output.source_mutants import MutationProgress, show_mutant_summary
 from planc.errors import UsageError
 from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE, SKIPPED
 from planc.mutation.controls import batch_runner
@@ -21,8 +22,10 @@ from planc.mutation.matrix_files import remove_run_junit
 from planc.mutation.planted import report as bug_report
 from planc.mutation.planted.campaign import PlantedBugCampaign
 from planc.mutation.planted.matrix import build
+from planc.mutation.source.mutant_runner import REPORT_FILE, run_mutants
 from planc.project.host_capabilities import require_backend
 from planc.project.project import Compiled, Project
+from planc.runner.executors import default_parallelism
 from planc.runner.report_dir import display_path, lock_exclusively
 from planc.runner.request import RunRequest
 from planc.runner.violations import read_violations
@@ -52,10 +55,7 @@ def main(arguments: Sequence[str]) -> int:
         if options.controls:
             return _controls(project, compiled, backends, options, folder / batch_runner.FOLDER)
         if options.source:
-            from planc.mutation.source.mutant_runner import try_changes
-
-            options.on = backends[0]
-            return try_changes(project, compiled, options, folder)
+            return _source_mutants(project, compiled, backends[0], options, folder)
         return _planted_bugs(project, compiled, backends, options, folder)
 
 
@@ -105,6 +105,26 @@ def _show_paths(paths: Iterable[Path]) -> None:
 
 def _backends(names: str) -> list[str]:
     return list(dict.fromkeys(backend_name(name.strip()) for name in names.split(",")))
+
+
+def _source_mutants(
+    project: Project, compiled: Compiled, backend: str, options: argparse.Namespace, folder: Path
+) -> int:
+    results = run_mutants(
+        compiled,
+        RunRequest(
+            root=project.root.absolute(), reports=folder, backend=backend, seed=options.seed
+        ),
+        MutationProgress(),
+        project_reports=project.reports(options.reports),
+        limit=options.most,
+        workers=options.n or default_parallelism(backend),
+    )
+    if results is None:
+        return FINDINGS
+    show_mutant_summary(results)
+    print(f"report: {display_path(folder / REPORT_FILE)}")
+    return CLEAN
 
 
 def _parser() -> Parser:

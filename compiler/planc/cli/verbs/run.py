@@ -159,9 +159,10 @@ class _Run:
         if options.plant:
             verdicts.show_missed(options.plant.replace(",", "` or `"), result.outcomes)
         if options.shrink:
-            from planc.hunt.shrink_run import make_smaller
+            from planc.hunt.shrink_run import shrink_failures
 
-            make_smaller(self.project, result.outcomes, self.request(), command)
+            for line in shrink_failures(self.project, result.outcomes, self.request(), command):
+                print(line, flush=True)
         show_gates(rich_console(width=text_width()), gates)
         return exit_status(config, gates.gates, inputs, status)
 
@@ -272,7 +273,7 @@ def _watch(
     options: argparse.Namespace, extra: Sequence[str], project: Project, paths: Sequence[str]
 ) -> None:
     """Run the scenarios that each edit affects. Gates apply only to whole runs, so none is used."""
-    from planc.cli.running.watch import Watch
+    from planc.cli.watch import Watch
 
     def run_edited(compiled: Compiled, edited: ScenarioFilter, watch: Watch) -> bool:
         selection = _select(options, project, compiled).narrowed(edited)
@@ -284,7 +285,7 @@ def _watch(
                 options, extra, project, compiled, replace(selection, unaffected=()), directory
             )
             with progress_display() as observer:
-                result = watch.carry_out(executor.session(run.request(), observer))
+                result = watch.run_session(executor.session(run.request(), observer))
             if result.started or not result.interrupted:
                 run.analyze(result)
                 with record_errors(result):
@@ -298,7 +299,7 @@ def _watch(
         SubprocessExecutor() if options.n else ForkServerExecutor(project.root, _terminal(options))
     )
     with executor:
-        Watch(project, paths, options.output_format).go_on(run_edited)
+        Watch(project, paths, options.output_format).run(run_edited)
 
 
 def _select(options: argparse.Namespace, project: Project, compiled: Compiled) -> Selection:

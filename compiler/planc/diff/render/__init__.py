@@ -1,4 +1,4 @@
-"""A comparison as text: one file per output format, chosen by name and imported when asked for."""
+"""Output formats of `planc diff`. Each renderer is a module that is imported on demand."""
 
 from __future__ import annotations
 
@@ -15,15 +15,15 @@ FORMATS = ("text", "markdown", "json", "github", "gitlab", "sarif")
 
 @dataclass(frozen=True)
 class RenderContext:
-    """What a rendering has to know beside the comparison."""
+    """The information that a renderer needs in addition to the comparison."""
 
     against: str = "the previous plans"
-    """What was compared with, for people."""
+    """A display name for the previous revision."""
     failing: frozenset[str] = frozenset()
     """Verdicts that make the command fail."""
     notes: tuple[str, ...] = ()
     sources: Mapping[str, SourceFile] = field(default_factory=dict)
-    """The present files."""
+    """The files of the current revision."""
     former: Mapping[str, SourceFile] = field(default_factory=dict)
     color: bool = False
 

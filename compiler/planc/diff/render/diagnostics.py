@@ -1,7 +1,7 @@
-"""A comparison as diagnostics, and so in every format that diagnostics have.
+"""Conversion of a comparison to diagnostics, for the GitHub, GitLab and SARIF formats.
 
-A change stands where the plan reads differently now; what is gone, at the head of the scenario or
-plan that has lost it, with the previous line beside it.
+A change is located at its current line. A removal is located at the start of its scenario or plan,
+with the previous line as a related location.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ def render(comparison: Comparison, context: RenderContext, output_format: str) -
 
 
 def to_diagnostics(comparison: Comparison, context: RenderContext) -> Iterator[Diagnostic]:
-    """Yield every change, and what is wrong with present plans that could not be compared."""
+    """Yield every change, and the errors of the current plans that could not be compared."""
     for each in comparison.changes:
         yield to_diagnostic(each, context)
     for broken in comparison.broken:
@@ -44,7 +44,7 @@ def to_diagnostic(change: Change, context: RenderContext) -> Diagnostic:
     if place is None:
         place = Span(change.plan, 0, 0, 1, 1, 1, 1)
     if change.old_span is not None:
-        related = (Related(change.old_span, "as it was"),)
+        related = (Related(change.old_span, "previous version"),)
     where = f'"{change.scenario}": ' if change.scenario is not None else ""
     notes = [format_affected(change, all=True), KINDS[change.kind]]
     if change.allowed is not None:
@@ -63,8 +63,8 @@ def to_diagnostic(change: Change, context: RenderContext) -> Diagnostic:
 def _fix(change: Change, context: RenderContext) -> str:
     old = change.old_span
     if change.kind == "scenario" and old is not None and old.path not in context.sources:
-        return f"if that is meant, say why in planc.yaml: `removed: {{{old.path}: REASON}}`"
-    return 'if that is meant, say why where it is made: `allow weaker "REASON"`'
+        return "if this is intended, give the reason in planc.yaml: `removed: {{old.path}: REASON}`"
+    return 'if this is intended, give the reason next to the change: `allow weaker "REASON"`'
 
 
 def _severity(change: Change, context: RenderContext) -> Severity:

@@ -1,4 +1,4 @@
-"""A comparison as one JSON document, for tools.
+"""JSON renderer for `planc diff`.
 
 `{"version": 1, "against": ..., "counts": {...}, "changes": [...], "broken": [...]}`. Fields are
 only ever added.

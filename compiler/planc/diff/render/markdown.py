@@ -1,9 +1,9 @@
-"""A comparison as Markdown: the comment under a pull request, folded plan by plan.
+"""Markdown renderer for `planc diff`, which produces a pull request comment with one section per
+plan.
 
-Plans that are weaker come first, and a handful of them is unfolded. Text of a plan is text here:
-whatever Markdown or HTML would make of it is escaped, because a plan may come from a stranger's
-fork. GitHub takes comments of up to 65,536 characters; what is longer ends with a count of what is
-left out.
+Weakened plans come first and are expanded if there are only a few. All plan text is escaped,
+because a plan may come from an untrusted fork. GitHub limits comments to 65,536 characters, so
+longer output ends with the number of omitted plans.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from planc.diff.render.shared_text import by_plan, format_affected, format_lines
 
 _LONGEST = 60_000
 _UNFOLDED = 5
-"""Weaker plans that a reader sees whole at once; of more than that the heads are told first."""
+"""The maximum number of weakened plans for which the sections are expanded."""
 _SIGNS = {
     Verdict.WEAKER: "🔴 weaker",
     Verdict.DIFFERENT: "🟡 different",
@@ -26,16 +26,16 @@ _SIGNS = {
 }
 _SPECIAL = re.compile(r"([\\`*_{}\[\]()#+!|~@$:<>&-])")
 _LEGEND = (
-    "<sub>Weaker: some system passes now that did not pass before. One that is meant says so where "
-    'it is made, <code>allow weaker "reason"</code>; a plan that is gone, under '
-    "<code>removed</code> in planc.yaml.</sub>\n"
+    "<sub>Weaker means that some system passes now that did not pass before. Accept an intended "
+    'weakening with <code>allow weaker "reason"</code> next to the change, or list a deleted '
+    "plan under <code>removed</code> in planc.yaml.</sub>\n"
 )
 MARK = "<!-- planc diff -->"
-"""By which the next run finds its own comment."""
+"""The marker by which the next run finds its earlier comment."""
 
 
 def render(comparison: Comparison, context: RenderContext) -> str:
-    head = [MARK, "### What has changed in the plans", ""]
+    head = [MARK, "### Changes in the plans", ""]
     plans = by_plan(comparison)
     spread = f" in {len(plans)} files" if len(plans) > 1 else ""
     sentence = f"**{summary(comparison)}**{spread} against {code(context.against)}"
@@ -56,7 +56,7 @@ def _fitted(head: list[str], blocks: list[str]) -> str:
     text = "\n".join(head)
     for number, block in enumerate(blocks):
         if len(text) + len(block) > _LONGEST:
-            return f"{text}\n... and {len(blocks) - number} further plans: run `planc diff`.\n"
+            return f"{text}\n... and {len(blocks) - number} more plans: run `planc diff`.\n"
         text += f"\n{block}"
     return text
 
@@ -66,7 +66,7 @@ def _plan(comparison: Comparison, plan: str, changes: list[Change], unfolded: bo
     counts = summary(Comparison(tuple(changes)))
     head = f"<code>{html(plan)}</code> {html(title)}: {counts}"
     lines = [f"<details{' open' if unfolded else ''}><summary>{head}</summary>", ""]
-    lines += ["| | lines | what |", "| --- | --- | --- |"]
+    lines += ["| | lines | change |", "| --- | --- | --- |"]
     lines += [_row(each) for each in changes]
     return "\n".join([*lines, "", "</details>", ""])
 
@@ -90,7 +90,7 @@ def _row(change: Change) -> str:
 
 
 def _lines(change: Change) -> str:
-    """Return the lines of both sides, once where they are the same."""
+    """Return the line numbers in both revisions, or one number if they are equal."""
     old, new = format_lines(change).split(" -> ")
     if old == new:
         return escape(new)
@@ -100,18 +100,18 @@ def _lines(change: Change) -> str:
 
 def _broken(comparison: Comparison) -> list[str]:
     rows = [
-        f"- {code(each.path)} has errors in its {each.side} form: "
+        f"- {code(each.path)} has errors in its {each.side} version: "
         f"{escape_message(each.diagnostics[0].message)} (line {each.diagnostics[0].span.line})"
         for each in comparison.broken
     ]
     return ["\n".join(["Not compared:", "", *rows, ""])] if rows else []
 
 
-# --- text of a stranger -------------------------------------------------------------------------
+# --- escaping of untrusted text ---
 
 
 def plain(text: str) -> str:
-    """Return a text in one line, with everything visible that would not be."""
+    """Return a string on one line, with unprintable characters made visible."""
     return "".join(c if c.isprintable() else f"<U+{ord(c):04X}>" for c in " ".join(text.split()))
 
 
@@ -124,7 +124,7 @@ def _escaped(text: str) -> str:
 
 
 def escape_message(text: str) -> str:
-    """Return one of planc's own sentences; what it has in back quotes is code."""
+    """Escape one of planc's own messages, and keep its backquoted parts as code."""
     parts = plain(text).split("`")
     if len(parts) % 2 == 0:
         return escape(text)
@@ -137,7 +137,7 @@ def html(text: str) -> str:
 
 
 def code(text: str) -> str:
-    """Return a text as code, whatever back quotes and bars are in it."""
+    """Return a string as inline code, even if it contains backquotes or pipes."""
     shown = plain(text).replace("|", "\\|")
     longest = max((len(each) for each in re.findall("`+", shown)), default=0)
     fence = "`" * (longest + 1)

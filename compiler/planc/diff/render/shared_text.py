@@ -1,4 +1,4 @@
-"""What several renderings say alike."""
+"""Text fragments that several renderers share."""
 
 from __future__ import annotations
 
@@ -6,11 +6,11 @@ from planc.diff.change import Change, Verdict
 from planc.diff.compare import Comparison
 
 _NAMED = 6
-"""Plans or scenarios that are named in a line; more are counted."""
+"""The maximum number of scenarios that a line lists by name."""
 
 
 def format_lines(change: Change) -> str:
-    """Return the lines of both sides: 61 -> 63; a side without one is a dash."""
+    """Return the line numbers in both revisions, as in `61 -> 63`. A dash marks a missing line."""
     old, new = change.old_span, change.new_span
     before = str(old.line) if old else "-"
     after = str(new.line) if new else "-"
@@ -20,23 +20,23 @@ def format_lines(change: Change) -> str:
 
 
 def format_affected(change: Change, *, all: bool = False) -> str:
-    """Say whom a change of something shared reaches; in libraries every plan is named."""
+    """Describe what a change to a shared declaration affects. For a library, list every plan."""
     others = [each for each in change.plans if each != change.plan]
     if not change.reaches:
         return ""
     if others:
         listed = ", ".join(change.plans)
-        return f"reaches {listed}"
+        return f"affects {listed}"
     titles = [each.scenario for each in change.reaches]
     if len(titles) > _NAMED and not all:
-        return f"reaches {len(titles)} scenarios"
-    return "reaches " + ", ".join(f'"{each}"' for each in titles)
+        return f"affects {len(titles)} scenarios"
+    return "affects " + ", ".join(f'"{each}"' for each in titles)
 
 
 def summary(comparison: Comparison) -> str:
     """Count the changes by verdict."""
     parts = [f"{number} {verdict}" for verdict in Verdict if (number := comparison.count(verdict))]
-    return ", ".join(parts) or "no change of meaning"
+    return ", ".join(parts) or "no semantic changes"
 
 
 def by_plan(comparison: Comparison) -> dict[str, list[Change]]:

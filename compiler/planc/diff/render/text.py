@@ -1,4 +1,4 @@
-"""A comparison for the terminal: plan by plan, scenario by scenario, a line for each change.
+"""Terminal renderer for `planc diff`, with one line per change, grouped by plan and scenario.
 
 plans/store.plan  The store survives the loss of its leader
   "an acknowledged write is never lost"
@@ -35,7 +35,7 @@ def render(comparison: Comparison, context: RenderContext) -> str:
 
 
 def _plan(changes: list[Change], context: RenderContext) -> list[str]:
-    """Lay out the changes of a plan: what stands alone first, then scenario by scenario."""
+    """Format the changes of a plan: those outside scenarios first, then each scenario."""
     width = max(len(format_lines(each)) for each in changes)
     lines = []
     for scenario in dict.fromkeys([None, *(each.scenario for each in changes)]):
@@ -61,7 +61,7 @@ def _change(change: Change, indent: str, width: int, context: RenderContext) -> 
 
 
 def _broken(comparison: Comparison, context: RenderContext) -> str:
-    """Say what could not be compared, and why."""
+    """Describe the plans that could not be compared, and why."""
     from planc.diagnostics import Diagnostics
     from planc.diagnostics.render import render as show
 

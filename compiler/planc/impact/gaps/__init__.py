@@ -1,4 +1,5 @@
-"""Code that no scenario runs.
+"""Coverage gaps: the functions and files that no scenario executes (`planc gaps`).
 
-coverage of the last runs -> the project's source -> functions and files nobody ran -> ranked
+The coverage of the last runs is compared with the project's current source, and the gaps are
+ranked.
 """

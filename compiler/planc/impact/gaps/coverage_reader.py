@@ -1,8 +1,9 @@
-"""What the reports know of the code that ran: which lines, of which version, in which scenarios."""
+"""Reader for the coverage in reports: executed lines, measured file versions, measured
+scenarios.
+"""
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cache, partial
@@ -12,29 +13,30 @@ from planc.impact.gaps import go_coverage
 from planc.impact.line_coverage_store import read_coverage_data
 from planc.impact.work_tree import WorkTree
 from planc.project.project import CompiledPlan, CompiledScenario
-from planc_runtime.results.line_coverage import read_line_coverage
+from planc_runtime.results.line_coverage import read_line_coverage, read_source_versions
+from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.git_blobs import blob_hash
 
 
 @dataclass(frozen=True)
 class FileCoverage:
-    """One file in one measurement."""
+    """The coverage of one file in one measurement."""
 
     lines: Mapping[int, bool]
     source: bytes | None
-    """The file as it was measured; None where that version is lost."""
+    """The file's content at the time of the measurement, or None if that version is unavailable."""
     was_called: Callable[[int], bool] = lambda line: True
-    """Whether the function that begins in a line was entered."""
+    """Returns whether the function that starts at a line was called."""
 
 
 @dataclass
 class ProjectCoverage:
     files: dict[str, list[FileCoverage]] = field(default_factory=dict)
     stale: set[str] = field(default_factory=set)
-    """Files that are not what they were when they were measured."""
+    """Files that changed after they were measured."""
 
     def lines(self) -> list[bool]:
-        """Return for each line of the files that are as they were measured whether it ran."""
+        """Return whether each line ran, for all files that are not stale."""
         found: dict[tuple[str, int], bool] = {}
         for path in self.files.keys() - self.stale:
             for coverage in self.files[path]:
@@ -44,11 +46,11 @@ class ProjectCoverage:
 
 
 def read_coverage(tree: WorkTree, reports: Path, keys: Iterable[str]) -> ProjectCoverage:
-    """Return what the last runs of some plans have measured; raises UsageError."""
+    """Return the coverage of the last runs of some plans. Raise UsageError if it cannot be read."""
     found, there, version = ProjectCoverage(), set(tree.paths), cache(tree.version)
     folders = [reports / key for key in keys]
     for folder in folders:
-        blobs = _record(folder / "coverage/sources.json")
+        blobs = read_source_versions(folder)
         entered = cache(partial(_entered, folder))
         for name, lines in read_line_coverage([folder / "coverage.xml"]).files.items():
             path = _project_path(tree, there, name, blobs.get(name))
@@ -65,7 +67,7 @@ def read_coverage(tree: WorkTree, reports: Path, keys: Iterable[str]) -> Project
     for name, lines in go_coverage.lines_of_go(tree, measured).items():
         if (path := tree.name(name)) in there:
             found.files[path] = [FileCoverage(lines, tree.data(path))]
-            # Go does not say of which version a program was built.
+            # Go does not record the source version from which a program was built.
             if Path(name).stat().st_mtime > written:
                 found.stale.add(path)
     return found
@@ -74,23 +76,22 @@ def read_coverage(tree: WorkTree, reports: Path, keys: Iterable[str]) -> Project
 def unmeasured_scenarios(
     reports: Path, plans: Sequence[CompiledPlan]
 ) -> Iterator[tuple[CompiledPlan, CompiledScenario]]:
-    """Yield the scenarios of which, or of some of whose cases, no coverage is there."""
+    """Yield the scenarios that lack coverage data for at least one of their cases."""
     for plan in plans:
         cases: dict[str, set[str]] = {}
-        for file in (reports / plan.key).glob("scenarios/*/summary.json"):
-            said = _record(file)
-            if any(file.parent.glob("coverage/.coverage.*")) or any(
-                file.parent.glob("coverage/go/*")
-            ):
-                test = str(said.get("test")).partition("[")[0]
-                cases.setdefault(test, set()).add(str(said.get("params")))
+        for folder in (reports / plan.key).glob("scenarios/*"):
+            measured = any(folder.glob("coverage/.coverage.*")) or any(folder.glob("coverage/go/*"))
+            if measured and (summary := ScenarioSummary.find(folder)) is not None:
+                cases.setdefault(summary.test.partition("[")[0], set()).add(str(summary.params))
         for each in plan.scenarios:
             if len(cases.get(each.test, ())) < max(each.cases, 1):
                 yield plan, each
 
 
 def _project_path(tree: WorkTree, there: set[str], name: str, measured: str | None) -> str | None:
-    """Return which file of the project was measured, also where that lay elsewhere then."""
+    """Return the project path of a measured file, even if the project was measured at another
+    location.
+    """
     if (path := tree.name(name)) in there:
         return path
     if not path.startswith("../"):
@@ -105,15 +106,10 @@ def _project_path(tree: WorkTree, there: set[str], name: str, measured: str | No
     return None
 
 
-def _record(path: Path) -> dict[str, str]:
-    try:
-        return dict(json.loads(path.read_text(encoding="utf-8")))
-    except (OSError, ValueError, TypeError):
-        return {}
-
-
 def _entered(folder: Path) -> dict[str, set[int]]:
-    """Return the lines where functions begin that were entered: coverage counts them negative."""
+    """Return the first lines of the called functions, which coverage.py stores as negative arc
+    ends.
+    """
     found: dict[str, set[int]] = {}
     for data in read_coverage_data(folder.glob("scenarios/*")):
         for name in data.measured_files() if data and data.has_arcs() else ():

@@ -1,4 +1,4 @@
-"""The functions of a source file, by their lines. Files are read as text and never run."""
+"""Line ranges of the functions in a Python or Go source file. The file is parsed, never run."""
 
 from __future__ import annotations
 
@@ -19,18 +19,22 @@ _Function = ast.FunctionDef | ast.AsyncFunctionDef
 @dataclass(frozen=True)
 class Function:
     name: str
-    """With the class or the function that it belongs to: `Store.write`."""
+    """The qualified name, such as `Store.write`."""
     first: int
     """The first line of its body."""
     last: int
     text: str = ""
-    """What tells two versions of it apart."""
+    """A representation that differs between two versions of the function."""
     begins: int = 0
-    """Where its body stands in the line of its `def`, which every import runs: its first line."""
+    """The function's first line if its body shares the `def` line, which every import executes.
+    Otherwise 0.
+    """
 
 
 def find_functions(path: str, source: str | bytes) -> list[Function]:
-    """Return the functions of a file in Python or Go, outer ones first; none of a broken file."""
+    """Return the functions of a Python or Go file, outer ones first, or none if it does not
+    parse.
+    """
     if path.endswith(".go"):
         return list(_of_go(source if isinstance(source, str) else source.decode(errors="replace")))
     tree = parse_python(source)
@@ -54,19 +58,21 @@ def _of_python(node: ast.AST, within: str, lines: list[bytes]) -> Iterator[Funct
 
 
 def _only_declares(function: _Function) -> bool:
-    """Say whether there is nothing to run: a protocol, an overload, an abstract method."""
+    """Return whether a function has no code, like a protocol member, an overload or an abstract
+    method.
+    """
     names = {ast.unparse(each).rpartition(".")[2] for each in function.decorator_list}
     idle = (ast.Pass, ast.Raise) if "abstractmethod" in names else ()
     return all(is_docstring(each) or isinstance(each, idle) for each in function.body)
 
 
 def is_docstring(statement: ast.stmt) -> bool:
-    """Say whether a statement is a docstring, or `...`."""
+    """Return whether a statement is a docstring or `...`."""
     return isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
 
 
 def _of_go(text: str) -> Iterator[Function]:
-    """Yield functions as gofmt leaves them: what begins in the first column ends there."""
+    """Yield the functions of gofmt-formatted code, which start and end in the first column."""
     code = _GO_NO_CODE.sub(lambda found: "\n" * found[0].count("\n") + " ", text)
     name, first = "", 0
     for number, line in enumerate(code.split("\n"), 1):

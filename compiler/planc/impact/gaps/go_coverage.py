@@ -1,4 +1,4 @@
-"""What nodes written in Go have run, as Go's own tool tells it."""
+"""Line coverage of nodes written in Go, read with `go tool covdata`."""
 
 from __future__ import annotations
 
@@ -17,20 +17,22 @@ _BLOCK = re.compile(r"(.+):(\d+)\.\d+,(\d+)\.\d+ \d+ (\d+)")
 
 
 def folders_in(plan: Path) -> list[Path]:
-    """Return where programs in Go have left their counters, below a plan's reports."""
+    """Return the folders in a plan's reports that contain Go coverage counters."""
     return [each for each in sorted(plan.glob("scenarios/*/coverage/go")) if any(each.iterdir())]
 
 
 def lines_of_go(tree: WorkTree, folders: Sequence[Path]) -> dict[str, dict[int, bool]]:
-    """Return the lines of each file with whether they ran; raises UsageError without Go."""
+    """Return, for each file, whether each line ran. Raise UsageError if Go is not installed."""
     if not folders:
         return {}
     if shutil.which("go") is None:
         raise UsageError(
-            "nodes in Go were measured, and `go` is not here to read it", "put `go` on the PATH"
+            "the reports contain Go coverage data, but `go` is not installed",
+            "put `go` on the PATH",
         )
     with tempfile.TemporaryDirectory(prefix="planc-gaps-") as scratch:
-        # Go takes them as one argument, with commas between them: short names, and none with one.
+        # Go takes the folders as one comma-separated argument, so the names must be short and have
+        # no commas.
         for number, folder in enumerate(folders):
             Path(scratch, str(number)).symlink_to(folder)
         inputs = ",".join(map(str, range(len(folders))))
@@ -38,14 +40,14 @@ def lines_of_go(tree: WorkTree, folders: Sequence[Path]) -> dict[str, dict[int, 
         done = subprocess.run(command, cwd=scratch, capture_output=True, text=True)
         if done.returncode:
             raise UsageError(
-                f"Go cannot read what it measured: {done.stderr.strip()}",
+                f"Go cannot read the coverage data: {done.stderr.strip()}",
                 "build all programs with the same -covermode, then: planc run --coverage",
             )
         return parse_profile(Path(scratch, "profile").read_text(encoding="utf-8"), _modules(tree))
 
 
 def parse_profile(profile: str, modules: Mapping[str, Path]) -> dict[str, dict[int, bool]]:
-    """Read a profile of Go; files of modules that are not in the project are left out."""
+    """Parse a Go coverage profile, ignoring the files of modules outside the project."""
     found: dict[str, dict[int, bool]] = {}
     for line in profile.splitlines():
         block = _BLOCK.fullmatch(line)
@@ -53,7 +55,7 @@ def parse_profile(profile: str, modules: Mapping[str, Path]) -> dict[str, dict[i
             continue
         name, first, last, count = block.groups()
         module = max((each for each in modules if name.startswith(f"{each}/")), key=len, default="")
-        # Of `go build main.go` it names the file itself.
+        # After `go build main.go`, the profile contains absolute paths.
         if module or name.startswith("/"):
             file = str(modules[module] / name[len(module) + 1 :]) if module else name
             lines = found.setdefault(file, {})
@@ -63,7 +65,7 @@ def parse_profile(profile: str, modules: Mapping[str, Path]) -> dict[str, dict[i
 
 
 def _modules(tree: WorkTree) -> dict[str, Path]:
-    """Return the folders of the project's Go modules, by their names."""
+    """Return the folders of the project's Go modules, by module name."""
     found = {}
     for path in (each for each in tree.paths if f"/{each}".endswith("/go.mod")):
         if name := _MODULE.search((tree.data(path) or b"").decode(errors="replace")):

@@ -1,4 +1,4 @@
-"""Functions and files that no scenario ran, the ones worth a test first."""
+"""Detection and ranking of the functions and files that no scenario executed."""
 
 from __future__ import annotations
 
@@ -14,22 +14,22 @@ from planc.impact.work_tree import WorkTree
 
 @dataclass(frozen=True)
 class Gap:
-    """A function that no scenario ran; a file that nobody imported is one with all it has."""
+    """A function that no scenario executed, or a whole file that was never imported."""
 
     path: str
-    """Relative to the project's root."""
+    """Relative to the project root."""
     line: int
     name: str
     """Empty for a whole file."""
     lines: int
     changes: int
-    """Commits that changed the file."""
+    """The number of commits that changed the file."""
     edited: bool = False
-    """Whether it is new or was edited since it was measured: nobody has run it as it is."""
+    """Whether the code was added or edited after it was measured."""
 
     @property
     def weight(self) -> int:
-        """Return how much is missed: large ones, and those that change often, go first."""
+        """The rank of the gap. Large code in files that change often comes first."""
         return self.lines * (1 + self.changes)
 
 
@@ -39,11 +39,11 @@ def find_gaps(
     coverages: Mapping[str, Sequence[FileCoverage]],
     changes: Mapping[str, int],
 ) -> list[Gap]:
-    """Return what was not run of some files, the heaviest first."""
+    """Return the gaps in some files, ordered by decreasing weight."""
     found: list[Gap] = []
     for path in sources:
         data, commits = tree.data(path) or b"", changes.get(path, 0)
-        # A file of Go is part of its program, whether or not anything of it ran.
+        # A Go file is compiled into its program, even if none of its lines ran.
         loaded = [each for each in coverages.get(path, ())
                   if path.endswith(".go") or any(each.lines.values())]  # fmt: skip
         if not loaded:
@@ -59,7 +59,7 @@ def find_gaps(
 def _functions(
     path: str, data: bytes, coverages: Sequence[FileCoverage], commits: int
 ) -> Iterator[Gap]:
-    """Yield the functions that never ran as they are now, without those inside of them."""
+    """Yield the functions whose current version never ran, without their nested functions."""
     now = find_functions(path, data)
     versions = {data: now}
     ran: set[tuple[str, str, int]] = set()
@@ -85,7 +85,9 @@ def _functions(
 
 
 def _keyed(found: Iterable[Function]) -> Iterator[tuple[tuple[str, str, int], Function]]:
-    """Yield functions with what they are known by, wherever they stand; twins are counted."""
+    """Yield each function with a key that is independent of its position. Duplicates are
+    numbered.
+    """
     twins: dict[tuple[str, str], int] = {}
     for each in found:
         count = twins[each.name, each.text] = twins.get((each.name, each.text), 0) + 1
@@ -93,7 +95,7 @@ def _keyed(found: Iterable[Function]) -> Iterator[tuple[tuple[str, str, int], Fu
 
 
 def _size(path: str, data: bytes, coverages: Sequence[FileCoverage]) -> int:
-    """Return how many lines of a file can be run, as they are counted of functions."""
+    """Return the number of executable lines in a file, counted in the same way as for functions."""
     for each in coverages:
         if each.source == data:
             return len(each.lines)

@@ -1,5 +1,6 @@
-"""`planc mutate --source`: would the scenarios notice a mistake in the service's own code?
+"""Mutation testing of a service's Python source (`planc mutate --source`).
 
-a healthy run, measured, and one in a copy of the project -> small changes of lines that ran there
--> each in such a copy, with the plans that ran that line -> the changes that no scenario noticed
+A healthy run with coverage finds the lines that the nodes execute. Each mutant changes one of those
+lines in a copy of the project, and the plans that executed the line run against it. A mutant that
+no scenario kills shows a gap in the plans.
 """

@@ -1,4 +1,4 @@
-"""Which lines of the services' own code ran."""
+"""Line coverage of the services' own Python code, which determines where mutants are placed."""
 
 from __future__ import annotations
 
@@ -15,17 +15,17 @@ from planc.runner.request import RunRequest
 from planc_runtime.results.line_coverage import read_line_coverage
 
 CoveredLines = Mapping[str, Mapping[str, set[int]]]
-"""By a plan's key, the lines of each file that its nodes ran."""
+"""The executed lines by plan key and file path."""
 
 
-def read_covered_lines(compiled: Compiled, settings: RunRequest) -> CoveredLines:
-    """Return what a measured run has left of the Python below its root."""
+def read_covered_lines(compiled: Compiled, request: RunRequest) -> CoveredLines:
+    """Return the lines of project code that a run with coverage executed."""
     found: dict[str, dict[str, set[int]]] = {}
-    root = settings.root.resolve()
+    root = request.root.resolve()
     for plan in compiled.plans:
         found[plan.key] = {}
         for name, lines in read_line_coverage(
-            [settings.reports / plan.key / "coverage.xml"]
+            [request.reports / plan.key / "coverage.xml"]
         ).files.items():
             path, hit = (root / name).resolve(), {line for line in lines if lines[line]}
             if hit and path.is_relative_to(root) and not _is_test_code(path):
@@ -44,9 +44,10 @@ def files_in(ran: CoveredLines) -> set[str]:
 
 
 def helper_files(compiled: Compiled, root: Path) -> set[str]:
-    """Return the plans' own clients, checks and models: a simulation measures them with the nodes.
+    """Return the files of the plans' clients, checks and models.
 
-    That a scenario fails once its check is broken says nothing about the service.
+    The simulator measures them together with the nodes. They must not be mutated, because a
+    scenario that fails through a broken check says nothing about the service.
     """
     inputs, services, others = Inputs(str(root)), set[str](), set[str]()
     for plan in snapshot(str(root), [each.source for each in compiled.plans]).plans.values():

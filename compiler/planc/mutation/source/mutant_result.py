@@ -1,78 +1,74 @@
-"""What became of a change, and how that is told."""
+"""The verdict on one mutant, and the `source.json` report of all mutants."""
 
 from __future__ import annotations
 
 import json
 from collections.abc import Sequence
 from dataclasses import dataclass
+from enum import StrEnum
 
 from planc.mutation.source.operators import Mutant
 from planc.runner.result import RunResult
 
-UNNOTICED, UNSURE = "not noticed", "can't tell"
-FAILED, BROKEN, ENDLESS = "failed", "error", "endless"
-_HOW = {
-    FAILED: "a scenario failed",
-    BROKEN: "a scenario could not be run, as when a node does not start",
-    ENDLESS: "the run did not end",
-}
+
+class MutantVerdict(StrEnum):
+    """The values are stored in `source.json`."""
+
+    FAILED = "failed"
+    ERROR = "error"
+    TIMED_OUT = "endless"
+    INCONCLUSIVE = "can't tell"  # stored value
+    SURVIVED = "not noticed"
 
 
 @dataclass(frozen=True)
 class MutantResult:
-    change: Mutant
-    verdict: str
+    mutant: Mutant
+    verdict: MutantVerdict
     scenario: str = ""
-    """The one that was no longer green."""
-    because: str = ""
+    """The location and title of the scenario that did not pass."""
+    reason: str = ""
 
     @property
-    def noticed(self) -> bool:
-        return self.verdict in _HOW
+    def killed(self) -> bool:
+        return self.verdict not in (MutantVerdict.INCONCLUSIVE, MutantVerdict.SURVIVED)
 
 
-def classify_run(change: Mutant, ended: RunResult) -> MutantResult:
-    """Read a run; one that was interrupted has taken too long."""
-    for verdict in (FAILED, ENDLESS, BROKEN, "inconclusive"):
-        if verdict == ENDLESS and ended.interrupted:
-            names = [f"{it.line}  {it.title}" for it in ended.progress.running.values()]
-            names += [f"{it.line}  {it.title}" for it in ended.outcomes if not it.ok]
-            return MutantResult(change, ENDLESS, next(iter(names), "the run"))
-        for each in ended.outcomes:
-            if each.verdict == verdict:
-                told = verdict if verdict in _HOW else UNSURE
-                # Further lines name files of the copy, which is gone by then.
-                because = each.because.partition("\n")[0]
-                return MutantResult(change, told, f"{each.line}  {each.title}", because)
-    if ended.status or not any(each.verdict == "passed" for each in ended.outcomes):
-        why = ended.progress.error or "the scenarios did not all run to a verdict"
-        return MutantResult(change, UNSURE, because=why)
-    return MutantResult(change, UNNOTICED)
+def classify_run(mutant: Mutant, result: RunResult) -> MutantResult:
+    """Return the verdict of a run with a mutant. An interrupted run counts as timed out."""
+
+    def first_with(scenario_verdict: str, verdict: MutantVerdict) -> MutantResult | None:
+        for each in result.outcomes:
+            if each.verdict == scenario_verdict:
+                # Later lines name files of the temporary copy.
+                reason = each.because.partition("\n")[0]
+                return MutantResult(mutant, verdict, f"{each.line}  {each.title}", reason)
+        return None
+
+    if failed := first_with("failed", MutantVerdict.FAILED):
+        return failed
+    if result.interrupted:
+        names = [f"{each.line}  {each.title}" for each in result.progress.running.values()]
+        names += [f"{each.line}  {each.title}" for each in result.outcomes if not each.ok]
+        return MutantResult(mutant, MutantVerdict.TIMED_OUT, next(iter(names), "the run"))
+    if error := first_with("error", MutantVerdict.ERROR):
+        return error
+    if inconclusive := first_with("inconclusive", MutantVerdict.INCONCLUSIVE):
+        return inconclusive
+    if result.status or not any(each.verdict == "passed" for each in result.outcomes):
+        reason = result.progress.error or "not all scenarios reached a verdict"
+        return MutantResult(mutant, MutantVerdict.INCONCLUSIVE, reason=reason)
+    return MutantResult(mutant, MutantVerdict.SURVIVED)
 
 
-def summary(found: Sequence[MutantResult]) -> str:
-    noticed = [each.verdict for each in found if each.noticed]
-    lines = ["", f"{len(noticed)} of {len(found)} changes of the code were noticed"]
-    lines += [f"  {noticed.count(how)}: {said}" for how, said in _HOW.items() if how in noticed]
-    for verdict, heading in ((UNSURE, "can't tell of:"), (UNNOTICED, "no scenario notices:")):
-        these = [each for each in found if each.verdict == verdict]
-        lines += ["", heading] if these else []
-        for each in these:
-            change = each.change
-            lines += [f"  {change.path}:{change.line}", f"    - {change.before}"]
-            lines.append(f"    + {change.after}")
-            lines += [f"    {said}" for said in (each.scenario, each.because) if said]
-    return "\n".join(lines)
-
-
-def as_json(found: Sequence[MutantResult]) -> str:
-    told = [
+def results_as_json(results: Sequence[MutantResult]) -> str:
+    rows = [
         {
-            **{name: getattr(each.change, name) for name in ("path", "line", "before", "after")},
-            "noticed_by": each.scenario if each.noticed else "",
+            **{name: getattr(each.mutant, name) for name in ("path", "line", "before", "after")},
+            "noticed_by": each.scenario if each.killed else "",
             "verdict": each.verdict,
-            "because": each.because,
+            "because": each.reason,
         }
-        for each in found
+        for each in results
     ]
-    return json.dumps(told, indent=2) + "\n"
+    return json.dumps(rows, indent=2) + "\n"

@@ -1,213 +1,228 @@
-"""Small changes of the nodes' code, each tried with the plans that ran its line."""
+"""Runner that tests each source mutant with the plans that execute its line."""
 
 from __future__ import annotations
 
-import argparse
-import os
 import tempfile
 import threading
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from pathlib import Path
+from typing import Protocol
 
 from planc.atomic_write import write_atomically
 from planc.errors import UsageError
-from planc.exit_status import CLEAN, FINDINGS
-from planc.mutation.source import mutant_result
 from planc.mutation.source.covered_lines import (
     CoveredLines,
     files_in,
     helper_files,
     read_covered_lines,
 )
-from planc.mutation.source.mutant_result import MutantResult
+from planc.mutation.source.mutant_result import (
+    MutantResult,
+    MutantVerdict,
+    classify_run,
+    results_as_json,
+)
 from planc.mutation.source.operators import Mutant, generate_mutants, sample_mutants
 from planc.mutation.source.project_copies import ProjectCopies, is_inside_copy
-from planc.project.project import Compiled, CompiledPlan, Project
+from planc.project.project import Compiled, CompiledPlan
 from planc.runner.executors import SubprocessExecutor
-from planc.runner.report_dir import LOG, display_path
 from planc.runner.request import RunRequest
-from planc.runner.result import RunResult, totals
+from planc.runner.result import RunResult
 from planc.runner.session import on_stop_signal
 
-FILE = "source.json"
-LEAST_PATIENCE = 60.0
-"""Seconds after which a run is taken for endless, unless it takes long when all is healthy."""
-_SLOWER = 5
-"""How many times as long as the healthy run it may take then."""
-_TO_CLEAN_UP = 10.0
-"""Seconds between two requests to stop."""
+REPORT_FILE = "source.json"
+MIN_TIMEOUT = 60.0
+"""The minimum number of seconds after which a mutant's run times out."""
+_TIMEOUT_FACTOR = 5
+"""The timeout as a multiple of the healthy run's duration."""
+_CLEANUP_SECONDS = 10.0
+"""The time between two attempts to stop a run that has timed out."""
 
 
-def try_changes(
-    project: Project, compiled: Compiled, options: argparse.Namespace, folder: Path
-) -> int:
-    """Run everything healthy and measured, then with one change after the other."""
-    workers = options.n or ((os.cpu_count() or 1) if options.on == "sim" else 1)
-    base = RunRequest(
-        modules=compiled.modules,
-        reports=folder / "healthy",
-        backend=options.on,
-        root=project.root.absolute(),
-        seed=options.seed,
-        coverage=True,
+class MutationObserver(Protocol):
+    def baseline_ended(self, result: RunResult, reports: Path, *, in_copy: bool) -> None: ...
+
+    def file_skipped(self, path: str) -> None:
+        """Report a file that the nodes load from the original project, even in a copy."""
+
+    def mutants_selected(self, selected: int, total: int) -> None: ...
+
+    def mutant_ended(self, result: MutantResult) -> None: ...
+
+
+def run_mutants(
+    compiled: Compiled,
+    request: RunRequest,
+    observer: MutationObserver,
+    *,
+    project_reports: Path,
+    limit: int,
+    workers: int,
+) -> list[MutantResult] | None:
+    """Test up to `limit` mutants, and write the report into `request.reports`.
+
+    `request` gives the project root, the backend and the seed. Return None if the scenarios do not
+    pass without a mutant.
+    """
+    report = request.reports / REPORT_FILE
+    report.unlink(missing_ok=True)
+    healthy = replace(
+        request, modules=compiled.modules, reports=request.reports / "healthy", coverage=True
     )
-    path = folder / FILE
-    path.unlink(missing_ok=True)
     with tempfile.TemporaryDirectory(prefix="planc-source-", ignore_cleanup_errors=True) as scratch:
-        runs = _Runs(
-            compiled,
-            base,
-            ProjectCopies(base.root, Path(scratch), project.reports(options.reports)),
-        )
-        with on_stop_signal(runs.stop):
-            possible = runs.possible()
-            if possible is None:
-                return FINDINGS
-            wanted = sample_mutants(possible, options.most, options.seed or 0)
-            print(f"trying {len(wanted)} of {len(possible)} changes", flush=True)
+        copies = ProjectCopies(request.root, Path(scratch), project_reports)
+        runner = _MutantRunner(compiled, healthy, copies, observer)
+        with on_stop_signal(runner.stop):
+            mutants = runner.find_mutants()
+            if mutants is None:
+                return None
+            selected = sample_mutants(mutants, limit, request.seed or 0)
+            observer.mutants_selected(len(selected), len(mutants))
             with ThreadPoolExecutor(workers) as pool:
-                found = list(pool.map(runs.tried, wanted))
-    print(mutant_result.summary(found))
-    write_atomically(path, mutant_result.as_json(found))
-    print(f"report: {display_path(path)}")
-    return CLEAN
+                results = list(pool.map(runner.test, selected))
+    write_atomically(report, results_as_json(results))
+    return results
 
 
-class _Runs:
-    def __init__(self, compiled: Compiled, base: RunRequest, copies: ProjectCopies) -> None:
+def baseline_passed(result: RunResult) -> bool:
+    return bool(result.outcomes) and all(each.ok for each in result.outcomes)
+
+
+class _MutantRunner:
+    def __init__(
+        self,
+        compiled: Compiled,
+        healthy: RunRequest,
+        copies: ProjectCopies,
+        observer: MutationObserver,
+    ) -> None:
         self._compiled = compiled
-        self._base = base
+        self._healthy = healthy
         self._copies = copies
-        self._all = SubprocessExecutor()
-        self._each: list[SubprocessExecutor] = []
-        """One for each run, which can so be stopped alone."""
+        self._observer = observer
+        self._interrupt = SubprocessExecutor()
+        """Runs nothing itself. It records whether the user has interrupted the campaign."""
+        self._executors: list[SubprocessExecutor] = []
+        """One for each run, so that a timeout stops only that run."""
         self._files: list[str] = []
-        self._ran: CoveredLines = {}
-        self._patience = threading.TIMEOUT_MAX
+        self._covered: CoveredLines = {}
+        self._timeout = threading.TIMEOUT_MAX
 
     def stop(self) -> None:
-        for each in (self._all, *self._each):
-            each.stop()
+        for executor in (self._interrupt, *self._executors):
+            executor.stop()
 
-    def possible(self) -> list[Mutant] | None:
-        """Return the changes that can be judged; None where no run is green without one.
+    def find_mutants(self) -> list[Mutant] | None:
+        """Return all mutants of executed lines, or None if a healthy run does not pass.
 
-        The second healthy run is that of a copy. It shows that the copy's files are what runs, and
-        that a scenario which fails there has more of a reason than the copy, or chance.
+        The second healthy run uses a copy. It shows that the nodes execute the copy's files, and
+        that a later failure is caused by neither the copy nor chance.
         """
-        base = self._base
-        if not _is_green(self._run(base), base, "healthy"):
-            print("what is not green without a change says nothing about one")
+        healthy = self._healthy
+        if not baseline_passed(self._run_baseline(healthy, in_copy=False)):
             return None
-        others = helper_files(self._compiled, base.root) if base.backend == "sim" else set()
-        with self._copies.lent() as copy:
-            files = files_in(read_covered_lines(self._compiled, base)) - others
+        helpers = helper_files(self._compiled, healthy.root) if healthy.backend == "sim" else set()
+        with self._copies.lend() as copy:
+            files = files_in(read_covered_lines(self._compiled, healthy)) - helpers
             self._files = sorted(each for each in files if is_inside_copy(copy / each, copy))
             if not self._files:
-                raise _nothing_ran()
-            settings = replace(
-                self._in(copy, self._compiled.plans), reports=base.reports.with_name("copied")
-            )
-            ended = self._run(settings)
-            if not _is_green(ended, settings, "healthy in a copy"):
-                print("it fails now and then, or needs something of the project's own place")
+                raise _no_code_error()
+            request = self._request_in(copy, self._compiled.plans)
+            request = replace(request, reports=healthy.reports.with_name("copied"), coverage=True)
+            result = self._run_baseline(request, in_copy=True)
+            if not baseline_passed(result):
                 return None
-            self._patience = max(LEAST_PATIENCE, _SLOWER * ended.wall)
-            self._ran = read_covered_lines(self._compiled, settings)
-            found = []
+            self._timeout = max(MIN_TIMEOUT, _TIMEOUT_FACTOR * result.wall)
+            self._covered = read_covered_lines(self._compiled, request)
+            mutants = []
             for path in self._files:
-                lines = {line for ran in self._ran.values() for line in ran.get(path, ())}
+                lines = {line for plan in self._covered.values() for line in plan.get(path, ())}
                 if not lines:
-                    print(f"not tried: {path}, of which nodes do not run the copy")
-                found += generate_mutants(path, (copy / path).read_bytes(), lines)
-        if not found and files_in(self._ran).isdisjoint(self._files):
+                    self._observer.file_skipped(path)
+                mutants += generate_mutants(path, (copy / path).read_bytes(), lines)
+        if not mutants and files_in(self._covered).isdisjoint(self._files):
             raise UsageError(
-                "in a copy of the project the nodes still run the project's own files",
-                "let the service name its code by a relative path, or as a module",
+                "in a copy of the project, the nodes still run the original files",
+                "make the service refer to its code by a relative path or as a module",
             )
-        if not found:
-            raise _nothing_ran()
-        return found
+        if not mutants:
+            raise _no_code_error()
+        return mutants
 
-    def tried(self, change: Mutant) -> MutantResult:
-        self._all.check()
-        plans = [plan for plan in self._compiled.plans
-                 if change.statement in self._ran[plan.key].get(change.path, ())]  # fmt: skip
-        with self._copies.changed(change) as copy:
-            whole = replace(self._in(copy, plans), coverage=False)
-            quick = replace(whole, pytest_args=["-x"])
-            found = mutant_result.classify_run(change, self._run(quick))
-            # Real processes may fail without a reason in the code.
-            by_chance = whole.backend != "sim" and found.verdict in (
-                mutant_result.FAILED,
-                mutant_result.BROKEN,
+    def test(self, mutant: Mutant) -> MutantResult:
+        self._interrupt.check()
+        plans = [
+            plan
+            for plan in self._compiled.plans
+            if mutant.statement in self._covered[plan.key].get(mutant.path, ())
+        ]
+        with self._copies.lend_mutated(mutant) as copy:
+            complete = self._request_in(copy, plans)
+            fail_fast = replace(complete, pytest_args=["-x"])
+            result = classify_run(mutant, self._run(fail_fast))
+            # Real processes can fail for reasons other than the mutant.
+            needs_confirmation = complete.backend != "sim" and result.verdict in (
+                MutantVerdict.FAILED,
+                MutantVerdict.ERROR,
             )
-            if found.verdict == mutant_result.UNSURE:
-                # A later scenario may be sure.
-                found = mutant_result.classify_run(change, self._run(whole))
-            elif by_chance and not mutant_result.classify_run(change, self._run(quick)).noticed:
-                why = "it was not green in one run, and was not noticed in the next"
-                found = replace(found, verdict=mutant_result.UNSURE, because=why)
-        if found.verdict == mutant_result.ENDLESS and self._is_slow(plans):
-            why = "it took too long, but so does a run without it: the machine is busy"
-            found = replace(found, verdict=mutant_result.UNSURE, because=why)
-        said = "noticed" if found.noticed else found.verdict
-        print(f"{said:<12} {change.path}:{change.line}\n", end="", flush=True)
-        return found
+            if result.verdict is MutantVerdict.INCONCLUSIVE:
+                # A later scenario may still kill it.
+                result = classify_run(mutant, self._run(complete))
+            elif needs_confirmation and not classify_run(mutant, self._run(fail_fast)).killed:
+                reason = "it was killed in one run but not in the next"
+                result = replace(result, verdict=MutantVerdict.INCONCLUSIVE, reason=reason)
+        if result.verdict is MutantVerdict.TIMED_OUT and self._is_host_overloaded(plans):
+            reason = "it timed out, but a run without it is slow too: the host is overloaded"
+            result = replace(result, verdict=MutantVerdict.INCONCLUSIVE, reason=reason)
+        self._observer.mutant_ended(result)
+        return result
 
-    def _is_slow(self, plans: Sequence[CompiledPlan]) -> bool:
-        """Say whether a run without a change takes so long now that it comes near the limit."""
-        with self._copies.lent() as copy:
-            return (
-                self._run(replace(self._in(copy, plans), coverage=False)).wall > self._patience / 3
-            )
+    def _is_host_overloaded(self, plans: Sequence[CompiledPlan]) -> bool:
+        """Return whether a run without a mutant now takes more than a third of the timeout."""
+        with self._copies.lend() as copy:
+            return self._run(self._request_in(copy, plans)).wall > self._timeout / 3
 
-    def _in(self, copy: Path, plans: Sequence[CompiledPlan]) -> RunRequest:
-        base = self._base
+    def _request_in(self, copy: Path, plans: Sequence[CompiledPlan]) -> RunRequest:
+        root = self._healthy.root
         return replace(
-            base,
-            modules=[copy / plan.module.absolute().relative_to(base.root) for plan in plans],
+            self._healthy,
+            modules=[copy / plan.module.absolute().relative_to(root) for plan in plans],
             reports=copy.with_name(f"{copy.name}-reports"),
             root=copy,
             python_path=self._copies.python_path(copy, self._files),
+            coverage=False,
         )
 
-    def _run(self, settings: RunRequest) -> RunResult:
-        """Run to the end, or interrupt what takes too long; raises UsageError when all were."""
-        alone, over = SubprocessExecutor(), threading.Event()
-        self._each.append(alone)
-        self._all.check()
+    def _run_baseline(self, request: RunRequest, *, in_copy: bool) -> RunResult:
+        result = self._run(request)
+        self._observer.baseline_ended(result, request.reports, in_copy=in_copy)
+        return result
 
-        def watch() -> None:
-            patience = self._patience
-            while not over.wait(patience):
-                alone.stop()
-                patience = _TO_CLEAN_UP
+    def _run(self, request: RunRequest) -> RunResult:
+        """Run a request until it ends or times out. Raise UsageError if the user interrupts it."""
+        executor, finished = SubprocessExecutor(), threading.Event()
+        self._executors.append(executor)
+        self._interrupt.check()
 
-        threading.Thread(target=watch, daemon=True).start()
+        def enforce_timeout() -> None:
+            timeout = self._timeout
+            while not finished.wait(timeout):
+                executor.stop()
+                timeout = _CLEANUP_SECONDS
+
+        threading.Thread(target=enforce_timeout, daemon=True).start()
         try:
-            ended = alone.run(settings)
+            result = executor.run(request)
         finally:
-            over.set()
-        self._all.check()
-        return ended
+            finished.set()
+        self._interrupt.check()
+        return result
 
 
-def _is_green(ended: RunResult, settings: RunRequest, name: str) -> bool:
-    """Tell of a run without a change, and say whether all went well in it."""
-    print(f"ran {name}: {totals(ended.outcomes) or 'no scenario ran'}", flush=True)
-    wrong = [each for each in ended.outcomes if not each.ok]
-    for each in wrong:
-        print(f"  {each.verdict}  {each.line}  {each.title}: {each.because}")
-    if wrong or not ended.outcomes:
-        print(f"  its output is in {display_path(settings.reports / LOG)}")
-    return bool(ended.outcomes) and not wrong
-
-
-def _nothing_ran() -> UsageError:
+def _no_code_error() -> UsageError:
     return UsageError(
-        "no line of the project's own Python code ran in a node",
-        "it is for services in Python; `plant` and `catches` work for any",
+        "the nodes executed none of the project's own Python code",
+        "`--source` needs a service in Python; `plant` and `catches` work for any language",
     )

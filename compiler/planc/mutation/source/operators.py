@@ -1,6 +1,6 @@
-"""Small changes of a program, of the kind that people make by mistake.
+"""Mutation operators: small changes to Python source that resemble programming errors.
 
-A change replaces a piece of one line, so that all others stay where they are. Nothing is run here.
+A mutant replaces part of one line, so all line numbers stay valid. This module runs no code.
 """
 
 from __future__ import annotations
@@ -35,33 +35,33 @@ _LOGGING_CALL = re.compile(
     r"|(.*[._])?(log|logger)\.(debug|info|warn|warning|error|exception|critical)",
     re.IGNORECASE,
 )
-"""What only tells: without it a service is no worse."""
+"""Calls that only log. Removing one does not make a service incorrect."""
 
 
 @dataclass(frozen=True)
 class Mutant:
     path: str
-    """Relative to the project's root."""
+    """Relative to the project root."""
     line: int
     before: str
-    """The line as it is, without its indentation."""
+    """The original line, without indentation."""
     after: str
     first: int
     last: int
-    """The columns that are replaced, in bytes of UTF-8."""
-    by: str
+    """The range of columns to replace, in UTF-8 bytes."""
+    replacement: str
     statement: int
-    """The line at which its statement begins: of that one it is known whether it ran."""
+    """The first line of the enclosing statement, which is the line that coverage records."""
 
-    def applied(self, source: bytes) -> bytes:
+    def apply(self, source: bytes) -> bytes:
         encoding, lines = _in_utf8(source)
         old = lines[self.line - 1]
-        lines[self.line - 1] = old[: self.first] + self.by.encode() + old[self.last :]
+        lines[self.line - 1] = old[: self.first] + self.replacement.encode() + old[self.last :]
         return b"".join(lines).decode().encode(encoding)
 
 
 def generate_mutants(path: str, source: bytes, ran: Container[int]) -> list[Mutant]:
-    """Return all small changes of the lines that ran; none where the file cannot be read."""
+    """Return all mutants of the executed lines, or none if the file does not parse."""
     try:
         _, lines = _in_utf8(source)
         tree = ast.parse(source)
@@ -78,14 +78,14 @@ def generate_mutants(path: str, source: bytes, ran: Container[int]) -> list[Muta
 
 
 def _in_utf8(source: bytes) -> tuple[str, list[bytes]]:
-    """Return the encoding of a program, and its lines as `ast` counts their columns."""
+    """Return the file's encoding and its lines in UTF-8, in which `ast` counts columns."""
     encoding, _ = tokenize.detect_encoding(io.BytesIO(source).readline)
     return encoding, source.decode(encoding).encode().splitlines(keepends=True)
 
 
 def _mutable_nodes(node: ast.AST, statement: int) -> Iterator[tuple[int, ast.AST]]:
-    """Yield what can be changed to some effect, each with the first line of its statement."""
-    # Before Python 3.12 columns within an f-string are not to be trusted.
+    """Yield the nodes that are worth mutating, each with the first line of its statement."""
+    # Before Python 3.12, the columns inside an f-string are unreliable.
     if isinstance(node, ast.JoinedStr) or (isinstance(node, ast.Expr) and _is_logging(node.value)):
         return
     if isinstance(node, ast.stmt):
@@ -97,8 +97,8 @@ def _mutable_nodes(node: ast.AST, statement: int) -> Iterator[tuple[int, ast.AST
                 yield from _mutable_nodes(each, statement) if isinstance(each, ast.AST) else ()
 
 
-def sample_mutants(found: list[Mutant], most: int, seed: int) -> list[Mutant]:
-    """Return some of many changes, of as many lines as there are, always the same ones."""
+def sample_mutants(found: list[Mutant], limit: int, seed: int) -> list[Mutant]:
+    """Return a deterministic sample of mutants, spread over as many lines as possible."""
     random, lines = Random(seed), dict[tuple[str, int], list[Mutant]]()
     for each in found:
         lines.setdefault((each.path, each.line), []).append(each)
@@ -107,14 +107,14 @@ def sample_mutants(found: list[Mutant], most: int, seed: int) -> list[Mutant]:
     for row in rows:
         random.shuffle(row)
     chosen: list[Mutant] = []
-    while rows and len(chosen) < most:
-        chosen += [row.pop() for row in rows[: most - len(chosen)]]
+    while rows and len(chosen) < limit:
+        chosen += [row.pop() for row in rows[: limit - len(chosen)]]
         rows = [row for row in rows if row]
     return sorted(chosen, key=lambda each: (each.path, each.line, each.first))
 
 
 Replacement = tuple[int, int, int, str]
-"""A line, its first and last column to replace, and by what."""
+"""A line number, the range of columns to replace, and the new text."""
 
 
 def _replacements(node: ast.AST, lines: list[bytes]) -> Iterator[Replacement]:
@@ -161,7 +161,7 @@ def _replace_operator(
 
 def _replace_node(node: ast.expr | ast.stmt, by: str, lines: list[bytes]) -> Iterator[Replacement]:
     if node.end_lineno == node.lineno and node.end_col_offset is not None:
-        # `if(x):` and `return[x]` have no space of their own.
+        # `if(x):` and `return[x]` have no space after the keyword.
         joined = lines[node.lineno - 1][: node.col_offset][-1:].isalpha()
         yield node.lineno, node.col_offset, node.end_col_offset, " " * joined + by
 

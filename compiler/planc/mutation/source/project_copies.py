@@ -1,4 +1,4 @@
-"""Copies of a project in which its code can be changed."""
+"""Temporary copies of a project, in which mutants are applied."""
 
 from __future__ import annotations
 
@@ -21,18 +21,18 @@ _STATE_DIR = ".planc"
 
 
 class ProjectCopies:
-    """As many copies as there are runs at the same time; each is made when it is needed."""
+    """A pool with one copy for each concurrent run. Copies are created on demand."""
 
     def __init__(self, root: Path, folder: Path, reports: Path) -> None:
         self._root = root.resolve()
         self._folder = folder.resolve()
-        self._left_out = {reports.resolve(), self._folder}
+        self._excluded = {reports.resolve(), self._folder}
         self._free: queue.SimpleQueue[Path] = queue.SimpleQueue()
         self._seconds = itertools.count(int(time.time()) + 1)
 
     @contextmanager
-    def lent(self) -> Iterator[Path]:
-        """Lend a copy that is like the project."""
+    def lend(self) -> Iterator[Path]:
+        """Lend an unmodified copy of the project."""
         try:
             copy = self._free.get_nowait()
         except queue.Empty:
@@ -41,26 +41,27 @@ class ProjectCopies:
                 self._copy(self._root, copy)
             except OSError as error:
                 raise UsageError(
-                    f"the project cannot be copied to {self._folder}: {error.strerror}",
-                    "name a folder with more room in TMPDIR",
+                    f"cannot copy the project to {self._folder}: {error.strerror}",
+                    "set TMPDIR to a folder with more free space",
                 ) from error
         yield copy
         self._free.put(copy)
 
     @contextmanager
-    def changed(self, change: Mutant) -> Iterator[Path]:
-        """Lend a copy in which one change is made."""
-        with self.lent() as copy:
-            path = copy / change.path
+    def lend_mutated(self, mutant: Mutant) -> Iterator[Path]:
+        """Lend a copy in which one mutant is applied."""
+        with self.lend() as copy:
+            path = copy / mutant.path
             source = path.read_bytes()
-            self._write(path, change.applied(source))
+            self._write(path, mutant.apply(source))
             yield copy
             self._write(path, source)
 
     def python_path(self, copy: Path, files: Iterable[str]) -> list[str]:
-        """Return where a copy has the modules that Python would find in the project itself.
+        """Return the folders of a copy that must precede the original project on `sys.path`.
 
-        One that is installed in editable mode is found where it was installed from.
+        Otherwise Python imports a package that is installed in editable mode from the original
+        project.
         """
         known = (Path(each).resolve() for each in sys.path[1:] if each)
         inside = [each.relative_to(self._root) for each in known if each.is_relative_to(self._root)]
@@ -76,7 +77,7 @@ class ProjectCopies:
         path.unlink()
         path.write_bytes(source)
         path.chmod(mode)
-        # Python takes its bytecode for good while the size and the second of a file are the same.
+        # Python reuses cached bytecode while a file's size and mtime, in seconds, are unchanged.
         second = next(self._seconds)
         os.utime(path, (second, second))
 
@@ -85,7 +86,7 @@ class ProjectCopies:
         for path in folder.iterdir():
             new = to / path.name
             unwanted = folder.name == _STATE_DIR and path.name != "baselines"
-            if unwanted or path.name in _EXCLUDED or path in self._left_out:
+            if unwanted or path.name in _EXCLUDED or path in self._excluded:
                 continue
             if path.is_symlink():
                 target = path.resolve()
@@ -102,16 +103,16 @@ class ProjectCopies:
 
 
 def is_inside_copy(path: Path, copy: Path) -> bool:
-    """Say whether a path is the copy's own, and no link leads from it to the user's files."""
+    """Return whether a path is inside the copy, and not a link to the user's files."""
     return path.exists() and path.resolve().is_relative_to(copy)
 
 
 def _is_installed(folder: Path) -> bool:
-    """Say whether a folder holds packages of others: needed, large, and never changed."""
+    """Return whether a folder holds third-party packages, which are linked instead of copied."""
     marks = (folder / "pyvenv.cfg", folder / "conda-meta")
     return folder.name == "node_modules" or any(map(os.path.exists, marks))
 
 
 def _package_root(file: Path) -> Path:
-    """Return the folder that a file's outermost package lies in."""
+    """Return the folder that contains a file's outermost package."""
     return next(folder for folder in file.parents if not (folder / "__init__.py").exists())

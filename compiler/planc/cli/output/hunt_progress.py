@@ -1,0 +1,41 @@
+"""Progress display of a hunt: one updating line on a terminal, and periodic lines elsewhere."""
+
+from __future__ import annotations
+
+import os
+import sys
+import time
+from pathlib import Path
+
+from planc.cli.console import colored
+from planc.hunt.findings import Finding
+from planc.hunt.stats import HuntStats
+from planc.hunt.summary import progress_line
+
+_LOG_INTERVAL = 60.0
+_TERMINAL_INTERVAL = 0.5
+_CLEAR_LINE = "\r\x1b[K"
+
+
+class HuntProgress:
+    def __init__(self) -> None:
+        self._interactive = sys.stdout.isatty() and colored(sys.stdout) and not os.environ.get("CI")
+        self._next_update = time.monotonic() + (0.0 if self._interactive else _LOG_INTERVAL)
+
+    def tick(self, stats: HuntStats) -> None:
+        if (now := time.monotonic()) >= self._next_update:
+            self._next_update = now + (_TERMINAL_INTERVAL if self._interactive else _LOG_INTERVAL)
+            if self._interactive:
+                print(_CLEAR_LINE + progress_line(stats), end="", flush=True)
+            else:
+                print(progress_line(stats), flush=True)
+
+    def found(self, finding: Finding, report: Path | None) -> None:
+        self.clear()
+        print(f"found {finding.plan.path}: `{finding.violation.text}` does not hold", flush=True)
+        if report is not None:
+            print(f"  report: {os.path.relpath(report)}", flush=True)
+
+    def clear(self) -> None:
+        if self._interactive:
+            print(_CLEAR_LINE, end="", flush=True)

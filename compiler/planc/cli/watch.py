@@ -1,0 +1,100 @@
+"""The loop of `planc run --watch`, which reruns the scenarios that each edit changes."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Callable, Sequence
+
+from planc.cli.console import print_error
+from planc.cli.output.diagnostics import show_diagnostics
+from planc.errors import UsageError
+from planc.impact.edit_tracker import EditTracker
+from planc.project.project import Compiled, Project, compiled_plans, write_modules
+from planc.runner.result import RunProgress, RunResult
+from planc.runner.selection import ScenarioFilter
+from planc.runner.session import PytestSession, RunObserver, on_stop_signal
+from planc_runtime.results.progress import ScenarioResult
+
+POLL_INTERVAL = 0.1
+"""Seconds between two checks of the files."""
+
+RunScenarios = Callable[[Compiled, ScenarioFilter, "Watch"], bool]
+"""Runs the selected scenarios, displays the result, and returns whether the run completed. It may
+raise UsageError."""
+
+
+class Watch:
+    def __init__(self, project: Project, paths: Sequence[str], output_format: str) -> None:
+        self._project = project
+        self._paths = paths
+        self._format = output_format
+        self._tracker = EditTracker(project, paths)
+        self._stopped = threading.Event()
+        self._session: PytestSession | None = None
+
+    def run(self, run_scenarios: RunScenarios) -> None:
+        """Run all scenarios, then the changed ones after each edit, until `stop` is called."""
+        with on_stop_signal(self.stop):
+            while not self._stopped.is_set():
+                self._tracker.checkpoint()
+                try:
+                    self._run_changed(run_scenarios)
+                except UsageError as error:
+                    print_error(error)
+                if not self._stopped.is_set() and not self._tracker.has_edits():
+                    files = self._tracker.file_count
+                    print(f"\nwatching {files} files for edits; press Ctrl-C to stop", flush=True)
+                while not (self._stopped.wait(POLL_INTERVAL) or self._tracker.has_edits()):
+                    pass
+
+    def stop(self) -> None:
+        self._stopped.set()
+        if self._session is not None:
+            self._session.stop()
+
+    def run_session(self, session: PytestSession) -> RunResult:
+        """Run a session, and interrupt it as soon as an edit makes it obsolete."""
+        self._session = session
+        session.observer = _EditInterrupter(session, self._tracker)
+        try:
+            return session.run()
+        finally:
+            self._session = None
+
+    def _run_changed(self, run_scenarios: RunScenarios) -> None:
+        result = self._project.generate(self._paths)
+        self._tracker.track_inputs(result)
+        if not result.has_errors:
+            write_modules(result)
+        show_diagnostics(result, self._format)
+        if result.has_errors:
+            return
+        changed = self._tracker.changed_tests(result)
+        if not any(changed.values()):
+            print("the edit changes no scenario")
+        elif run_scenarios(
+            compiled_plans(result),
+            lambda plan, scenario: scenario.test in changed[plan.source],
+            self,
+        ):
+            self._tracker.mark_as_run()
+
+
+class _EditInterrupter:
+    """Wraps a session's observer, and checks for edits at each tick."""
+
+    def __init__(self, session: PytestSession, tracker: EditTracker) -> None:
+        self._inner: RunObserver = session.observer
+        self._session = session
+        self._tracker = tracker
+
+    def ended(self, outcome: ScenarioResult) -> None:
+        self._inner.ended(outcome)
+
+    def tick(self, progress: RunProgress) -> None:
+        self._inner.tick(progress)
+        if not self._session.stops and self._tracker.has_edits():
+            self._session.stop()
+
+    def leave(self) -> None:
+        self._inner.leave()

@@ -1,0 +1,144 @@
+"""Entry point of a hunt: it selects the base scenarios, runs the search and writes the reports."""
+
+from __future__ import annotations
+
+import os
+import time
+from collections.abc import Collection, Sequence
+from contextlib import ExitStack, closing
+from dataclasses import dataclass
+from pathlib import Path
+from random import SystemRandom
+from typing import Protocol
+
+from planc.atomic_write import write_atomically
+from planc.errors import UsageError, suggestion
+from planc.hunt.base_scenario import BaseScenario
+from planc.hunt.corpus import Corpus
+from planc.hunt.executor import TrialExecutor, local_executor
+from planc.hunt.findings import Finding, FindingStore
+from planc.hunt.parameter_variation import parse_ranges
+from planc.hunt.scenario_loader import load_base_scenarios
+from planc.hunt.search import Budget, Search
+from planc.hunt.state_coverage import StateCoverage
+from planc.hunt.stats import HuntStats
+from planc.hunt.summary import markdown_report
+from planc.project.project import Project
+from planc.runner.session import on_stop_signal
+
+DEFAULT_SECONDS = 600.0
+"""The duration of a hunt that has neither a time limit nor a schedule limit."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class HuntRequest:
+    plans: Sequence[str]
+    seed: int
+    command: str
+    """The command line, which findings and the report record."""
+    backend: str = "sim"
+    seconds: float | None = None
+    schedules: int | None = None
+    workers: int | None = None
+    dask_address: str | None = None
+    planted_bug: str | None = None
+    findings_folder: Path | None = None
+
+
+@dataclass(frozen=True)
+class HuntResult:
+    stats: HuntStats
+    coverage: StateCoverage
+    """Includes the coverage of the corpus, if there is one."""
+    report: Path
+
+
+class HuntObserver(Protocol):
+    def tick(self, stats: HuntStats) -> None: ...
+
+    def found(self, finding: Finding, report: Path | None) -> None: ...
+
+
+class Hunt:
+    """One hunt. The constructor raises UsageError if the request or planc.yaml is invalid."""
+
+    def __init__(
+        self, project: Project, request: HuntRequest, corpus: Corpus | None = None
+    ) -> None:
+        self._project = project
+        self._request = request
+        self._corpus = corpus
+        self._store = FindingStore(
+            project, request.findings_folder, request.command, request.backend
+        )
+        plans = [
+            plan for plan in request.plans if not self._store.is_finding(plan)
+        ] or request.plans
+        self.bases = _select(load_base_scenarios(project, plans, request.backend), request)
+        self._ranges = list(parse_ranges(project.config.hunt.get("vary", {}), self.bases))
+
+    def run(self, observer: HuntObserver) -> HuntResult:
+        stats = self._search(observer)
+        if self._corpus is not None:
+            self._corpus.add(self._request.seed, stats)
+        coverage = self._corpus.coverage if self._corpus else stats.coverage
+        report = self._project.reports(None) / "hunt.md"
+        write_atomically(
+            report, markdown_report(stats, coverage, self.bases, self._request.command)
+        )
+        return HuntResult(stats, coverage, report)
+
+    def _search(self, observer: HuntObserver) -> HuntStats:
+        request = self._request
+        with ExitStack() as stack:
+            # The reports of findings are always produced on this host.
+            local = stack.enter_context(local_executor(self._project, request.backend))
+            executor: TrialExecutor = local
+            # Real servers need cores of their own.
+            workers = max(1, (os.cpu_count() or 1) // (1 if request.backend == "sim" else 2))
+            if request.dask_address is not None:
+                from planc.hunt.dask_executor import DaskTrialExecutor
+
+                remote = DaskTrialExecutor(self._project, request.dask_address, request.backend)
+                executor = stack.enter_context(closing(remote))
+                workers = remote.threads
+            deadline = None
+            if request.seconds is not None or request.schedules is None:
+                deadline = time.monotonic() + (request.seconds or DEFAULT_SECONDS)
+            stack.enter_context(on_stop_signal(executor.stop))
+            search = Search(
+                self.bases, executor, self._store, request.seed, request.planted_bug, self._ranges
+            )
+            search.stats.known_states = frozenset(
+                self._corpus.coverage.states if self._corpus else ()
+            )
+            return search.run(
+                request.workers or workers,
+                Budget(request.schedules, deadline),
+                observer.tick,
+                lambda finding: observer.found(finding, local.write_report(finding)),
+            )
+
+
+def unused_seed(used: Collection[int]) -> int:
+    """Draw a seed that no earlier hunt has used."""
+    return SystemRandom().choice([e for e in range(10_000 + 10 * len(used)) if e not in used])
+
+
+def _select(bases: list[BaseScenario], request: HuntRequest) -> list[BaseScenario]:
+    """Return the base scenarios that support the planted bug. Raise UsageError if none remains."""
+    if not bases:
+        raise UsageError(
+            f"these plans have no base scenario for a hunt on {request.backend}",
+            "a hunt needs a scenario with a `run`; for real servers, add `--on local`",
+        )
+    bug = request.planted_bug
+    if bug is None:
+        return bases
+    known = sorted({name for base in bases for name in base.planted_bugs})
+    if bug not in known:
+        raise UsageError(
+            f"no service of these scenarios has the planted bug `{bug}`",
+            suggestion(bug, known, f"their planted bugs are: {', '.join(known) or 'none'}"),
+        )
+    return [base for base in bases if bug in base.planted_bugs]

@@ -1,0 +1,61 @@
+"""Running statistics of a hunt."""
+
+from __future__ import annotations
+
+import time
+from collections import Counter, deque
+from dataclasses import dataclass, field
+from enum import Enum, auto
+
+from planc.hunt.findings import Finding
+from planc.hunt.state_coverage import StateCoverage
+from planc.hunt.trial_result import TrialResult, TrialViolation
+
+
+class RunPurpose(Enum):
+    SCHEDULE = auto()
+    """The first run of a generated schedule."""
+    REPLAY = auto()
+    """A run that shrinks, confirms or rechecks a failure."""
+    CALIBRATION = auto()
+    """A run that measures the failover time of a cluster."""
+
+
+@dataclass
+class HuntStats:
+    verdicts: Counter[str] = field(default_factory=Counter)
+    """The number of runs by verdict, for all purposes."""
+    simulated_seconds: float = 0.0
+    purposes: Counter[RunPurpose] = field(default_factory=Counter)
+    started: float = field(default_factory=time.monotonic)
+    findings: list[Finding] = field(default_factory=list)
+    known_findings: dict[str, str] = field(default_factory=dict)
+    """The findings of earlier hunts that still fail, each with the violated check."""
+    shrinking: list[TrialViolation] = field(default_factory=list)
+    """The failures that are being shrunk."""
+    duplicates: int = 0
+    """The number of schedules that violated a check which already has a finding."""
+    unreproduced: list[TrialViolation] = field(default_factory=list)
+    excluded: dict[str, str] = field(default_factory=dict)
+    """The base scenarios and inferred checks that the hunt has dropped, each with the reason."""
+    last_reasons: dict[str, str] = field(default_factory=dict)
+    """For each verdict, the reason that its last run gave."""
+    coverage: StateCoverage = field(default_factory=StateCoverage)
+    known_states: frozenset[str] = frozenset()
+    """The states that earlier hunts have covered."""
+    new_state_times: deque[float] = field(default_factory=lambda: deque(maxlen=10_000))
+    """The monotonic time at which each new state was first observed."""
+
+    @property
+    def runs(self) -> int:
+        return self.verdicts.total()
+
+    def record(self, result: TrialResult, purpose: RunPurpose) -> None:
+        self.verdicts[result.verdict] += 1
+        self.purposes[purpose] += 1
+        self.simulated_seconds += result.simulated_seconds
+        new_states = result.coverage.states - self.coverage.states - self.known_states
+        self.new_state_times += [time.monotonic()] * len(new_states)
+        self.coverage.add(result.coverage)
+        if result.reason:
+            self.last_reasons[result.verdict] = result.reason

@@ -1,0 +1,85 @@
+"""Constructors and queries for the syntax nodes that a hunt generates and edits."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from planc.source.span import Span
+from planc.syntax import nodes as n
+from planc.syntax.traversal import walk
+from planc_vocabulary.units import UNITS
+
+GENERATED = Span("", 0, 0, 0, 0, 0, 0)
+"""The span of a node that has no source text."""
+OTHERS = n.Others(GENERATED)
+CALLS = (n.ClientCall, n.HttpCall, n.ExecCall, n.PythonCall)
+CHECKS = (n.Expect, n.Eventually, n.Always, n.Never)
+"""The statements that a finding can violate."""
+
+
+def name(identifier: str) -> n.Name:
+    return n.Name(GENERATED, identifier)
+
+
+def number(value: float) -> n.Number:
+    return n.Number(GENERATED, value)
+
+
+def quantity(value: float, unit: str) -> n.Quantity:
+    return n.Quantity(GENERATED, value, unit)
+
+
+def duration(milliseconds: int) -> n.Quantity:
+    """Return a duration literal, in seconds if they are whole."""
+    if milliseconds % 1000:
+        return quantity(milliseconds, "ms")
+    return quantity(milliseconds // 1000, "s")
+
+
+def call(function: str, *arguments: n.Expr) -> n.Call:
+    return n.Call(GENERATED, name(function), arguments)
+
+
+def any_one_of(nodes: n.Expr) -> n.AnyOf:
+    return n.AnyOf(GENERATED, number(1), nodes)
+
+
+def group(*targets: n.Expr) -> n.ListLiteral:
+    """Return the target list `a, b`."""
+    return n.ListLiteral(GENERATED, targets)
+
+
+def seconds_of(node: n.Node | None) -> float | None:
+    """Return the seconds of a duration literal, or None for any other expression."""
+    return node.value * UNITS[node.unit].factor if isinstance(node, n.Quantity) else None
+
+
+def is_fault(node: n.Node) -> bool:
+    return isinstance(node, n.FaultCall) or (isinstance(node, n.Fault) and node.kind != "start")
+
+
+def declared_name(node: n.Node) -> str | None:
+    identifier = getattr(node, "name", None)
+    return identifier.id if isinstance(identifier, n.Name) else None
+
+
+def names_in(root: object) -> Iterator[str]:
+    """Yield the names in a node or a tuple of nodes. For `lib.kv`, also yield the alias `lib`."""
+    for node in walk(root):
+        if isinstance(node, n.Name):
+            yield node.id
+            yield node.id.partition(".")[0]
+
+
+def words_in(root: object) -> set[str]:
+    """Return every word that may refer to a cluster node: `n1`, `store.n1`, or `"n1"`."""
+    words: set[str] = set()
+    for node in walk(root):
+        match node:
+            case n.Name(id=identifier) | n.Attribute(name=identifier):
+                words.update(identifier.split("."))
+            case n.Text(parts=parts):
+                literal = " ".join(part for part in parts if isinstance(part, str))
+                words.update(re.findall(r"\w+", literal))
+    return words

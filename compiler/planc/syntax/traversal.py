@@ -1,0 +1,46 @@
+"""Traversal and non-destructive editing of syntax trees."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from typing import Any, TypeVar
+
+from planc.syntax.nodes import Node
+
+N = TypeVar("N", bound=Node)
+
+
+def fields(node: Node) -> dict[str, Any]:
+    """Return the fields of a node by name, without its span."""
+    return {name: getattr(node, name) for name in node.__match_args__ if name != "span"}
+
+
+def walk(root: object) -> Iterator[Node]:
+    """Yield all nodes in a node or a tuple of nodes, in no particular order."""
+    pending = [root]
+    while pending:
+        current = pending.pop()
+        if isinstance(current, Node):
+            yield current
+            pending.extend(fields(current).values())
+        elif type(current) is tuple:
+            pending.extend(current)
+
+
+def with_fields(node: N, **changes: Any) -> N:
+    """Return a copy of a node with some fields replaced. The copy keeps the span by default."""
+    return type(node)(**{"span": node.span, **fields(node), **changes})
+
+
+def substitute(node: N, replacement: Callable[[Node], Node | None]) -> N:
+    """Return a copy of a node in which some of its descendants are replaced.
+
+    `replacement` returns the new node, or None to keep a node and visit its children.
+    """
+
+    def visit(value: object) -> object:
+        if isinstance(value, Node):
+            return replacement(value) or substitute(value, replacement)
+        return tuple(map(visit, value)) if type(value) is tuple else value
+
+    return with_fields(node, **{name: visit(value) for name, value in fields(node).items()})

@@ -1,0 +1,11 @@
+"""Helper that builds scheduled faults for tests."""
+
+from planc.hunt.schedule import ScheduledFault
+from planc.hunt.syntax_nodes import GENERATED, name
+from planc.syntax import nodes as n
+
+
+def fault(at, duration, kind, target, **fields):
+    """Return a scheduled fault. The target is the name of a node or an expression."""
+    target = name(target) if isinstance(target, str) else target
+    return ScheduledFault(at, duration, (n.Fault(GENERATED, kind, (target,)),), **fields)
