@@ -29,7 +29,7 @@ from planc.hunt.parameter_variation import parse_ranges
 from planc.hunt.scenario_loader import load_base_scenarios
 from planc.hunt.search import Search
 from planc.hunt.strategies import RANDOM_FAULTS
-from planc.project.project import Project
+from planc.project.project import Project, write_modules
 
 HERE = Path(__file__).absolute().parent
 HEALTHY = "none"
@@ -69,8 +69,10 @@ def create_project(root: Path) -> Project:
     shutil.copy(HERE / "hunted/raft.plan", root / "plans")
     shutil.copy(HERE / "hunted/planc.yaml", root)
     project = Project.find(root)
-    if project.check([]).has_errors:
+    compiled = project.generate([])
+    if compiled.has_errors:
         raise SystemExit("hunted/raft.plan has errors")
+    write_modules(compiled)
     return project
 
 

@@ -22,7 +22,7 @@ from planc.hunt.syntax_printer import SyntaxPrinter
 from planc.hunt.trial import PlanFile, Trial
 from planc.hunt.trial_generator import TrialGenerator
 from planc.hunt.trial_result import TrialResult, TrialViolation
-from planc.project.project import Project
+from planc.project.project import Project, write_modules
 from planc.runner.report_dir import scratch_dir
 from planc.syntax import nodes as n
 
@@ -45,7 +45,9 @@ def read(project):
 
     def read(body, title="", backend="sim"):
         (project / "plans/small.plan").write_text(f'{HEAD}scenario "it" {title} {{\n{body}\n}}\n')
-        assert not Project.find().check([]).has_errors
+        compiled = Project.find().generate([])
+        assert not compiled.has_errors
+        write_modules(compiled)
         return load_base_scenarios(Project.find(), ["plans/small.plan"], backend=backend)
 
     return read
