@@ -180,7 +180,7 @@ def test_plans_may_not_become_weaker(project: Path, planc: Planc) -> None:
     git("commit", "-m", "x")
     done = planc("run")
     assert done.status == 3
-    assert "this is main itself: there is nothing to compare" in done.out
+    assert "the work tree is main itself, so there is nothing to compare" in done.out
     assert "`weakening: main~1`" in done.out
 
     configure(project, "gates: {weakening: main}\n", limit % "4s")

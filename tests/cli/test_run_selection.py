@@ -68,7 +68,8 @@ def test_nothing_has_changed(committed: Path, planc: Planc) -> None:
     assert "0 of 3 scenarios can be affected; left out: 3" in done.out
     summary = json.loads((committed / "reports/summary.json").read_text())
     assert summary["verdict"] == "did not run"
-    assert [each["spared"][:19] for each in summary["did_not_run"]] == ["nothing has changed"] * 3
+    reasons = [each["spared"] for each in summary["did_not_run"]]
+    assert reasons == ["none of its dependencies has changed"] * 3
 
 
 def test_a_deleted_plan_is_checked_by_the_weakening_gate(committed: Path, planc: Planc) -> None:
@@ -105,7 +106,7 @@ def test_line_coverage_of_a_service_outside_its_plans_folder(committed: Path, pl
     assert planc("run", "plans/shop.plan", "--coverage").status == 0
     assert "shop.py:3  idle" in planc("gaps").out
     (committed / "shop.py").write_text(NODE.replace("return 1", "return 2"))
-    assert "its nodes ran none of the lines" in planc("run", "--changed-since", "main").out
+    assert "its nodes ran none of the changed lines" in planc("run", "--changed-since", "main").out
 
 
 def test_what_a_change_can_affect(committed: Path, planc: Planc) -> None:
@@ -113,7 +114,7 @@ def test_what_a_change_can_affect(committed: Path, planc: Planc) -> None:
     plan.write_text(plan.read_text().replace("wait 10ms", "wait 20ms"))
     done = planc("run", "--changed-since", "main")
     assert "1 of 3 scenarios can be affected; left out: 2" in done.out
-    assert "that it is made of or can read:\n  plans/small.plan:11  this is so" in done.out
+    assert "none of its dependencies has changed:\n  plans/small.plan:11  this is so" in done.out
     assert chosen(done.out) == {"a moment"}
 
 
