@@ -7,11 +7,10 @@ imported, so the source uses only current names and the type checker rejects a f
 from __future__ import annotations
 
 import sys
-from functools import wraps
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder
 
-# Every command imports this module, and `typing` would cost it milliseconds.
+# Every command imports this module, and `typing` or `functools` would cost it milliseconds.
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping, Sequence
@@ -121,9 +120,8 @@ class _Forward:
 def _accepting(function: Callable[..., Any], renames: Renames) -> Callable[..., Any]:
     """Return a function that also accepts the former names of keyword parameters."""
 
-    @wraps(function)
     def wrapper(*args: Any, **keywords: Any) -> Any:
         return function(*args, **{renames.get(key, key): each for key, each in keywords.items()})
 
-    vars(wrapper)["former_keywords"] = tuple(renames)
+    vars(wrapper).update(__wrapped__=function, former_keywords=tuple(renames))
     return wrapper

@@ -80,6 +80,7 @@ NAMES: dict[str, dict[str, str]] = {
     "planc_runtime.interfaces.text_conversion": {"beginning": "head_lines"},
     "planc_runtime.interfaces.timed_fault_handle": {"Punctual": "TimedFaultHandle"},
     "planc_runtime.interfaces.unit_formatting": {"written": "show_literal"},
+    "planc_runtime.power": {"Noticed": "DetectionCount"},
 }
 
 MEMBERS: dict[str, dict[str, dict[str, str]]] = {
@@ -124,19 +125,15 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
     "planc_runtime.interfaces.backend": {"Settings": {"troubles": "faults"}},
     "planc_runtime.interfaces.fault_evidence": {"Effect": {"told": "summary"}},
     "planc_runtime.plan.actions": {"Action": {"spot": "location"}},
-    "planc_runtime.plan.entities": {
-        "Plan": {"spot": "location"},
-        "Service": {"spot": "location"},
-        "Client": {"spot": "location"},
-        "Workload": {"spot": "location"},
-    },
+    "planc_runtime.plan.entities": {"Plan": {"spot": "location"}},
     "planc_runtime.plan.expr": {
-        "NamedValue": {"spot": "location"},
         "CallResult": {"beside": "metadata"},
         "AsyncExpr": {"question": "query"},
     },
-    "planc_runtime.plan.requests": {"Python": {"spot": "location"}},
-    "planc_runtime.plan.scenario": {"ScenarioDeclaration": {"spot": "location"}},
+    "planc_runtime.results.power": {
+        "DetectionCount": {"noticed": "detected", "invented": "injected"},
+        "Power": {"invented": "injected", "noticed": "detected"},
+    },
     "planc_runtime.testing.cluster_fixture": {
         "ClusterFixture": {"ask": "request", "again": "restart", "silent": "is_unresponsive"}
     },

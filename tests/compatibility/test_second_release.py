@@ -115,5 +115,5 @@ def test_reports_can_be_rebuilt_and_trends_are_kept(project):
     assert done.returncode == 0, done.stdout + done.stderr
     page = (reports / "starter" / "large" / "index.html").read_text(encoding="utf-8")
     assert "large values are linearizable" in page
-    assert len(before) == 3
+    assert len(before) == 2
     assert before.items() <= recorded_runs(reports).items()

@@ -16,7 +16,7 @@ class SourceLocation:
     line: int
 
 
-_FORWARDING_MODULES = ("planc_runtime.plan.", "planc_runtime.api")
+_FORWARDING_MODULES = ("planc_runtime.plan.", "planc_runtime.api", "planc_vocabulary.aliasing")
 """Modules that only forward calls from a plan. Their frames are skipped."""
 
 
