@@ -125,11 +125,19 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
     "planc_runtime.interfaces.backend": {"Settings": {"troubles": "faults"}},
     "planc_runtime.interfaces.fault_evidence": {"Effect": {"told": "summary"}},
     "planc_runtime.plan.actions": {"Action": {"spot": "location"}},
-    "planc_runtime.plan.entities": {"Plan": {"spot": "location"}},
+    "planc_runtime.plan.entities": {
+        "Plan": {"spot": "location"},
+        "Service": {"spot": "location"},
+        "Client": {"spot": "location"},
+        "Workload": {"spot": "location"},
+    },
     "planc_runtime.plan.expr": {
+        "NamedValue": {"spot": "location"},
         "CallResult": {"beside": "metadata"},
         "AsyncExpr": {"question": "query"},
     },
+    "planc_runtime.plan.requests": {"Python": {"spot": "location"}},
+    "planc_runtime.plan.scenario": {"ScenarioDeclaration": {"spot": "location"}},
     "planc_runtime.results.power": {
         "DetectionCount": {"noticed": "detected", "invented": "injected"},
         "Power": {"invented": "injected", "noticed": "detected"},
