@@ -25,7 +25,7 @@ PLAN = """plan "Remote"
 
 service counter {
   python "counter:main"
-  ready log "serving"
+  ready log "serving" within 5s
 }
 
 cluster store {
