@@ -43,7 +43,7 @@ scenario "logs and files are readable" {
 
 scenario "a forbidden line is found" {
   wait 1s
-  expect no log line matches "serving n2"
+  expect no log line of store matches "serving n2"
 }
 """
 

@@ -28,7 +28,7 @@ class CpuWaitMeter:
         self._parents: dict[str, str] = {}
         self._threads: dict[str, tuple[int, int]] = {}
         self._last: tuple[float, float] | None = None
-        """The time of the previous reading, and the machine's busy time until then."""
+        """The time of the previous reading, and the host's busy time until then."""
 
     def read(self, ancestors: Iterable[int]) -> float:
         """Return the seconds that the descendants of these processes waited for other work.

@@ -181,7 +181,7 @@ def test_the_loss_is_unknown_if_the_node_supervisor_was_killed(run: RunWatched) 
 
     evidence = run(main)
     assert evidence.hold is InjectionStatus.INDETERMINATE
-    assert "nothing is known" in evidence.proof
+    assert "there is no journal" in evidence.proof
 
 
 def test_only_a_node_that_is_down_can_lose_power(run: RunWatched) -> None:

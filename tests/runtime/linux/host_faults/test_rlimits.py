@@ -83,7 +83,7 @@ def test_a_node_that_is_down_has_nothing_to_exhaust(run: Run) -> None:
         node = stage.place("n1")
         lease = await stage.world.set_resources("n1", ResourceRule(files=True))
         assert lease.evidence.hold is InjectionStatus.SKIPPED
-        assert node.machine.resources == []
+        assert node.host_rules.resources == []
         await lease.heal()
 
     run(main)

@@ -126,7 +126,7 @@ def test_delays_are_counted_and_add_up(run: Run) -> None:
         node = await syncing(stage)
         first = await stage.world.set_disk("n1", DiskRule(delay=0.1))
         await stage.world.set_disk("n1", DiskRule(delay=0.2))
-        assert node.machine.disk()["delay"] == pytest.approx(0.3)
+        assert node.host_rules.disk()["delay"] == pytest.approx(0.3)
         assert await outcome(node, "fsync") == "done"
         healed = await first.heal()
         assert (healed.data["seen"], healed.data["delayed"]) == (1, 1)

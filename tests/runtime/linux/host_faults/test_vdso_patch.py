@@ -76,5 +76,5 @@ def test_another_architecture_is_refused(monkeypatch: pytest.MonkeyPatch) -> Non
 
 
 def test_an_image_without_room_is_refused() -> None:
-    with pytest.raises(vdso_patch.Unpatchable, match="no room"):
+    with pytest.raises(vdso_patch.Unpatchable, match="no free space"):
         vdso_patch._code_offset(b"x" * 4000 + bytes(96))

@@ -72,7 +72,7 @@ def test_a_program_is_wrong_from_its_first_instruction(run: Run) -> None:
         node = stage.place("n1")
         lease = await stage.world.set_clock("n1", ClockRule(offset=HOUR))
         assert lease.evidence.hold is InjectionStatus.INSTALLED
-        assert "does not run" in lease.evidence.proof
+        assert "is not running" in lease.evidence.proof
         await node.start(stage.launch("n1", sys.executable, "-S", "-c", TELL))
         first = float((await new_lines(node.placement.log, 0))[0])
         assert abs(first - truth() - HOUR) < CLOSE
@@ -133,7 +133,7 @@ def test_a_drifting_clock_gains_or_loses_and_never_jumps(run: Run, drift: float)
     async def main(stage: Stage) -> None:
         node = await stage.python("n1", DRIFTING)
         lease = await stage.world.set_clock("n1", ClockRule(drift=drift))
-        assert "timers stay right" in lease.evidence.proof
+        assert "timers are not affected" in lease.evidence.proof
         log = node.placement.log
         after = len(lines(log)) + 1
         first = (await new_lines(log, after))[0]
