@@ -77,9 +77,9 @@ def _kill(process: int) -> None:
 
 
 def _fork(work: Work, hosts: Sequence[Context]) -> tuple[int, socket.socket]:
-    line = socket_factory.client_of(hosts[0])
+    rpc = socket_factory.client_of(hosts[0])
     ours, theirs = socket.socketpair()
-    with theirs, line.new_channel() if line else contextlib.nullcontext() as to_lab:
+    with theirs, rpc.new_channel() if rpc else contextlib.nullcontext() as to_server:
         with warnings.catch_warnings():
             # The warning is about other threads, whose state the fork does not touch.
             warnings.simplefilter("ignore", DeprecationWarning)
@@ -87,9 +87,9 @@ def _fork(work: Work, hosts: Sequence[Context]) -> tuple[int, socket.socket]:
         if process:
             return process, ours
         try:
-            _release_inherited({each.fileno() for each in (theirs, to_lab) if each})
-            if line and to_lab:
-                line.rebind(to_lab)
+            _release_inherited({each.fileno() for each in (theirs, to_server) if each})
+            if rpc and to_server:
+                rpc.rebind(to_server)
             for host in hosts:
                 host.run(socket_patch.renew)
             # This thread is inside a task of the parent's loop, so the new loop needs its own

@@ -18,10 +18,10 @@ IMAGE_REASON = (
 
 
 def detect(
-    lab: frozenset[str], missing: Mapping[str, str], engine: Mapping[str, Any]
+    network_capabilities: frozenset[str], missing: Mapping[str, str], engine: Mapping[str, Any]
 ) -> tuple[frozenset[str], dict[str, str]]:
     """Derive the capabilities of a world from its test network and the engine's information."""
-    found = (_LIFECYCLE | lab) - {_QUOTA}
+    found = (_LIFECYCLE | network_capabilities) - {_QUOTA}
     reasons = {name: why for name, why in missing.items() if name != _QUOTA}
     if engine.get("CpuCfsQuota", True):
         return found | {_QUOTA}, reasons

@@ -93,12 +93,12 @@ class Container:
         found: dict[str, Any] = self._engine.client.api.inspect_container(self.id)
         return found
 
-    async def look(self) -> dict[str, Any]:
+    async def inspect(self) -> dict[str, Any]:
         """Return the engine's full description of the container."""
         return await self._engine.request(self._inspect)
 
     async def state(self) -> dict[str, Any]:
-        found: dict[str, Any] = (await self.look())["State"]
+        found: dict[str, Any] = (await self.inspect())["State"]
         return found
 
     async def signal(self, name: str) -> bool:

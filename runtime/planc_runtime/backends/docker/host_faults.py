@@ -48,7 +48,7 @@ class DockerHostFaults:
                 node.incarnation,
                 await self._send_state(node, node.host_rules.disk()),
             )
-            meter.begin(node.met, incarnation, None if reply is None else reply["met"])
+            meter.begin(node.final_counters, incarnation, None if reply is None else reply["met"])
             return readback_evidence.disk_fault_applied(name, rule, reply)
 
         async def end() -> Evidence:
@@ -56,8 +56,10 @@ class DockerHostFaults:
                 node.incarnation,
                 await self._send_state(node, node.host_rules.disk()),
             )
-            met = meter.end(node.met, incarnation, None if reply is None else reply["met"])
-            return readback_evidence.disk_fault_healed(name, rule, met)
+            final_counters = meter.end(
+                node.final_counters, incarnation, None if reply is None else reply["met"]
+            )
+            return readback_evidence.disk_fault_healed(name, rule, final_counters)
 
         return await inject(node.host_rules.disks, rule, begin, end)
 
@@ -75,8 +77,8 @@ class DockerHostFaults:
     async def set_resources(self, node: DockerNode, rule: ResourceRule) -> HostFaultHandle:
         name, host_rules = node.placement.name, node.host_rules
         if rule.files and node.incarnation is None:
-            nobody = skipped(f"{name} has no process to open files")
-            return inactive_handle(nobody)
+            no_process = skipped(f"{name} has no process to open files")
+            return inactive_handle(no_process)
         share = _CpuQuota(node, rule)
 
         async def begin() -> Evidence:
@@ -128,7 +130,7 @@ class _CpuQuota:
         if container is None:
             return skipped(f"{name} has no container yet")
         quota = await self._node.update_cpu_quota()
-        found = (await container.look())["HostConfig"]["CpuQuota"]
+        found = (await container.inspect())["HostConfig"]["CpuQuota"]
         self._before = _cpu_usage(await container.stats())
         description = f"{name} may use {found} of {PERIOD} us, read back from the engine"
         return (installed if found == quota else indeterminate)(

@@ -67,12 +67,14 @@ class ContainerNetnsServer(NetnsServer):
         """Accept the listener of a starting program, whose parent is its container's init
         process.
         """
-        line, _ = self._shim_listener.accept()
-        line.settimeout(_START_TIMEOUT)
-        with line, contextlib.suppress(OSError):
-            files = json.loads(line.recv(4096))
-            _, passed, _, _ = socket.recv_fds(line, 1, 1)
-            peer = line.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, struct.calcsize("3i"))
+        connection, _ = self._shim_listener.accept()
+        connection.settimeout(_START_TIMEOUT)
+        with connection, contextlib.suppress(OSError):
+            files = json.loads(connection.recv(4096))
+            _, passed, _, _ = socket.recv_fds(connection, 1, 1)
+            peer = connection.getsockopt(
+                socket.SOL_SOCKET, socket.SO_PEERCRED, struct.calcsize("3i")
+            )
             process = procfs.read(struct.unpack("3i", peer)[0])
             if process is not None and passed:
                 self._injector(process.parent).watch(passed[0], files)
@@ -80,7 +82,7 @@ class ContainerNetnsServer(NetnsServer):
     def _injector(self, pid: int) -> HostFaultInjector:
         return self._injectors.setdefault(pid, HostFaultInjector(self._selector, pid))
 
-    def _do_examine(self) -> Reply:
+    def _do_probe(self) -> Reply:
         """Probe the network and process capabilities of this kernel."""
         network, nodes = network_mode.probe(ROOT), feature_probe.probe()
         return {
@@ -91,7 +93,7 @@ class ContainerNetnsServer(NetnsServer):
     def _do_number(self, name: str) -> Reply:
         return self._bridge.number(name), []
 
-    def _do_machine(self, pid: int, state: State) -> Reply:
+    def _do_host_fault(self, pid: int, state: State) -> Reply:
         """Apply or remove a fault for all descendants of a container's init process."""
         deadline = time.monotonic() + _START_TIMEOUT
         while not procfs.descendants(pid) and procfs.read(pid) and time.monotonic() < deadline:
@@ -139,11 +141,11 @@ def _as_owner_of(pid: int) -> Iterator[None]:
 
 def _listen() -> socket.socket:
     """Listen for programs that request interception, under any user."""
-    door = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-    door.bind(seccomp_shim.SOCKET)
+    listener = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+    listener.bind(seccomp_shim.SOCKET)
     os.chmod(seccomp_shim.SOCKET, 0o666)
-    door.listen()
-    return door
+    listener.listen()
+    return listener
 
 
 def main() -> None:

@@ -33,12 +33,12 @@ _probed_modes: dict[str, NetworkMode] = {}
 class ContainerNetwork(NetnsNetwork):
     """The test network of a Docker world. A node reserves its address before its holder exists."""
 
-    def __init__(self, line: NetnsClient, engine: EngineClient, seed: str) -> None:
-        super().__init__(line, _probe_mode(line, engine), seed)
+    def __init__(self, rpc: NetnsClient, engine: EngineClient, seed: str) -> None:
+        super().__init__(rpc, _probe_mode(rpc, engine), seed)
 
     def reserve(self, name: str) -> tuple[str, str | None]:
         """Return the future IPv4 address of a node, and its IPv6 address if there is one."""
-        number = self.line.request("number", name=name)
+        number = self.rpc.request("number", name=name)
         without = self.address6(TESTER) is None
         return str(NETWORK[number]), None if without else str(NETWORK6[number])
 
@@ -56,10 +56,10 @@ async def open_network(
     return ContainerNetwork(NetnsClient(channel), engine, str(seed))
 
 
-def _probe_mode(line: NetnsClient, engine: EngineClient) -> NetworkMode:
+def _probe_mode(rpc: NetnsClient, engine: EngineClient) -> NetworkMode:
     """Return the capabilities of the engine's host, which are probed once per process."""
     if engine.socket not in _probed_modes:
-        found = line.request("examine")
+        found = rpc.request("examine")
         _probed_modes[engine.socket] = NetworkMode(
             "docker", frozenset(found["capabilities"]), found["missing"]
         )

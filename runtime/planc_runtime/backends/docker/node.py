@@ -69,7 +69,7 @@ class DockerNode:
         self.container: Container | None = None
         self.pauses = 0
         """The number of active pauses."""
-        self.met: dict[Hashable, State] = {}
+        self.final_counters: dict[Hashable, State] = {}
         """The final effect counters of past incarnations."""
         self.host_rules = ActiveRules()
         """The active faults of the node's host, which persist across incarnations."""
@@ -183,7 +183,7 @@ class DockerNode:
         if incarnation is not None:
             assert self.container is not None
             await self.container.wait_for_output()
-            self.met[incarnation] = await self._fault_calls.forget(incarnation.pid)
+            self.final_counters[incarnation] = await self._fault_calls.forget(incarnation.pid)
             if not incarnation.ended.done():
                 incarnation.ended.set_result(status_of(code))
 

@@ -30,7 +30,7 @@ async def _thaw(node: DockerNode) -> Evidence | None:
 async def _read_back(node: DockerNode, *, paused: bool) -> Evidence:
     assert node.container is not None
     state = await node.container.state()
-    words = f"container {node.container.id[:12]} of {node.placement.name}"
+    message = f"container {node.container.id[:12]} of {node.placement.name}"
     status = state["Status"]
     seen = state["Paused"] == paused and state["Running"]
-    return (installed if seen else indeterminate)(f"{words} is {status}", status=status)
+    return (installed if seen else indeterminate)(f"{message} is {status}", status=status)

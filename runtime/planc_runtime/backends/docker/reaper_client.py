@@ -49,8 +49,8 @@ class Reaper:
         except subprocess.TimeoutExpired:
             output = b"it takes too long"
         if self._process.returncode != 0:
-            words = output.decode(errors="replace").strip() or "the reaper process was killed"
-            raise CannotRun(f"containers of this run are left behind: {words}")
+            message = output.decode(errors="replace").strip() or "the reaper process was killed"
+            raise CannotRun(f"containers of this run are left behind: {message}")
 
     def disconnect(self, *, orderly: bool = False) -> None:
         """Close the reaper's standard input, which starts the cleanup, and return without waiting.

@@ -29,9 +29,9 @@ def main() -> None:
         syscall_sets.SYNCS if files == NO_FILES else (*syscall_sets.SYNCS, *syscall_sets.FILES)
     )
     try:
-        line = _call(folder)
-        line.send(files.encode())
-        send_descriptor(line, seccomp.listen(watched))
+        connection = _call(folder)
+        connection.send(files.encode())
+        send_descriptor(connection, seccomp.listen(watched))
         os.execv(program[0], program)
     except OSError as error:
         sys.exit(f"planc: cannot intercept the program's system calls: {error}")
@@ -40,8 +40,8 @@ def main() -> None:
 def _call(folder: str) -> socket.socket:
     """Connect to the server from inside its directory, because socket paths must be short."""
     here = os.open(".", os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
-    line = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+    connection = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     os.chdir(folder)
-    line.connect(SOCKET)
+    connection.connect(SOCKET)
     os.fchdir(here)
-    return line
+    return connection

@@ -178,7 +178,7 @@ class DockerWorld:
     async def probe(self, node: str) -> dict[str, Any]:
         """Measure all processes of a node together; see `HasProbes`."""
         incarnation = self._nodes[node].incarnation
-        found: dict[str, Any] = self.network.line.request(
+        found: dict[str, Any] = self.network.rpc.request(
             "measure", pid=incarnation.pid if incarnation else -1
         )
         return found
@@ -190,7 +190,7 @@ class DockerWorld:
             for node in self._nodes.values()
             if node.incarnation and node.incarnation.pid
         ]
-        return float(self.network.line.request("cpu_wait", pids=pids)["seconds"])
+        return float(self.network.rpc.request("cpu_wait", pids=pids)["seconds"])
 
     def _require(self, node: str, *wanted: str) -> None:
         """Raise NotSupported unless the node's program was started with its system calls
@@ -209,12 +209,12 @@ class DockerWorld:
     async def _forget(self, pid: int) -> State:
         """Report a container's exit to the netns server, unless the server has exited too."""
         with contextlib.suppress(CannotRun):
-            found: State = self.network.line.request("ended", pid=pid)
+            found: State = self.network.rpc.request("ended", pid=pid)
             return found
         return {}
 
     async def _send_state(self, pid: int, state: State) -> State:
-        found: State = self.network.line.request("machine", pid=pid, state=state)
+        found: State = self.network.rpc.request("machine", pid=pid, state=state)
         return found
 
     def _on_exit(self, container: str, code: int) -> None:

@@ -60,8 +60,8 @@ class LocalHostFaults:
     async def set_resources(self, node: LocalNode, rule: ResourceRule) -> HostFaultHandle:
         name = node.placement.name
         if rule.files and node.incarnation is None:
-            nobody = skipped(f"{name} has no process to open files")
-            return inactive_handle(nobody)
+            no_process = skipped(f"{name} has no process to open files")
+            return inactive_handle(no_process)
 
         meter = _NodeCounter(node)
 
@@ -74,12 +74,12 @@ class LocalHostFaults:
             return readback_evidence.weakest(proofs)
 
         async def end() -> Evidence:
-            proofs, met = [], Counter[str]()
+            proofs, affected = [], Counter[str]()
             for state in states():
                 asked = await self._send_state(node, state)
-                met = meter.end(asked)
+                affected = meter.end(asked)
                 proofs.append(readback_evidence.limit_removed(name, rule, state["what"], asked[1]))
-            effect = fault_effects.limit_effect(rule, name, met)
+            effect = fault_effects.limit_effect(rule, name, affected)
             return replace(readback_evidence.weakest(proofs), effect=effect)
 
         def states() -> list[State]:

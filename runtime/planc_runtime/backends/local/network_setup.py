@@ -64,14 +64,14 @@ class Loopback:
 
     capabilities: frozenset[str] = frozenset()
 
-    def __init__(self, lease: AddressRange, missing: Mapping[str, str]) -> None:
+    def __init__(self, address_range: AddressRange, missing: Mapping[str, str]) -> None:
         self.missing = missing
-        self.prefix = lease.prefix
-        self._lease = lease
+        self.prefix = address_range.prefix
+        self._address_range = address_range
         self._addresses: dict[str, str] = {}
 
     def place(self, name: str) -> str:
-        self._addresses[name] = self._lease.next_address()
+        self._addresses[name] = self._address_range.next_address()
         return self._addresses[name]
 
     def address6(self, name: str) -> str | None:
@@ -97,7 +97,7 @@ class Loopback:
         return contextvars.copy_context()
 
     def close(self) -> None:
-        self._lease.release()
+        self._address_range.release()
 
 
 async def open_network(settings: Settings, log: Path) -> tuple[Network, SupervisorClient]:
@@ -113,22 +113,22 @@ async def open_network(settings: Settings, log: Path) -> tuple[Network, Supervis
 async def _open_loopback(
     mode: NetworkMode, settings: Settings, log: Path
 ) -> tuple[Network, SupervisorClient]:
-    lease = AddressRange.take()
+    address_range = AddressRange.take()
     try:
-        control = await _start(lease.socket, mode, settings, log)
+        control = await _start(address_range.socket, mode, settings, log)
     except BaseException:
-        lease.release()
+        address_range.release()
         raise
-    return Loopback(lease, mode.missing), control
+    return Loopback(address_range, mode.missing), control
 
 
 async def _open_redirect(
     mode: NetworkMode, settings: Settings, log: Path
 ) -> tuple[Network, SupervisorClient]:
-    lease = AddressRange.take()
-    network = RedirectNetwork(lease, mode, str(settings.seed))
+    address_range = AddressRange.take()
+    network = RedirectNetwork(address_range, mode, str(settings.seed))
     try:
-        control = await _start(lease.socket, mode, settings, log)
+        control = await _start(address_range.socket, mode, settings, log)
         try:
             network.begin()
         except BaseException:
@@ -154,10 +154,10 @@ async def _open_netns(
 
 
 async def _start(
-    kept: socket.socket, mode: NetworkMode, settings: Settings, log: Path
+    inherited: socket.socket, mode: NetworkMode, settings: Settings, log: Path
 ) -> SupervisorClient:
     names = settings.directory.absolute() / _NAMES
     try:
-        return await SupervisorClient.open(SupervisorConfig(kept, mode.name, names), log)
+        return await SupervisorClient.open(SupervisorConfig(inherited, mode.name, names), log)
     except OSError as error:
         raise CannotRun(f"cannot start the supervisor of the nodes: {error.strerror}") from None

@@ -69,8 +69,8 @@ class LocalNode:
         if self._incarnation is None:
             return NodeState.CREATED
         if self._incarnation.ended.done():
-            by_itself = self._incarnation.ended.result().milliseconds is None
-            return NodeState.CRASHED if by_itself else self._requested_state
+            unexpected = self._incarnation.ended.result().milliseconds is None
+            return NodeState.CRASHED if unexpected else self._requested_state
         return NodeState.PAUSED if self.pauses else NodeState.RUNNING
 
     @property

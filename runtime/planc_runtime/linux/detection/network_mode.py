@@ -104,9 +104,9 @@ def _missing_privilege() -> str:
 def _best() -> NetworkMode:
     order = (ROOT, USERNS) if namespaces.has_sys_admin() else (USERNS,)
     modes = [probe(name) for name in order]
-    carrying = [mode for mode in modes if mode.capabilities]
-    if carrying:
-        return max(carrying, key=lambda mode: len(mode.capabilities))
+    available = [mode for mode in modes if mode.capabilities]
+    if available:
+        return max(available, key=lambda mode: len(mode.capabilities))
     redirect = probe(REDIRECT)
     if redirect.capabilities:
         reason = f"no network namespaces: {modes[-1].missing['partition']}"

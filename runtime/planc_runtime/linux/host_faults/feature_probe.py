@@ -61,17 +61,17 @@ def probe() -> ProbeResult:
             (("limit_memory",), _try_memory),
             (("throttle_cpu",), _try_cpu),
         ]
-        findings = ProbeResult(["flip_bits"], {})
+        result = ProbeResult(["flip_bits"], {})
         for capabilities, attempt in trials:
             try:
                 attempt(child)
             except (OSError, Unpatchable, NoEffect, ValueError) as error:
-                findings.missing.update(dict.fromkeys(capabilities, _reason(error)))
+                result.missing.update(dict.fromkeys(capabilities, _reason(error)))
             else:
-                findings.capabilities.extend(capabilities)
+                result.capabilities.extend(capabilities)
     finally:
         child.end()
-    return findings
+    return result
 
 
 def _reason(error: Exception) -> str:
@@ -82,60 +82,60 @@ class _Child:
     """A child process that performs typical node actions on request and reports the result."""
 
     def __init__(self) -> None:
-        self._line, theirs = socket.socketpair()
-        self._line.settimeout(_TIMEOUT)
+        self._connection, theirs = socket.socketpair()
+        self._connection.settimeout(_TIMEOUT)
         self.pid = os.fork()
         if self.pid == 0:
             _run_child(theirs)
         theirs.close()
-        words, passed, _, _ = socket.recv_fds(self._line, 64, 1)
+        message, passed, _, _ = socket.recv_fds(self._connection, 64, 1)
         self.listener = passed[0] if passed else None
-        self.refusal = words.decode()
+        self.refusal = message.decode()
 
     def request(self, request: bytes) -> float:
-        self._line.sendall(request)
-        return float(self._line.recv(64))
+        self._connection.sendall(request)
+        return float(self._connection.recv(64))
 
     def begin(self, request: bytes) -> None:
-        self._line.sendall(request)
+        self._connection.sendall(request)
 
     def end(self) -> None:
         with contextlib.suppress(ProcessLookupError):
             os.kill(self.pid, signal.SIGKILL)
         os.waitpid(self.pid, 0)
-        self._line.close()
+        self._connection.close()
         if self.listener is not None:
             os.close(self.listener)
 
     def answer(self) -> float:
-        return float(self._line.recv(64))
+        return float(self._connection.recv(64))
 
     def calls(self) -> None:
         """Wait for an intercepted call, or for the result of a call that was not intercepted."""
         assert self.listener is not None
-        select.select([self.listener, self._line.fileno()], [], [], _TIMEOUT)
+        select.select([self.listener, self._connection.fileno()], [], [], _TIMEOUT)
 
 
-def _run_child(line: socket.socket) -> NoReturn:
+def _run_child(connection: socket.socket) -> NoReturn:
     try:
         libc.die_with_parent()
         # Create it before the first message, after which the parent may lower the descriptor limit.
         file = libc.memory_file("trial")
         try:
             socket.send_fds(
-                line, [b"watched"], [seccomp.listen(syscall_sets.SYNCS + syscall_sets.FILES)]
+                connection, [b"watched"], [seccomp.listen(syscall_sets.SYNCS + syscall_sets.FILES)]
             )
         except OSError as error:
-            line.sendall((error.strerror or str(error)).encode())
+            connection.sendall((error.strerror or str(error)).encode())
         acts: dict[bytes, Callable[[], float]] = {
-            b"sync": lambda: _errno(lambda: os.fsync(line.fileno())),
+            b"sync": lambda: _errno(lambda: os.fsync(connection.fileno())),
             b"write": lambda: _errno(lambda: os.writev(file, [b"some", b"words"])),
             b"clock": time.time,
-            b"open": lambda: _errno(lambda: os.close(os.dup(line.fileno()))),
+            b"open": lambda: _errno(lambda: os.close(os.dup(connection.fileno()))),
             b"memory": lambda: _errno(lambda: mmap.mmap(-1, _ALLOCATION, mmap.MAP_PRIVATE).close()),
         }
-        while request := line.recv(64):
-            line.sendall(str(acts[request]()).encode())
+        while request := connection.recv(64):
+            connection.sendall(str(acts[request]()).encode())
     finally:
         os._exit(0)
 

@@ -33,9 +33,9 @@ class FreeSpaceHandler:
         self.full = False
         self.asked = 0
         """The number of queries that found no free space."""
-        broker.handle(syscall_sets.FREE_SPACE, self._on_ask)
+        broker.handle(syscall_sets.FREE_SPACE, self._on_statfs)
 
-    def _on_ask(self, call: Call) -> None:
+    def _on_statfs(self, call: Call) -> None:
         if self.full and self._deny(call):
             self.asked += self._broker.finish(call, 0)
         else:
@@ -48,21 +48,21 @@ class FreeSpaceHandler:
         caller, (what, buffer) = Caller(call.thread), call.arguments[:2]
         try:
             if self._names[call.number] == "fstatfs":
-                where, way = caller.target(what), caller.opened(what)
+                where, accessible_path = caller.target(what), caller.opened(what)
             else:
-                where = way = os.path.realpath(caller.path(AT_FDCWD, what))
+                where = accessible_path = os.path.realpath(caller.path(AT_FDCWD, what))
             if where != self._data and not where.startswith(f"{self._data}/"):
                 return False
-            self._broker.write(call, buffer, without_free_space(_statfs(way)))
+            self._broker.write(call, buffer, without_free_space(_statfs(accessible_path)))
         except OSError:
             # The caller has exited or the path does not exist, so let the kernel handle the call.
             return False
         return True
 
 
-def without_free_space(words: bytes) -> bytes:
+def without_free_space(content: bytes) -> bytes:
     """Return a struct statfs with the free block counts set to zero."""
-    return words[:_FREE_AT] + _FREE.pack(0, 0) + words[_FREE_AT + _FREE.size :]
+    return content[:_FREE_AT] + _FREE.pack(0, 0) + content[_FREE_AT + _FREE.size :]
 
 
 def _statfs(path: str) -> bytes:

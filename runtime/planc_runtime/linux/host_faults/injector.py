@@ -108,7 +108,7 @@ class HostFaultInjector:
 
     def apply(self, state: State) -> State:
         """Apply the state of one kind of fault, and return the values read back."""
-        obeyed: dict[str, Callable[[State], State]] = {
+        handlers: dict[str, Callable[[State], State]] = {
             "clock": self._apply_clock,
             "disk": self._apply_disk,
             "files": self._apply_files,
@@ -116,7 +116,7 @@ class HostFaultInjector:
             "cpu": lambda state: dict(self._throttle.set(state["share"])),
             "account": lambda state: dict(self._throttle.account()),
         }
-        return {**obeyed[state["what"]](state), "met": self.syncs()}
+        return {**handlers[state["what"]](state), "met": self.syncs()}
 
     def _apply_clock(self, state: State) -> State:
         base, rate, offset = state["words"]
@@ -127,16 +127,16 @@ class HostFaultInjector:
 
         `asked` counts queries that found no free space, and `stopped` counts CPU throttling.
         """
-        met = {"stopped": self._throttle.all_stops}
+        affected = {"stopped": self._throttle.all_stops}
         if self._syncs is not None:
-            met["seen"] = self._syncs.seen
-            met["delayed"] = self._syncs.delayed
-            met["failed"] = self._syncs.failed
-            met["refused"] = 0 if self._writes is None else self._writes.refused
-            met["asked"] = 0 if self._free_space is None else self._free_space.asked
+            affected["seen"] = self._syncs.seen
+            affected["delayed"] = self._syncs.delayed
+            affected["failed"] = self._syncs.failed
+            affected["refused"] = 0 if self._writes is None else self._writes.refused
+            affected["asked"] = 0 if self._free_space is None else self._free_space.asked
         if self._rlimit_hits is not None:
-            met.update(self._rlimit_hits.counts())
-        return met
+            affected.update(self._rlimit_hits.counts())
+        return affected
 
     def end(self) -> None:
         """Finalize the counters and save the journal after the node has exited."""

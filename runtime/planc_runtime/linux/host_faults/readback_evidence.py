@@ -31,7 +31,7 @@ def clock_set(name: str, state: State, reply: State | None) -> Evidence:
     if reply is None:
         return installed(f"{name} is not running; its next process starts with its {description}")
     pids = reply["pids"]
-    if reply["refused"] or not pids or any(words != wanted for words in reply["read"]):
+    if reply["refused"] or not pids or any(text != wanted for text in reply["read"]):
         why = "; ".join(reply["refused"]) or "another value was read back"
         return indeterminate(f"{name}: {description} is not certain: {why}", pids=pids)
     return installed(
@@ -48,31 +48,33 @@ def disk_fault_applied(name: str, rule: DiskRule, reply: State | None) -> Eviden
     return installed(f"all syncs of {name} are intercepted and {_disk(rule)}")
 
 
-def disk_fault_healed(name: str, rule: DiskRule, met: Counter[str]) -> Evidence:
+def disk_fault_healed(name: str, rule: DiskRule, counts: Counter[str]) -> Evidence:
     """Describe the calls that the fault affected while it was active."""
     if rule.full:
-        words = f"{met['refused']} writes of {name} during the fault were refused with ENOSPC"
-        if met["asked"]:
-            words += f"; {met['asked']} queries found no free space"
+        text = f"{counts['refused']} writes of {name} during the fault were refused with ENOSPC"
+        if counts["asked"]:
+            text += f"; {counts['asked']} queries found no free space"
     else:
-        affected = met["failed"] if rule.fail_sync else met["delayed"]
-        words = f"{met['seen']} syncs of {name} during the fault, {affected} of them {_disk(rule)}"
-    data = {what: met[what] for what in ("seen", "delayed", "failed", "refused", "asked")}
-    return replace(installed(words, **data), effect=fault_effects.disk_effect(rule, name, met))
+        affected = counts["failed"] if rule.fail_sync else counts["delayed"]
+        text = (
+            f"{counts['seen']} syncs of {name} during the fault, {affected} of them {_disk(rule)}"
+        )
+    data = {what: counts[what] for what in ("seen", "delayed", "failed", "refused", "asked")}
+    return replace(installed(text, **data), effect=fault_effects.disk_effect(rule, name, counts))
 
 
 def power_cut(name: str, loss: Loss | None) -> Evidence:
     """Return the evidence for a power cut."""
     if loss is None:
         return indeterminate(f"there is no journal of the unsynced writes of {name}")
-    words = (
+    text = (
         f"{name} lost {loss.bytes} unsynced bytes in {loss.files} files and {loss.names} names"
         f" that no sync had made durable; {loss.seen} changes and syncs were seen"
     )
     data = {"files": loss.files, "bytes": loss.bytes, "names": loss.names}
     if loss.unseen:
-        return indeterminate(f"{words}; unseen: {', '.join(loss.unseen)}", **data)
-    return installed(words, **data) if loss.seen else indeterminate(words, **data)
+        return indeterminate(f"{text}; unseen: {', '.join(loss.unseen)}", **data)
+    return installed(text, **data) if loss.seen else indeterminate(text, **data)
 
 
 def limit_applied(name: str, state: State, reply: State | None) -> Evidence:
@@ -133,11 +135,11 @@ def _memory_limit(name: str, rows: list[list[int]], wanted: int) -> Evidence:
 def _cpu_share(name: str, share: float, reply: State) -> Evidence:
     """Report the CPU share that was reached. A node without stops needed less than its share."""
     reached = reply["used"] / reply["seconds"] if reply["seconds"] else 0.0
-    words = (
+    text = (
         f"{name} used {reached:.1%} of a core in {reply['seconds']:.2f} s, {share:.0%} granted;"
         f" stopped {reply['stops']} times"
     )
-    return installed(words, reached=reached, stops=reply["stops"])
+    return installed(text, reached=reached, stops=reply["stops"])
 
 
 def _disk(rule: DiskRule) -> str:

@@ -73,7 +73,7 @@ class Clock:
         self._write(self._data + 8 + other, _PARAMETERS.pack(base, rate, offset))
         self._write(self._data, struct.pack("<q", other))
 
-    def words(self) -> tuple[int, int, int]:
+    def parameters(self) -> tuple[int, int, int]:
         """Read base, rate and offset back out of the process."""
         (slot,) = struct.unpack("<q", self._read(self._data, 8))
         base, rate, offset = _PARAMETERS.unpack(self._read(self._data + 8 + slot, _PARAMETERS.size))
@@ -108,10 +108,10 @@ def _code_offset(image: bytes) -> int:
     """Return the offset for the replacement code, after the end of the kernel's content."""
     if (patched := image.find(_MARK)) >= 0:
         return patched - (len(CODE) - len(_MARK))
-    cave = (len(image.rstrip(b"\0")) + 127) & ~63
-    if cave + len(CODE) > len(image):
+    offset = (len(image.rstrip(b"\0")) + 127) & ~63
+    if offset + len(CODE) > len(image):
         raise Unpatchable("the vDSO of this kernel has no free space")
-    return cave
+    return offset
 
 
 def _routines(image: bytes, begin: int) -> dict[str, int]:

@@ -26,9 +26,9 @@ class TreeClock:
         self._parameters = REAL_TIME
         self._scanned_at = 0.0
 
-    def set(self, words: ClockParameters) -> dict[str, object]:
+    def set(self, parameters: ClockParameters) -> dict[str, object]:
         """Set the clock of all processes. Return the values read back and the failures."""
-        self._parameters = words
+        self._parameters = parameters
         return self._apply_to_all()
 
     def timeout(self) -> float | None:
@@ -41,10 +41,10 @@ class TreeClock:
         if self.timeout() == 0.0:
             self._apply_to_all()
 
-    def hold(self, pid: int, words: ClockParameters) -> None:
+    def hold(self, pid: int, parameters: ClockParameters) -> None:
         """Set the clock of a program that is stopped before its first instruction."""
-        self._parameters = words
-        set_clock(pid, words, stopped=True)
+        self._parameters = parameters
+        set_clock(pid, parameters, stopped=True)
 
     def _apply_to_all(self) -> dict[str, object]:
         description: dict[int, ClockParameters] = {}
@@ -63,20 +63,20 @@ class TreeClock:
         }
 
 
-def set_clock(pid: int, words: ClockParameters, *, stopped: bool = False) -> ClockParameters:
+def set_clock(pid: int, parameters: ClockParameters, *, stopped: bool = False) -> ClockParameters:
     """Set the clock of one process and return the parameters read back from its memory."""
     clock = Clock(pid)
     try:
         if not clock.patched:
-            if words == REAL_TIME:
+            if parameters == REAL_TIME:
                 return REAL_TIME
             if stopped:
                 clock.patch()
             else:
                 _patch_running(clock)
-        if clock.words() != words:
-            clock.set(*words)
-        return clock.words()
+        if clock.parameters() != parameters:
+            clock.set(*parameters)
+        return clock.parameters()
     finally:
         clock.close()
 

@@ -98,11 +98,11 @@ class WriteInterceptor:
     def _on_name(self, call: Call) -> None:
         self._respond(call, self._check_name)
 
-    def _respond(self, call: Call, judge: Callable[[Caller, str, tuple[int, ...]], int]) -> None:
+    def _respond(self, call: Call, check: Callable[[Caller, str, tuple[int, ...]], int]) -> None:
         try:
             if self._journal is not None:
                 self._journal.notice_new_files()
-            error = judge(Caller(call.thread), self._names[call.number], call.arguments)
+            error = check(Caller(call.thread), self._names[call.number], call.arguments)
         except OSError:
             # The caller has exited or the file does not exist, so let the kernel handle the call.
             error = 0

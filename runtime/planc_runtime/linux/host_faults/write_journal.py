@@ -82,12 +82,12 @@ class Journal:
 
     def notice_new_files(self) -> None:
         """Forget the removed files whose inode numbers new ones have taken."""
-        for path, looks in list(self._new.items()):
+        for path, checks in list(self._new.items()):
             self._new[path] += 1
             if (inode := self.names.identity(path)) is not None:
                 self.contents.forget(inode)
                 self._mapped.discard(inode)
-            if inode is not None or looks == _MAX_CHECKS:
+            if inode is not None or checks == _MAX_CHECKS:
                 del self._new[path]
 
     def sync_failed(self, file: str) -> None:

@@ -60,12 +60,12 @@ async def _verify_drops(network: NetnsNetwork, pairs: Pairs) -> Evidence:
 async def _verify_refusals(network: NetnsNetwork, pairs: Pairs) -> Evidence:
     before = counts(network, "refuse")
     asked = [pair for pair in sorted(pairs) if network.rules.of(pair) == LinkRule(refuse=True)]
-    attempts = [knock for pair in asked for knock in _connection_attempts(network, *pair)]
+    attempts = [attempt for pair in asked for attempt in _connection_attempts(network, *pair)]
     try:
         missing = await _until_counted(network, "refuse", before, asked, network.protocols)
     finally:
-        for knock in attempts:
-            knock.close()
+        for attempt in attempts:
+            attempt.close()
     more = len(pairs) - len(asked)
     also = f", {more} links with other faults not tested" if more else ""
     return link_evidence(
@@ -80,11 +80,11 @@ def _connection_attempts(
     for address in (network.address(target), network.address6(target)):
         if address is not None:
             family = socket.AF_INET6 if ":" in address else socket.AF_INET
-            knock = network.socket(source, socket.SOCK_STREAM, family)
-            knock.setblocking(False)
+            attempt = network.socket(source, socket.SOCK_STREAM, family)
+            attempt.setblocking(False)
             network.prober.attempts[source, target] += 1
-            knock.connect_ex((address, _DISCARD))
-            yield knock
+            attempt.connect_ex((address, _DISCARD))
+            yield attempt
 
 
 async def _verify_impairment(network: NetnsNetwork, pairs: Pairs) -> Evidence:
@@ -137,11 +137,11 @@ async def _until_counted(
 
 
 def counts(network: NetnsNetwork, what: str) -> Counter[Pair]:
-    return Counter({(a, b): count for a, b, count in network.line.request("counts", what=what)})
+    return Counter({(a, b): count for a, b, count in network.rpc.request("counts", what=what)})
 
 
 def switch_counts(network: NetnsNetwork) -> dict[Pair, dict[str, int]]:
-    return {(a, b): state for a, b, state in network.line.request("shaped")}
+    return {(a, b): state for a, b, state in network.rpc.request("shaped")}
 
 
 def describe_links(pairs: Iterable[Pair]) -> str:

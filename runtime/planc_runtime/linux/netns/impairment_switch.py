@@ -134,12 +134,12 @@ class Switch:
     def _handle(self) -> bool:
         """Handle one request. Return False if the channel has closed."""
         try:
-            words = self._channel.recv(1 << 17)
+            message = self._channel.recv(1 << 17)
         except OSError:
             return False
-        if not words:
+        if not message:
             return False
-        order = json.loads(words)
+        order = json.loads(message)
         if "links" in order:
             for one in order["links"]:
                 self._shape(**one)

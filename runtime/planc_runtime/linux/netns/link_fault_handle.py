@@ -25,16 +25,16 @@ class LinkFaultHandle:
     def __init__(
         self,
         injected: Evidence,
-        lift: Callable[[], Any],
-        see: Callable[[Any], Awaitable[Evidence]],
+        remove: Callable[[], Any],
+        verify_healed: Callable[[Any], Awaitable[Evidence]],
         proof: Coroutine[Any, Any, Evidence] | None = None,
     ) -> None:
         self._loop = asyncio.get_running_loop()
         self.since = self._loop.time()
         self.until: float | None = None
-        self._laid = injected
-        self._lift = lift
-        self._see = see
+        self._injected = injected
+        self._remove = remove
+        self._verify_healed = verify_healed
         self._proof = None if proof is None else self._loop.create_task(_verify(proof))
         self._healed: asyncio.Task[Evidence] | None = None
 
@@ -43,7 +43,7 @@ class LinkFaultHandle:
         """The best evidence so far."""
         proof = self._proof
         if proof is None or not proof.done() or proof.cancelled():
-            return self._laid
+            return self._injected
         return proof.result()
 
     async def proven(self) -> Evidence:
@@ -59,12 +59,12 @@ class LinkFaultHandle:
 
     async def _end(self) -> Evidence:
         try:
-            lifted = self._lift()
+            removed = self._remove()
             self.until = self._loop.time()
             if self._proof is not None and not self._proof.done():
                 self._proof.cancel()
                 await asyncio.wait([self._proof])
-            return await self._see(lifted)
+            return await self._verify_healed(removed)
         except (CannotRun, NetnsError) as error:
             return indeterminate(f"could not verify that it was healed: {error}")
 

@@ -54,36 +54,40 @@ async def impair(network: NetnsNetwork, pairs: Pairs, rule: LinkRule) -> LinkFau
         _apply(network, network.rules.remove(pairs, rule))
         return inactive_handle(indeterminate(f"the kernel refused it: {error.strerror}"))
 
-    def lift() -> tuple[Counter[str], Changes]:
-        met = _packet_counts(network, pairs, rule) - before
+    def remove() -> tuple[Counter[str], Changes]:
+        affected = _packet_counts(network, pairs, rule) - before
         if rule.retransmit is not None:
-            network.line.request("backoff", names=sorted({a for a, _ in pairs}), seconds=None)
+            network.rpc.request("backoff", names=sorted({a for a, _ in pairs}), seconds=None)
         changes = network.rules.remove(pairs, rule)
         _apply(network, changes)
-        return met, changes
+        return affected, changes
 
-    async def see(lifted: tuple[Counter[str], Changes]) -> Evidence:
-        met, changes = lifted
-        healed = await _verify_healed(network, pairs, met, changes)
+    async def verify_healed(removed: tuple[Counter[str], Changes]) -> Evidence:
+        affected, changes = removed
+        healed = await _verify_healed(network, pairs, affected, changes)
         return replace(
             healed,
-            effect=fault_effects.link_effect(rule, describe_links(pairs), {**met, "reset": ends}),
+            effect=fault_effects.link_effect(
+                rule, describe_links(pairs), {**affected, "reset": ends}
+            ),
         )
 
-    return LinkFaultHandle(injected, lift, see, verify(network, pairs, rule, injected))
+    return LinkFaultHandle(injected, remove, verify_healed, verify(network, pairs, rule, injected))
 
 
 async def hide_names(network: NetnsNetwork, node: str) -> LinkFaultHandle:
     """Remove all names except its own from a node's hosts file."""
-    left = network.line.request("hide_names", name=node, hidden=True)
+    left = network.rpc.request("hide_names", name=node, hidden=True)
 
-    def lift() -> int:
-        return int(network.line.request("hide_names", name=node, hidden=False))
+    def remove() -> int:
+        return int(network.rpc.request("hide_names", name=node, hidden=False))
 
-    async def see(known: int) -> Evidence:
+    async def verify_healed(known: int) -> Evidence:
         return installed(f"{node} knows {known} names again", names=known)
 
-    return LinkFaultHandle(installed(f"{node} knows {left} name, its own", names=left), lift, see)
+    return LinkFaultHandle(
+        installed(f"{node} knows {left} name, its own", names=left), remove, verify_healed
+    )
 
 
 def _apply(network: NetnsNetwork, changes: Changes) -> None:
@@ -92,21 +96,21 @@ def _apply(network: NetnsNetwork, changes: Changes) -> None:
         add = [pair for pair, (old, new) in changes.items() if getattr(new, op) > getattr(old, op)]
         gone = [pair for pair, (old, new) in changes.items() if getattr(new, op) < getattr(old, op)]
         if add or gone:
-            network.line.request(op, add=add, remove=gone)
+            network.rpc.request(op, add=add, remove=gone)
     shapes = [
         (*pair, shape_of(new))
         for pair, (old, new) in changes.items()
         if shape_of(old) != shape_of(new)
     ]
     if shapes:
-        network.line.request("shape", rules=shapes, seed=network.seed)
+        network.rpc.request("shape", rules=shapes, seed=network.seed)
 
 
 def _apply_once(network: NetnsNetwork, pairs: Pairs, rule: LinkRule) -> tuple[Evidence, int]:
     """Apply the one-time parts of a rule. Return the evidence and the number of reset endpoints."""
     injected, ends = [], 0
     if rule.reset:
-        ends = network.line.request("sever", pairs=sorted({_unordered(pair) for pair in pairs}))
+        ends = network.rpc.request("sever", pairs=sorted({_unordered(pair) for pair in pairs}))
         injected.append(
             installed(f"{ends} connection endpoints on {describe_links(pairs)} reset", ends=ends)
         )
@@ -124,45 +128,47 @@ def _apply_once(network: NetnsNetwork, pairs: Pairs, rule: LinkRule) -> tuple[Ev
 def _limit_backoff(network: NetnsNetwork, pairs: Pairs, seconds: float) -> Evidence:
     """Limit TCP's retransmission timeout on every source host. It affects only new sockets."""
     hosts = sorted({source for source, _ in pairs})
-    reached = network.line.request("backoff", names=hosts, seconds=seconds)
+    reached = network.rpc.request("backoff", names=hosts, seconds=seconds)
     asked = "" if max(reached) == seconds else f", the minimum; {seconds:g} s was requested"
     proof = f"{len(hosts)} hosts: TCP retransmits every {max(reached):g} s at the latest{asked}"
     return installed(proof, retransmit=max(reached))
 
 
 async def _verify_healed(
-    network: NetnsNetwork, pairs: Pairs, met: Counter[str], changes: Changes
+    network: NetnsNetwork, pairs: Pairs, affected: Counter[str], changes: Changes
 ) -> Evidence:
     whole = sorted(pair for pair, (_, now) in changes.items() if now == LinkRule())
     arrivals = await asyncio.gather(
         *(network.prober.probe(*p, within=PROBE_TIMEOUT) for p in whole)
     )
     lost = [pair for pair, seconds in zip(whole, arrivals, strict=True) if seconds is None]
-    description = ", ".join(f"{count} {name}" for name, count in sorted(met.items()) if count)
+    description = ", ".join(f"{count} {name}" for name, count in sorted(affected.items()) if count)
     arrived = describe_arrivals(len(whole), len(lost))
     proof = f"{arrived}; packets during the fault: {description or 'none'}"
-    if met.get("overrun"):
-        return indeterminate(f"{met['overrun']} packets were lost by the switch itself", **met)
-    return link_evidence("healed", proof, pairs, lost, **met)
+    if affected.get("overrun"):
+        return indeterminate(
+            f"{affected['overrun']} packets were lost by the switch itself", **affected
+        )
+    return link_evidence("healed", proof, pairs, lost, **affected)
 
 
 def _packet_counts(network: NetnsNetwork, pairs: Pairs, rule: LinkRule) -> Counter[str]:
     """Return the packet counters of the kernel and the switch for these links."""
-    met: Counter[str] = Counter()
+    affected: Counter[str] = Counter()
     own = {"cut": network.prober.sent, "refuse": network.prober.attempts}
     for op, word in (("cut", "cut off"), ("refuse", "refused")):
         if getattr(rule, op):
             found = counts(network, op)
-            met[word] = sum(found[pair] - own[op][pair] for pair in pairs)
+            affected[word] = sum(found[pair] - own[op][pair] for pair in pairs)
     if shape_of(rule):
         overrun = 0
         for pair, state in switch_counts(network).items():
             overrun = max(overrun, state.pop("overrun"))
             if pair in pairs:
-                met.update(state)
+                affected.update(state)
         # The switch does not count its own losses per link.
-        met["overrun"] = overrun
-    return met
+        affected["overrun"] = overrun
+    return affected
 
 
 def _unordered(pair: Pair) -> Pair:

@@ -40,7 +40,7 @@ class Prober:
     """A sender of probes between hosts, which measures whether and when they arrive."""
 
     def __init__(self) -> None:
-        self._posts: dict[str, ProbeEndpoint] = {}
+        self._endpoints: dict[str, ProbeEndpoint] = {}
         self._numbers = itertools.count(1)
         self._expected: dict[int, asyncio.Future[float]] = {}
         self.sent: Counter[tuple[str, str]] = Counter()
@@ -53,7 +53,7 @@ class Prober:
 
     def add(self, name: str, mac: bytes, probes: socket.socket) -> None:
         probes.setblocking(False)
-        self._posts[name] = ProbeEndpoint(mac, probes)
+        self._endpoints[name] = ProbeEndpoint(mac, probes)
         self._loop.add_reader(probes, self._receive, probes)
 
     async def probe(self, source: str, target: str, within: float) -> float | None:
@@ -76,12 +76,12 @@ class Prober:
         self._send(source, target, 0)
 
     def close(self) -> None:
-        for post in self._posts.values():
-            self._loop.remove_reader(post.socket)
-            post.socket.close()
+        for endpoint in self._endpoints.values():
+            self._loop.remove_reader(endpoint.socket)
+            endpoint.socket.close()
 
     def _send(self, source: str, target: str, number: int) -> None:
-        there, here = self._posts[target].mac, self._posts[source]
+        there, here = self._endpoints[target].mac, self._endpoints[source]
         self.sent[source, target] += 1
         here.socket.send(_FRAME.pack(there, here.mac, ETHERTYPE, number).ljust(60, b"\0"))
 

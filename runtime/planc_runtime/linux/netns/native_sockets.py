@@ -21,7 +21,7 @@ from planc_runtime.linux.syscalls.seccomp import Call
 _FAMILIES = (socket.AF_INET, socket.AF_INET6)
 
 
-def redirect_thread(line: NetnsClient, name: str) -> bool:
+def redirect_thread(rpc: NetnsClient, name: str) -> bool:
     """Create all future sockets of this thread on a host.
 
     Return False if the kernel does not allow it, in which case native code stays outside the test
@@ -32,7 +32,7 @@ def redirect_thread(line: NetnsClient, name: str) -> bool:
     except OSError:
         return False
     try:
-        line.request_with_fd("lead", listener, name=name)
+        rpc.request_with_fd("lead", listener, name=name)
     finally:
         os.close(listener)
     return True

@@ -29,10 +29,10 @@ _ENTER = Path(__file__).with_name("exec_on_host.py")
 class NetnsNetwork:
     """The client side of the test network. Use it only in the event loop that created it."""
 
-    def __init__(self, line: NetnsClient, mode: NetworkMode, seed: str) -> None:
+    def __init__(self, rpc: NetnsClient, mode: NetworkMode, seed: str) -> None:
         self.capabilities = mode.capabilities
         self.missing = mode.missing
-        self.line = line
+        self.rpc = rpc
         self.seed = seed
         self.rules = ActiveLinkRules()
         self.prober = Prober()
@@ -40,9 +40,9 @@ class NetnsNetwork:
         self._addresses6: dict[str, str | None] = {}
         self._networks: dict[str, int] = {}
         self._proxy = contextlib.ExitStack()
-        self._proxy.callback(self.line.close)
+        self._proxy.callback(self.rpc.close)
         self._proxy.callback(self.prober.close)
-        _, (self._users,) = line.exchange("identity")
+        _, (self._users,) = rpc.exchange("identity")
         self._proxy.callback(os.close, self._users)
         self._proxy.enter_context(socket_factory.SocketPatch())
         asyncio.get_running_loop().set_default_executor(socket_factory.ContextExecutor())
@@ -56,7 +56,7 @@ class NetnsNetwork:
         """
         if name not in self._addresses:
             try:
-                host, (network, probes) = self.line.exchange("add", name=name, pid=pid)
+                host, (network, probes) = self.rpc.exchange("add", name=name, pid=pid)
             except NetnsError as error:
                 raise CannotRun(f"cannot create a host for {name!r}: {error.strerror}") from None
             self._proxy.callback(os.close, network)
@@ -97,7 +97,7 @@ class NetnsNetwork:
     def take(self, name: str) -> None:
         """Make the current context act as a host."""
         HOST.set(name)
-        socket_factory.use_factory(socket_factory.NetnsSocketFactory(self.line, name))
+        socket_factory.use_factory(socket_factory.NetnsSocketFactory(self.rpc, name))
         own = f"/proc/{os.getpid()}/fd"
         spaces = (f"{own}/{self._users}", f"{own}/{self._networks[name]}")
         PROGRAM_PREFIX.set((sys.executable, "-I", "-S", str(_ENTER), *spaces))
@@ -105,12 +105,12 @@ class NetnsNetwork:
     def socket(
         self, name: str, kind: int, family: socket.AddressFamily = socket.AF_INET
     ) -> socket.socket:
-        factory = socket_factory.NetnsSocketFactory(self.line, name)
+        factory = socket_factory.NetnsSocketFactory(self.rpc, name)
         return socket.socket(fileno=factory.descriptor(family, kind, 0))
 
     def open_socket_channel(self) -> int:
         """Return a new channel to the server, for a process that runs the clients of many hosts."""
-        return self.line.new_channel().detach()
+        return self.rpc.new_channel().detach()
 
     def address(self, name: str) -> str:
         return self._addresses[name]

@@ -41,15 +41,15 @@ class NetnsServer:
     ready.
     """
 
-    def __init__(self, line: socket.socket, names: str) -> None:
-        self._lines = {line.fileno(): line}
+    def __init__(self, connection: socket.socket, names: str) -> None:
+        self._connections = {connection.fileno(): connection}
         """The client connections. The first is that of the test process."""
-        self._first = line
+        self._first = connection
         self._native_handlers: dict[int, NativeSocketHandler] = {}
         """The handlers for the native sockets of test process threads, by listener descriptor."""
         self.channel = select.epoll()
         """Readable when a client or a filtered thread has a request."""
-        self.channel.register(line, select.EPOLLIN)
+        self.channel.register(connection, select.EPOLLIN)
         self._bridge = Bridge()
         self._steering = Steering(self._bridge)
         self._names = hosts_files.HostsFiles(names)
@@ -57,20 +57,20 @@ class NetnsServer:
     def handle_requests(self) -> bool:
         """Handle pending requests. Return False if the test process has disconnected."""
         for descriptor, _ in self.channel.poll(0):
-            if (line := self._lines.get(descriptor)) is not None:
-                if not self._handle_request(line):
-                    if line is self._first:
+            if (connection := self._connections.get(descriptor)) is not None:
+                if not self._handle_request(connection):
+                    if connection is self._first:
                         return False
                     self.channel.unregister(descriptor)
-                    self._lines.pop(descriptor).close()
+                    self._connections.pop(descriptor).close()
             elif not self._native_handlers[descriptor].serve():
                 self.channel.unregister(descriptor)
                 self._native_handlers.pop(descriptor).close()
         return True
 
-    def _handle_request(self, line: socket.socket) -> bool:
+    def _handle_request(self, connection: socket.socket) -> bool:
         try:
-            request, given, _, _ = socket.recv_fds(line, MAX_MESSAGE, 1)
+            request, given, _, _ = socket.recv_fds(connection, MAX_MESSAGE, 1)
         except ConnectionError:
             return False
         if not request:
@@ -86,7 +86,7 @@ class NetnsServer:
             where = error.filename or "the network"
             handle_requests = {"errno": error.errno, "reason": f"{where}: {error.strerror}"}
         try:
-            socket.send_fds(line, [json.dumps(handle_requests).encode()], passed)
+            socket.send_fds(connection, [json.dumps(handle_requests).encode()], passed)
         except ConnectionError:
             return False
         finally:
@@ -139,11 +139,11 @@ class NetnsServer:
 
     def _do_listen(self, descriptor: int) -> Reply:
         """Accept another client connection, from a process that runs the clients of many hosts."""
-        self._lines[descriptor] = socket.socket(fileno=descriptor)
+        self._connections[descriptor] = socket.socket(fileno=descriptor)
         self.channel.register(descriptor, select.EPOLLIN)
         return None, []
 
-    def _do_lead(self, name: str, descriptor: int) -> Reply:
+    def _do_redirect_thread(self, name: str, descriptor: int) -> Reply:
         """Create the sockets of a thread on a host. `descriptor` is the thread's seccomp
         listener.
         """
@@ -165,7 +165,7 @@ class NetnsServer:
     def _do_backoff(self, names: list[str], seconds: float | None) -> Reply:
         return [self._bridge.limit_backoff(name, seconds) for name in names], []
 
-    def _do_sever(self, pairs: list[Pair]) -> Reply:
+    def _do_reset(self, pairs: list[Pair]) -> Reply:
         return sum(tcp_reset.reset_connections(self._bridge, a, b) for a, b in pairs), []
 
     def _do_counts(self, what: str) -> Reply:

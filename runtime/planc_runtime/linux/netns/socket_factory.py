@@ -24,8 +24,8 @@ _make = socket.socket.__init__
 class NetnsSocketFactory:
     """A factory for the sockets of one host."""
 
-    def __init__(self, line: NetnsClient, name: str) -> None:
-        self._line = line
+    def __init__(self, rpc: NetnsClient, name: str) -> None:
+        self._rpc = rpc
         self._name = name
 
     @property
@@ -34,11 +34,11 @@ class NetnsSocketFactory:
 
     def redirect_thread(self) -> None:
         """Create all sockets of this thread on the host, including those of native code."""
-        redirect_thread(self._line, self._name)
+        redirect_thread(self._rpc, self._name)
 
     def descriptor(self, family: int, kind: int, protocol: int) -> int:
         try:
-            _, passed = self._line.exchange(
+            _, passed = self._rpc.exchange(
                 "socket", name=self._name, family=family, type=kind, proto=protocol
             )
         except NetnsError as error:
@@ -46,28 +46,28 @@ class NetnsSocketFactory:
         return passed[0]
 
 
-_seat: contextvars.ContextVar[NetnsSocketFactory | None] = contextvars.ContextVar(
+_factory: contextvars.ContextVar[NetnsSocketFactory | None] = contextvars.ContextVar(
     "planc_seat", default=None
 )
 
 
 def use_factory(factory: NetnsSocketFactory) -> None:
     """Use a host's factory for the sockets that this context creates from now on."""
-    _seat.set(factory)
+    _factory.set(factory)
 
 
 def client_of(host: contextvars.Context) -> NetnsClient | None:
     """Return the client through which a context gets its sockets, or None without a test
     network.
     """
-    factory = host.get(_seat)
-    return None if factory is None else factory._line
+    factory = host.get(_factory)
+    return None if factory is None else factory._rpc
 
 
 def _init(
     self: socket.socket, family: int = -1, type: int = -1, proto: int = -1, fileno: Any = None
 ) -> None:
-    factory = _seat.get() if fileno is None else None
+    factory = _factory.get() if fileno is None else None
     if factory is not None:
         family = socket.AF_INET if family == -1 else family
         type = socket.SOCK_STREAM if type == -1 else type
@@ -107,7 +107,7 @@ class ContextExecutor(ThreadPoolExecutor):
         self._executors: dict[str, ThreadPoolExecutor] = {}
 
     def submit(self, call: Any, /, *args: Any, **kwargs: Any) -> Future[Any]:
-        context, factory = contextvars.copy_context(), _seat.get()
+        context, factory = contextvars.copy_context(), _factory.get()
         if factory is None:
             return super().submit(context.run, call, *args, **kwargs)
         if factory.name not in self._executors:

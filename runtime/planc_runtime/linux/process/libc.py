@@ -66,10 +66,10 @@ def set_process_name(name: str) -> None:
     _libc.prctl(_PR_SET_NAME, name.encode()[:15], 0, 0, 0)
 
 
-def peer_of(line: socket.socket) -> tuple[int, int, int]:
+def peer_of(connection: socket.socket) -> tuple[int, int, int]:
     """Return the pid, uid and gid of the peer of a Unix socket."""
     size = struct.calcsize("iII")
-    return struct.unpack("iII", line.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, size))
+    return struct.unpack("iII", connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, size))
 
 
 def _ptrace(request: int, pid: int) -> None:

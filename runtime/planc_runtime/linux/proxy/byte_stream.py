@@ -44,7 +44,7 @@ class ByteStream:
         self._blocked = False
         self._timer: asyncio.TimerHandle | None = None
         self.done = False
-        link.flows.add(self)
+        link.streams.add(self)
 
     def connect(self, source: asyncio.Transport, target: asyncio.Transport) -> None:
         self._source, self._target = source, target
@@ -78,14 +78,14 @@ class ByteStream:
                 self._timer = self._loop.call_at(due, self.flush)
                 break
             self._waiting.popleft()
-            self._give(item)
+            self._deliver(item)
         if self._held <= _FULL and self._source is not None and not self._source.is_closing():
             self._source.resume_reading()
 
     def close(self) -> None:
         if self._timer is not None:
             self._timer.cancel()
-        self._link.flows.discard(self)
+        self._link.streams.discard(self)
         self._waiting.clear()
         self._target = None
 
@@ -102,7 +102,7 @@ class ByteStream:
         self._last_due = max(self._last_due, due)
         self._waiting.append((self._last_due, item))
 
-    def _give(self, item: bytes | End) -> None:
+    def _deliver(self, item: bytes | End) -> None:
         assert self._target is not None
         if isinstance(item, bytes):
             self._held -= len(item)

@@ -32,9 +32,9 @@ def probe() -> None:
         _run_child(theirs)
     theirs.close()
     try:
-        words, passed, _, _ = socket.recv_fds(ours, 64, 1)
+        message, passed, _, _ = socket.recv_fds(ours, 64, 1)
         if not passed:
-            raise OSError(int(words or errno.EPERM), "", "seccomp notifications")
+            raise OSError(int(message or errno.EPERM), "", "seccomp notifications")
         _redirect(SyscallBroker(passed[0]), listener.getsockname())
         code = int(ours.recv(64) or errno.ECONNREFUSED)
         if code:

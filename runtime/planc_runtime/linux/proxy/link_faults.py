@@ -56,21 +56,23 @@ async def impair(network: RedirectNetwork, pairs: Pairs, rule: LinkRule) -> Link
         _apply(network, network.rules.remove(pairs, rule))
         return inactive_handle(indeterminate(f"the proxy refused it: {error.strerror}"))
 
-    def lift() -> tuple[Counter[str], Changes]:
-        met = _link_counts(network, pairs) - before
+    def remove() -> tuple[Counter[str], Changes]:
+        affected = _link_counts(network, pairs) - before
         changes = network.rules.remove(pairs, rule)
         _apply(network, changes)
-        return met, changes
+        return affected, changes
 
-    async def see(lifted: tuple[Counter[str], Changes]) -> Evidence:
-        met, changes = lifted
-        healed = await _verify_healed(network, pairs, met, changes)
+    async def verify_healed(removed: tuple[Counter[str], Changes]) -> Evidence:
+        affected, changes = removed
+        healed = await _verify_healed(network, pairs, affected, changes)
         return replace(
             healed,
-            effect=fault_effects.link_effect(rule, describe_links(pairs), {**met, "reset": ends}),
+            effect=fault_effects.link_effect(
+                rule, describe_links(pairs), {**affected, "reset": ends}
+            ),
         )
 
-    return LinkFaultHandle(injected, lift, see, _verify(network, pairs, rule, injected))
+    return LinkFaultHandle(injected, remove, verify_healed, _verify(network, pairs, rule, injected))
 
 
 def _apply_once(network: RedirectNetwork, pairs: Pairs, rule: LinkRule) -> tuple[Evidence, int]:
@@ -80,7 +82,7 @@ def _apply_once(network: RedirectNetwork, pairs: Pairs, rule: LinkRule) -> tuple
             f"applied to {describe_links(pairs)}, as confirmed by the proxy", links=len(pairs)
         ), 0
     both = {way for a, b in pairs for way in ((a, b), (b, a))}
-    ends = network.line.request("sever", pairs=[tuple(map(network.number, p)) for p in both])
+    ends = network.rpc.request("sever", pairs=[tuple(map(network.number, p)) for p in both])
     return installed(
         f"{ends} connection endpoints on {describe_links(pairs)} reset", ends=ends
     ), ends
@@ -89,7 +91,7 @@ def _apply_once(network: RedirectNetwork, pairs: Pairs, rule: LinkRule) -> tuple
 def _apply(network: RedirectNetwork, changes: Changes) -> None:
     rules = [(network.number(a), network.number(b), _serialize(new)) for (a, b), (_, new) in
              changes.items()]  # fmt: skip
-    network.line.request("follow", rules=rules)
+    network.rpc.request("follow", rules=rules)
 
 
 def _serialize(rule: LinkRule) -> dict[str, Any]:
@@ -151,7 +153,7 @@ def _is_cut(network: RedirectNetwork, pair: Pair) -> bool:
 
 
 async def _verify_healed(
-    network: RedirectNetwork, pairs: Pairs, met: Counter[str], changes: Changes
+    network: RedirectNetwork, pairs: Pairs, affected: Counter[str], changes: Changes
 ) -> Evidence:
     whole = sorted(
         pair
@@ -160,7 +162,7 @@ async def _verify_healed(
     )
     arrivals = await asyncio.gather(*(network.prober.probe(p, _PROBE_TIMEOUT) for p in whole))
     lost = [pair for pair, seconds in zip(whole, arrivals, strict=True) if seconds is None]
-    held = met["held"]
+    held = affected["held"]
     proof = f"{describe_arrivals(len(whole), len(lost))}; {held} bytes had been held"
     return link_evidence("healed", proof, pairs, lost, held=held)
 
@@ -168,8 +170,8 @@ async def _verify_healed(
 def _link_counts(network: RedirectNetwork, pairs: Pairs) -> Counter[str]:
     """Return the proxy's counters for these links."""
     numbers = {(network.number(a), network.number(b)) for a, b in pairs}
-    met: Counter[str] = Counter()
-    for a, b, counts in network.line.request("counts"):
+    affected: Counter[str] = Counter()
+    for a, b, counts in network.rpc.request("counts"):
         if (a, b) in numbers:
-            met.update(counts)
-    return met
+            affected.update(counts)
+    return affected

@@ -36,20 +36,20 @@ class Prober:
         self._listener.setblocking(False)
         self._listener.bind((address, 0))
         self._listener.listen(128)
-        self._loop.add_reader(self._listener, self._welcome)
+        self._loop.add_reader(self._listener, self._accept)
         self.place: tuple[str, int] = self._listener.getsockname()
 
     async def answer(self, pair: Pair, within: float = _SILENCE) -> str:
         """Return the result of a connection attempt between two hosts: open, refused or silent."""
-        with self._probe_socket() as knock:
-            knock.connect_ex(self._gate(pair))
+        with self._probe_socket() as attempt:
+            attempt.connect_ex(self._listener_address(pair))
             answered: asyncio.Future[None] = self._loop.create_future()
-            self._loop.add_writer(knock, _note, answered)
+            self._loop.add_writer(attempt, _note, answered)
             try:
                 await asyncio.wait([answered], timeout=within)
             finally:
-                self._loop.remove_writer(knock)
-            return _state_of(knock)
+                self._loop.remove_writer(attempt)
+            return _state_of(attempt)
 
     async def probe(self, pair: Pair, within: float) -> float | None:
         """Return the latency from one host to another in seconds, or None if nothing arrived."""
@@ -58,11 +58,11 @@ class Prober:
         self._expected[number] = arrived
         began = time.monotonic()
         try:
-            with self._probe_socket() as knock:
+            with self._probe_socket() as attempt:
                 async with asyncio.timeout(within):
-                    await self._loop.sock_connect(knock, self._gate(pair))
+                    await self._loop.sock_connect(attempt, self._listener_address(pair))
                     began = time.monotonic()
-                    await self._loop.sock_sendall(knock, _NUMBER.pack(number))
+                    await self._loop.sock_sendall(attempt, _NUMBER.pack(number))
                     await arrived
         except (TimeoutError, OSError):
             # If this process was descheduled, the bytes may have arrived despite the timeout.
@@ -78,14 +78,14 @@ class Prober:
             one.close()
 
     def _probe_socket(self) -> socket.socket:
-        knock = socket.socket()
-        knock.setblocking(False)
-        return knock
+        attempt = socket.socket()
+        attempt.setblocking(False)
+        return attempt
 
-    def _gate(self, pair: Pair) -> tuple[str, int]:
-        return self._network.gate(*pair)
+    def _listener_address(self, pair: Pair) -> tuple[str, int]:
+        return self._network.listener(*pair)
 
-    def _welcome(self) -> None:
+    def _accept(self) -> None:
         with contextlib.suppress(BlockingIOError):
             arrival, _ = self._listener.accept()
             arrival.setblocking(False)
@@ -114,15 +114,15 @@ def _note(answered: asyncio.Future[None]) -> None:
         answered.set_result(None)
 
 
-def _state_of(knock: socket.socket) -> str:
+def _state_of(attempt: socket.socket) -> str:
     """Query the kernel, which knows about a response even if this process was too busy to see
     it.
     """
     asked = select.poll()
-    asked.register(knock, select.POLLOUT)
+    asked.register(attempt, select.POLLOUT)
     if not asked.poll(0):
         return "silent"
-    code = knock.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR)
+    code = attempt.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR)
     if code not in (0, errno.ECONNREFUSED):
         raise OSError(code, os.strerror(code))
     return "refused" if code else "open"

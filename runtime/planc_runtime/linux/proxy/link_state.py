@@ -23,7 +23,7 @@ class Link:
     def __init__(self, source: int, target: int, seed: str) -> None:
         self._random = random.Random(f"{seed}/link/{source}/{target}")
         self._free_at = 0.0
-        self.flows: set[ByteStream] = set()
+        self.streams: set[ByteStream] = set()
         self.counts: Counter[str] = Counter()
         """Counters of bytes (passed, held), chunks (cut off, delayed, held up), connections (cut
         off, refused) and datagrams (cut off).
@@ -43,8 +43,8 @@ class Link:
         self._rate = rule.get("rate")
         if not self._rate:
             self._free_at = 0.0
-        for flow in tuple(self.flows):
-            flow.flush()
+        for stream in tuple(self.streams):
+            stream.flush()
 
     def count_chunk(self, now: float, due: float) -> None:
         """Count a chunk that enters at `now` and leaves at `due`."""

@@ -44,29 +44,29 @@ _EXIT_TIMEOUT = 2.0
 class RedirectNetwork:
     """The client side of the proxy. Use it only in the event loop that created it."""
 
-    def __init__(self, lease: AddressRange, mode: NetworkMode, seed: str) -> None:
+    def __init__(self, address_range: AddressRange, mode: NetworkMode, seed: str) -> None:
         self.capabilities = mode.capabilities
         self.missing: Mapping[str, str] = mode.missing
         self.rules = ActiveLinkRules()
-        self._lease = lease
+        self._address_range = address_range
         self._addresses: dict[str, str] = {}
         self._resolvers: dict[str, RouteResolver] = {}
-        self._proxy_address = f"{lease.prefix}.{PROXY_OCTET}"
+        self._proxy_address = f"{address_range.prefix}.{PROXY_OCTET}"
         self._open = contextlib.ExitStack()
-        self._open.callback(lease.release)
+        self._open.callback(address_range.release)
         ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         with theirs:
-            self._process = _start(theirs, lease)
+            self._process = _start(theirs, address_range)
         self._open.callback(self._end)
-        self.line = NetnsClient(ours)
-        self._open.callback(self.line.close)
+        self.rpc = NetnsClient(ours)
+        self._open.callback(self.rpc.close)
         self.prober = Prober(self, self._proxy_address)
         self._open.callback(self.prober.close)
         self._seed = seed
 
     def begin(self) -> None:
         """Wait for the proxy, which starts concurrently with the supervisor, and start using it."""
-        self.line.request("open", probes=self.prober.place, seed=self._seed)
+        self.rpc.request("open", probes=self.prober.place, seed=self._seed)
         self._open.enter_context(socket_patch.ConnectPatch())
         asyncio.get_running_loop().set_default_executor(ContextExecutor())
         self.place(TESTER)
@@ -75,8 +75,8 @@ class RedirectNetwork:
     def place(self, name: str) -> str:
         """Assign an address to a host unless it has one, and return the address."""
         if name not in self._addresses:
-            address = self._addresses[name] = self._lease.next_address()
-            resolver = self._resolvers[name] = RouteResolver(self._lease.prefix, address)
+            address = self._addresses[name] = self._address_range.next_address()
+            resolver = self._resolvers[name] = RouteResolver(self._address_range.prefix, address)
             self._open.callback(resolver.close)
         return self._addresses[name]
 
@@ -93,15 +93,15 @@ class RedirectNetwork:
         return f"the proxy process (pid {self._process.pid}) was terminated externally"
 
     def proxy_config(self, name: str) -> dict[str, str] | None:
-        return {"prefix": self._lease.prefix, "address": self._addresses[name]}
+        return {"prefix": self._address_range.prefix, "address": self._addresses[name]}
 
     def number(self, name: str) -> int:
         return number_of(self._addresses[name])
 
-    def gate(self, source: str, target: str) -> tuple[str, int]:
+    def listener_address(self, source: str, target: str) -> tuple[str, int]:
         """Return the proxy endpoint for probes from one host to another."""
         a, b = self.number(source), self.number(target)
-        return self._proxy_address, self.line.request("gate", source=a, target=b, port=0)
+        return self._proxy_address, self.rpc.request("gate", source=a, target=b, port=0)
 
     def open_socket_channel(self) -> None:
         """Return None, because another process is proxied as a single host."""
@@ -123,7 +123,9 @@ class RedirectNetwork:
         """Make the current context act as a host."""
         socket_patch.use_resolver(self._resolvers[name])
         command = ("-I", "-S", "-X", "utf8", "-c", _ENTER, str(_ROOT))
-        PROGRAM_PREFIX.set((sys.executable, *command, self._lease.prefix, self._addresses[name]))
+        PROGRAM_PREFIX.set(
+            (sys.executable, *command, self._address_range.prefix, self._addresses[name])
+        )
 
     async def impair(self, pairs: Pairs, rule: LinkRule) -> LinkFaultHandle:
         for name in sorted({name for pair in pairs for name in pair}):
@@ -142,9 +144,9 @@ class RedirectNetwork:
             self._process.wait()
 
 
-def _start(line: socket.socket, lease: AddressRange) -> subprocess.Popen[bytes]:
-    descriptors = (line.fileno(), lease.socket.fileno())
-    arguments = [str(_ROOT), *map(str, descriptors), lease.prefix]
+def _start(rpc: socket.socket, address_range: AddressRange) -> subprocess.Popen[bytes]:
+    descriptors = (rpc.fileno(), address_range.socket.fileno())
+    arguments = [str(_ROOT), *map(str, descriptors), address_range.prefix]
     return subprocess.Popen(
         [sys.executable, "-I", "-S", "-X", "utf8", "-c", _START, *arguments],
         pass_fds=descriptors,

@@ -33,7 +33,7 @@ class RouteResolver:
         self.prefix = prefix
         self.own = own
         self.proxy_address = f"{prefix}.{PROXY_OCTET}"
-        self._line: socket.socket | None = None
+        self._connection: socket.socket | None = None
         self._table: PartitionTable | None = None
         self._ports: dict[tuple[str, int], int] = {}
         self._lock = _thread.allocate_lock()
@@ -69,10 +69,10 @@ class RouteResolver:
             self.report_packet(address)
         key = (address, port)
         if key not in self._ports:
-            line, _ = self._open()
+            connection, _ = self._open()
             with self._lock:
-                line.sendall(QUERY.pack(number_of(self.own), number_of(address), port))
-                answer = line.recv(RESPONSE.size)
+                connection.sendall(QUERY.pack(number_of(self.own), number_of(address), port))
+                answer = connection.recv(RESPONSE.size)
             if not answer:
                 raise OSError(errno.EHOSTUNREACH, "the proxy has exited")
             self._ports[key] = RESPONSE.unpack(answer)[0]
@@ -80,13 +80,13 @@ class RouteResolver:
 
     def report_packet(self, address: str) -> None:
         """Report an affected packet that the proxy itself will not see."""
-        line, _ = self._open()
+        connection, _ = self._open()
         with self._lock:
-            line.sendall(QUERY.pack(number_of(self.own), number_of(address), 0))
+            connection.sendall(QUERY.pack(number_of(self.own), number_of(address), 0))
 
     def close(self) -> None:
-        if self._line is not None:
-            self._line.close()
+        if self._connection is not None:
+            self._connection.close()
         if self._table is not None:
             self._table.close()
 
@@ -100,12 +100,12 @@ class RouteResolver:
 
     def _open(self) -> tuple[socket.socket, PartitionTable]:
         with self._lock:
-            if self._line is None or self._table is None:
-                line = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-                line.settimeout(_TIMEOUT)
-                line.connect(socket_name(self.prefix))
-                _, (descriptor,), _, _ = socket.recv_fds(line, 1, 1)
+            if self._connection is None or self._table is None:
+                connection = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+                connection.settimeout(_TIMEOUT)
+                connection.connect(socket_name(self.prefix))
+                _, (descriptor,), _, _ = socket.recv_fds(connection, 1, 1)
                 self._table = PartitionTable(descriptor)
                 os.close(descriptor)
-                self._line = line
-            return self._line, self._table
+                self._connection = connection
+            return self._connection, self._table

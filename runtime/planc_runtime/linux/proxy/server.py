@@ -44,9 +44,9 @@ class ProxyServer:
         """Handle a request from the test process."""
         return getattr(self, f"_do_{request.pop('op')}")(**request)
 
-    def send_table(self, line: socket.socket) -> None:
+    def send_table(self, connection: socket.socket) -> None:
         """Send the partition table to a new resolver."""
-        socket.send_fds(line, [b"."], [self._table_descriptor])
+        socket.send_fds(connection, [b"."], [self._table_descriptor])
 
     def port(self, source: int, target: int, port: int) -> int:
         """Return the proxy port that leads from a host to a port of another. Port 0 is the
@@ -72,10 +72,10 @@ class ProxyServer:
     def _do_open(self, probes: tuple[str, int], seed: str) -> None:
         self._probes, self._seed = (probes[0], probes[1]), seed
 
-    def _do_gate(self, source: int, target: int, port: int) -> int:
+    def _do_listener(self, source: int, target: int, port: int) -> int:
         return self.port(source, target, port)
 
-    def _do_follow(self, rules: list[tuple[int, int, dict[str, Any]]]) -> None:
+    def _do_set_rules(self, rules: list[tuple[int, int, dict[str, Any]]]) -> None:
         for source, target, rule in rules:
             self._link(source, target).set_rule(rule)
             self._table.set(source, target, bool(rule.get("cut")), bool(rule.get("refuse")))
@@ -83,12 +83,12 @@ class ProxyServer:
             self._update_listeners(source, target)
             self._update_listeners(target, source)
 
-    def _do_sever(self, pairs: list[Pair]) -> int:
+    def _do_reset(self, pairs: list[Pair]) -> int:
         """Reset all connections of some pairs, including those that are not yet accepted."""
         pairs = [(source, target) for source, target in pairs]
-        for (source, target, _), gate in self._listeners.items():
+        for (source, target, _), listener in self._listeners.items():
             if (source, target) in pairs:
-                gate.accept()
+                listener.accept()
         relays = [relay for a, b in pairs for relay in self._relays.get((a, b), set()).copy()]
         return sum(relay.reset_ends() for relay in relays)
 
@@ -105,9 +105,9 @@ class ProxyServer:
     def _update_listeners(self, source: int, target: int) -> None:
         """Apply the rules of a pair to its listeners. A connection needs both directions."""
         forth, back = self._link(source, target), self._link(target, source)
-        for (a, b, _), gate in self._listeners.items():
+        for (a, b, _), listener in self._listeners.items():
             if (a, b) == (source, target):
-                gate.set(silent=forth.cut or back.cut, refusing=forth.refuse)
+                listener.set(silent=forth.cut or back.cut, refusing=forth.refuse)
 
     def _serve(self, key: tuple[int, int, int], accepted: socket.socket) -> None:
         source, target, port = key
@@ -127,11 +127,11 @@ async def _run(control: socket.socket, prefix: str) -> None:
     loop = asyncio.get_running_loop()
     proxy_address = ProxyServer(prefix)
     over = loop.create_future()
-    guides = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-    guides.bind(socket_name(prefix))
-    guides.listen(512)
-    guides.setblocking(False)
-    loop.add_reader(guides, _accept_resolver, proxy_address, guides)
+    resolvers = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+    resolvers.bind(socket_name(prefix))
+    resolvers.listen(512)
+    resolvers.setblocking(False)
+    loop.add_reader(resolvers, _accept_resolver, proxy_address, resolvers)
     control.setblocking(False)
     loop.add_reader(control, _on_control, proxy_address, control, over)
     await over
@@ -157,38 +157,38 @@ def _on_control(
     control.send(json.dumps(answer).encode())
 
 
-def _accept_resolver(proxy_address: ProxyServer, guides: socket.socket) -> None:
-    line, _ = guides.accept()
-    _, user, _ = libc.peer_of(line)
+def _accept_resolver(proxy_address: ProxyServer, resolvers: socket.socket) -> None:
+    connection, _ = resolvers.accept()
+    _, user, _ = libc.peer_of(connection)
     if user != os.getuid():
-        line.close()
+        connection.close()
         return
-    line.setblocking(False)
-    proxy_address.send_table(line)
-    asyncio.get_running_loop().add_reader(line, _on_query, proxy_address, line)
+    connection.setblocking(False)
+    proxy_address.send_table(connection)
+    asyncio.get_running_loop().add_reader(connection, _on_query, proxy_address, connection)
 
 
-def _on_query(proxy_address: ProxyServer, line: socket.socket) -> None:
+def _on_query(proxy_address: ProxyServer, connection: socket.socket) -> None:
     try:
-        question = line.recv(QUERY.size)
+        query = connection.recv(QUERY.size)
     except OSError:
-        question = b""
-    if len(question) < QUERY.size:
-        asyncio.get_running_loop().remove_reader(line)
-        line.close()
+        query = b""
+    if len(query) < QUERY.size:
+        asyncio.get_running_loop().remove_reader(connection)
+        connection.close()
         return
-    source, target, port = QUERY.unpack(question)
+    source, target, port = QUERY.unpack(query)
     if port:
-        line.send(RESPONSE.pack(proxy_address.port(source, target, port)))
+        connection.send(RESPONSE.pack(proxy_address.port(source, target, port)))
     else:
         proxy_address.count_packet(source, target)
 
 
 def main() -> None:
-    control, kept = (int(argument) for argument in sys.argv[1:3])
+    control, inherited = (int(argument) for argument in sys.argv[1:3])
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.SIG_IGN)
-    for handle in (control, kept):
+    for handle in (control, inherited):
         os.set_inheritable(handle, False)
     libc.die_with_parent()
     libc.set_process_name("planc proxy")

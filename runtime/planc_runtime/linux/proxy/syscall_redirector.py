@@ -36,7 +36,7 @@ class Redirector:
     def __init__(self, broker: SyscallBroker, resolver: RouteResolver) -> None:
         self._broker = broker
         self._resolver = resolver
-        self.led = 0
+        self.proxied = 0
         self.dropped = 0
         handlers: dict[str, Callable[[Call], None]] = {
             "connect": self._connect,
@@ -71,7 +71,7 @@ class Redirector:
         elif resolver.is_proxied(named.address, named.port):
             port = resolver.port(named.address, named.port)
             rewrite(self._broker, call, sockaddr.encode(raw, resolver.proxy_address, port))
-            self.led += 1
+            self.proxied += 1
         self._broker.respond(call)
 
     def _bind(self, call: Call) -> None:
@@ -144,9 +144,9 @@ def read_address(call: Call) -> bytes:
     return Caller(call.thread).memory(call.arguments[1], size)
 
 
-def rewrite(broker: SyscallBroker, call: Call, words: bytes) -> None:
+def rewrite(broker: SyscallBroker, call: Call, content: bytes) -> None:
     """Overwrite the address argument of a call. Raises OSError."""
-    broker.write(call, call.arguments[1] + sockaddr.REWRITE_OFFSET, words)
+    broker.write(call, call.arguments[1] + sockaddr.REWRITE_OFFSET, content)
 
 
 def _duplicate_socket(call: Call) -> socket.socket | None:

@@ -87,14 +87,14 @@ class SupervisorConfig:
 class SupervisorClient:
     """A client that is created with `open()`. `close()` stops the supervisor and all its nodes."""
 
-    def __init__(self, supervisor: subprocess.Popen[bytes], line: socket.socket) -> None:
+    def __init__(self, supervisor: subprocess.Popen[bytes], connection: socket.socket) -> None:
         self._process = supervisor
         """The process that was started, which became the reaper above the supervisor."""
         self._supervisor_pid = 0
         self._disconnected = False
         self.lost = False
         """True if the supervisor exited unexpectedly."""
-        self._line = line
+        self._connection = connection
         self._ids = itertools.count(1)
         self._incarnations: dict[str, Incarnation] = {}
         self.capabilities: frozenset[str] = frozenset()
@@ -211,7 +211,7 @@ class SupervisorClient:
         """
         self._disconnected = True
         with contextlib.suppress(OSError):
-            self._line.shutdown(socket.SHUT_RDWR)
+            self._connection.shutdown(socket.SHUT_RDWR)
 
     async def close(self, within: float = 4.0) -> None:
         """Stop the supervisor and reap it. It is killed if it has not exited after `timeout`
@@ -219,7 +219,7 @@ class SupervisorClient:
         """
         self.drop()
         await self._reader
-        self._line.close()
+        self._connection.close()
         if not await self._wait_exit(within):
             self._process.kill()
             await self._wait_exit(1.0)
@@ -250,12 +250,12 @@ class SupervisorClient:
 
     async def _send(self, **message: Any) -> None:
         with contextlib.suppress(BrokenPipeError, ConnectionResetError):
-            await self._loop.sock_sendall(self._line, encode(message))
+            await self._loop.sock_sendall(self._connection, encode(message))
 
     async def _read(self) -> None:
         buffer = LineBuffer()
         with contextlib.suppress(ConnectionError):
-            while chunk := await self._loop.sock_recv(self._line, 1 << 16):
+            while chunk := await self._loop.sock_recv(self._connection, 1 << 16):
                 for message in buffer.feed(chunk):
                     self._dispatch(message)
         self._on_disconnect()
@@ -313,7 +313,7 @@ class SupervisorClient:
 
 
 def _start_supervisor(
-    line: socket.socket, config: SupervisorConfig, errors: BinaryIO
+    connection: socket.socket, config: SupervisorConfig, errors: BinaryIO
 ) -> subprocess.Popen[bytes]:
     """Start the supervisor in isolated mode and without `site`, which takes milliseconds.
 
@@ -321,7 +321,7 @@ def _start_supervisor(
     """
     measured = any(name.startswith("COVERAGE_PROCESS_") for name in os.environ)
     flags = ["-I", "-X", "utf8", *([] if measured else ["-S"])]
-    descriptors = (line.fileno(), config.inherited.fileno())
+    descriptors = (connection.fileno(), config.inherited.fileno())
     arguments = [str(_ROOT), *map(str, descriptors), config.mode, str(config.names)]
     return subprocess.Popen(
         [sys.executable, *flags, "-c", _START, *arguments],

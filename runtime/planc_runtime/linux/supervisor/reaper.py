@@ -18,10 +18,10 @@ def fork_reaper(*passed_on: int) -> int | None:
 
     Return a descriptor that becomes readable when the reaper exits, or None without pidfd support.
     """
-    guard = os.getpid()
+    reaper = os.getpid()
     if (supervisor := os.fork()) != 0:
         _run_reaper(supervisor, passed_on)
-    return watch(guard)
+    return watch(reaper)
 
 
 def watch(parent: int) -> int | None:

@@ -66,10 +66,10 @@ def spawn(program: Program) -> Spawned:
         _exec_child(program, node_supervisor, sender)
     sender.close()
     with receiver:
-        words, listener = _report(receiver)
-    if words:
+        message, listener = _report(receiver)
+    if message:
         os.waitpid(pid, 0)
-        raise SpawnError(words.decode(errors="replace"))
+        raise SpawnError(message.decode(errors="replace"))
     if program.held is not None:
         _detach_after(program.held, pid)
     return Spawned(pid, listener)
@@ -77,15 +77,15 @@ def spawn(program: Program) -> Spawned:
 
 def _report(receiver: socket.socket) -> tuple[bytes, int | None]:
     """Return the child's error message, which is empty on success, and its seccomp listener."""
-    words, listener = b"", None
+    message, listener = b"", None
     while True:
         chunk, passed, _, _ = socket.recv_fds(receiver, 4096, 1)
         if passed:
             listener = passed[0]
         elif not chunk:
-            return words, listener
+            return message, listener
         else:
-            words += chunk
+            message += chunk
 
 
 def _detach_after(held: Callable[[int], None], pid: int) -> None:

@@ -42,11 +42,11 @@ class Supervisor:
         control: socket.socket,
         inherited: int,
         server: NetnsServer | None = None,
-        findings: ProbeResult = feature_probe.NOTHING,
+        probe_result: ProbeResult = feature_probe.NOTHING,
         watched: tuple[int | None, ...] = (),
     ) -> None:
         self._control = control
-        self._probe_result = findings
+        self._probe_result = probe_result
         self._inherited = inherited
         self._watched = {descriptor for descriptor in watched if descriptor is not None}
         """Descriptors that become readable when the test process or the reaper exits."""
@@ -74,10 +74,10 @@ class Supervisor:
 
     def end(self) -> None:
         """Disconnect every node supervisor, which kills its node, and reap all processes."""
-        for line in self._nodes.values():
-            line.channel.close()
-        for line in self._nodes.values():
-            os.waitpid(line.pid, 0)
+        for connection in self._nodes.values():
+            connection.channel.close()
+        for connection in self._nodes.values():
+            os.waitpid(connection.pid, 0)
         if self._server is not None:
             self._server.close()
         process_tree.kill_everything(lambda pid, status: None)
@@ -91,9 +91,9 @@ class Supervisor:
         for message in self._lines.feed(chunk):
             if message["op"] == "start":
                 self._start(message)
-            elif (line := self._nodes.get(message["key"])) is not None:
+            elif (connection := self._nodes.get(message["key"])) is not None:
                 # If the node supervisor has just exited, its exit event also resolves this request.
-                _send(line.channel, message)
+                _send(connection.channel, message)
         return bool(chunk)
 
     def _serve(self, server: NetnsServer) -> None:
@@ -115,34 +115,39 @@ class Supervisor:
             )
             _supervise_node(message, theirs, self._inherited, self._server)
         theirs.close()
-        line = _NodeConnection(message["key"], pid, ours)
-        self._nodes[line.key] = line
-        self._selector.register(ours, selectors.EVENT_READ, line)
+        connection = _NodeConnection(message["key"], pid, ours)
+        self._nodes[connection.key] = connection
+        self._selector.register(ours, selectors.EVENT_READ, connection)
 
-    def _read(self, line: _NodeConnection) -> None:
+    def _read(self, connection: _NodeConnection) -> None:
         try:
-            chunk = line.channel.recv(65536)
+            chunk = connection.channel.recv(65536)
         except ConnectionError:
             chunk = b""
-        for message in line.lines.feed(chunk):
-            line.ended = line.ended or message.get("event") in ("exit", "refused")
+        for message in connection.lines.feed(chunk):
+            connection.ended = connection.ended or message.get("event") in ("exit", "refused")
             self._send_message(message)
         if not chunk:
-            self._forget(line)
+            self._forget(connection)
 
-    def _forget(self, line: _NodeConnection) -> None:
-        self._selector.unregister(line.channel)
-        line.channel.close()
-        del self._nodes[line.key]
-        os.waitpid(line.pid, 0)
-        if not line.ended:
+    def _forget(self, connection: _NodeConnection) -> None:
+        self._selector.unregister(connection.channel)
+        connection.channel.close()
+        del self._nodes[connection.key]
+        os.waitpid(connection.pid, 0)
+        if not connection.ended:
             killed = self._kill_orphans()
-            event = {"key": line.key, "event": "exit", "status": -signal.SIGKILL, "pids": killed}
+            event = {
+                "key": connection.key,
+                "event": "exit",
+                "status": -signal.SIGKILL,
+                "pids": killed,
+            }
             self._send_message({**event, "ms": None, "forced": False})
 
     def _kill_orphans(self) -> list[int]:
         """Kill the orphans of a node supervisor that was killed externally."""
-        own = {line.pid for line in self._nodes.values()}
+        own = {connection.pid for connection in self._nodes.values()}
         if self._server is not None:
             own |= self._server.processes
         return process_tree.kill_orphans(own)
@@ -199,13 +204,13 @@ def main() -> None:
         signal.signal(number, signal.SIG_IGN)
     # A fork of the test process may keep the control socket open, so watch the process itself.
     test = watch(os.getppid())
-    guard = fork_reaper(control, inherited)
+    reaper = fork_reaper(control, inherited)
     libc.set_process_name("planc supervise")
     server = None
     if mode not in (REDIRECT, LOOPBACK):
         enter_namespaces(mode)
         server = NetnsServer(socket.socket(fileno=inherited), names)
-    watched = (test, guard)
+    watched = (test, reaper)
     supervisor = Supervisor(
         socket.socket(fileno=control), inherited, server, feature_probe.probe(), watched
     )

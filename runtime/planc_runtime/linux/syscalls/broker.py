@@ -80,9 +80,9 @@ class SyscallBroker:
         """Make a call return a value without executing it."""
         return seccomp.finish(self._listener, call, value)
 
-    def write(self, call: Call, address: int, words: bytes) -> None:
+    def write(self, call: Call, address: int, content: bytes) -> None:
         """Write to the memory of a blocked caller. Raises OSError."""
-        seccomp.write(self._listener, call, address, words)
+        seccomp.write(self._listener, call, address, content)
 
     def close(self) -> None:
         os.close(self._listener)

@@ -50,11 +50,11 @@ class Caller:
     def cursor(self, descriptor: int) -> Cursor:
         handle = os.open(f"{self._proc}/fdinfo/{signed(descriptor)}", os.O_RDONLY | os.O_CLOEXEC)
         try:
-            words = os.read(handle, 256).split()
+            content = os.read(handle, 256).split()
         finally:
             os.close(handle)
-        flags = int(words[3], 8)
-        return Cursor(int(words[1]), bool(flags & _APPEND), bool(flags & _SYNCING))
+        flags = int(content[3], 8)
+        return Cursor(int(content[1]), bool(flags & _APPEND), bool(flags & _SYNCING))
 
     def vector_length(self, address: int, count: int) -> int:
         """Return the total length of an iovec array."""

@@ -19,18 +19,18 @@ _CONTROL_LENGTH = 20
 _libc = ctypes.CDLL(None, use_errno=True)
 
 
-def send_descriptor(line: socket.socket, descriptor: int) -> None:
+def send_descriptor(connection: socket.socket, descriptor: int) -> None:
     """Send a descriptor with a one-byte payload."""
     byte = ctypes.create_string_buffer(b".", 1)
     vector = ctypes.create_string_buffer(_VECTOR.pack(ctypes.addressof(byte), 1), _VECTOR.size)
-    words = _CONTROL.pack(_CONTROL_LENGTH, socket.SOL_SOCKET, socket.SCM_RIGHTS, descriptor)
-    control = ctypes.create_string_buffer(words, len(words))
+    content = _CONTROL.pack(_CONTROL_LENGTH, socket.SOL_SOCKET, socket.SCM_RIGHTS, descriptor)
+    control = ctypes.create_string_buffer(content, len(content))
     message = ctypes.create_string_buffer(
         _MESSAGE.pack(
-            0, 0, ctypes.addressof(vector), 1, ctypes.addressof(control), len(words), 0, 0
+            0, 0, ctypes.addressof(vector), 1, ctypes.addressof(control), len(content), 0, 0
         ),
         _MESSAGE.size,
     )
-    if _libc.sendmmsg(line.fileno(), message, 1, 0) != 1:
+    if _libc.sendmmsg(connection.fileno(), message, 1, 0) != 1:
         code = ctypes.get_errno()
         raise OSError(code, os.strerror(code))

@@ -99,12 +99,12 @@ def return_descriptor(listener: int, call: Call, descriptor: int, *, inherited: 
     return True
 
 
-def write(listener: int, call: Call, address: int, words: bytes) -> None:
+def write(listener: int, call: Call, address: int, content: bytes) -> None:
     """Write to a caller's memory. Raises OSError if it no longer waits or access is denied."""
     handle = os.open(f"/proc/{call.thread}/mem", os.O_WRONLY | os.O_CLOEXEC)
     try:
         _require_waiting(listener, call)
-        os.pwrite(handle, words, address)
+        os.pwrite(handle, content, address)
     finally:
         os.close(handle)
 

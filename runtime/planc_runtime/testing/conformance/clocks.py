@@ -17,9 +17,9 @@ _READING = 5.0
 
 async def _set(cluster: ClusterFixture, rule: ClockRule) -> FaultHandle:
     assert isinstance(cluster.world, HasClocks)
-    lease = await cast(HasClocks, cluster.world).set_clock("n1", rule)
-    assert lease.evidence.hold is InjectionStatus.INSTALLED
-    return lease
+    fault = await cast(HasClocks, cluster.world).set_clock("n1", rule)
+    assert fault.evidence.hold is InjectionStatus.INSTALLED
+    return fault
 
 
 async def _ahead(cluster: ClusterFixture, what: str = "clock") -> float:
@@ -34,9 +34,9 @@ class TestClocks:
         self, cluster: ClusterFixture
     ) -> None:
         await cluster.start("n1", "n2")
-        lease = await _set(cluster, ClockRule(offset=3600.0))
+        fault = await _set(cluster, ClockRule(offset=3600.0))
         assert abs(await _ahead(cluster) - 3600.0) < _READING
-        await lease.heal()
+        await fault.heal()
         assert abs(await _ahead(cluster)) < _READING
 
     @scenario("skew", "jump")

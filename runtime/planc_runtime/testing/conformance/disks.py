@@ -21,19 +21,19 @@ def _disks(cluster: ClusterFixture) -> HasDisks:
 
 
 async def _set(cluster: ClusterFixture, rule: DiskRule) -> FaultHandle:
-    lease = await _disks(cluster).set_disk("n1", rule)
-    assert lease.evidence.hold is InjectionStatus.INSTALLED
-    return lease
+    fault = await _disks(cluster).set_disk("n1", rule)
+    assert fault.evidence.hold is InjectionStatus.INSTALLED
+    return fault
 
 
 class TestDisks:
     @scenario("fill_disk")
     async def test_a_full_disk_takes_no_writes_until_healed(self, cluster: ClusterFixture) -> None:
         await cluster.start("n1", "n2")
-        lease = await _set(cluster, DiskRule(full=True))
+        fault = await _set(cluster, DiskRule(full=True))
         assert (await cluster.request("n1", f"write f {'x' * 9000}")).startswith("error 28")
         assert await cluster.request("n2", "write f x") == "x"
-        await lease.heal()
+        await fault.heal()
         assert await cluster.request("n1", "write f x") == "x"
 
     @scenario("fail_fsync")
@@ -43,30 +43,30 @@ class TestDisks:
         await cluster.start("n1", "n2")
         await cluster.request("n1", "write f x")
         await cluster.request("n2", "write f x")
-        lease = await _set(cluster, DiskRule(fail_sync=True))
+        fault = await _set(cluster, DiskRule(fail_sync=True))
         assert (await cluster.request("n1", "sync f")).startswith("error 5")
         assert await cluster.request("n2", "sync f") == "f"
-        await lease.heal()
+        await fault.heal()
         assert await cluster.request("n1", "sync f") == "f"
 
     @scenario("fail_fsync")
     async def test_a_bad_disk_outlives_a_restart_of_the_node(self, cluster: ClusterFixture) -> None:
         await cluster.start("n1")
         await cluster.request("n1", "write f x")
-        lease = await _set(cluster, DiskRule(fail_sync=True))
+        fault = await _set(cluster, DiskRule(fail_sync=True))
         await cluster.node("n1").kill()
         await cluster.restart("n1")
         assert (await cluster.request("n1", "sync f")).startswith("error 5")
-        await lease.heal()
+        await fault.heal()
         assert await cluster.request("n1", "sync f") == "f"
 
     @scenario("slow_disk")
     async def test_a_slow_disk_syncs_late(self, cluster: ClusterFixture) -> None:
         await cluster.start("n1")
         await cluster.request("n1", "write f x")
-        lease = await _set(cluster, DiskRule(delay=0.5))
+        fault = await _set(cluster, DiskRule(delay=0.5))
         assert await cluster.timed("n1", "sync f") >= 0.5
-        await lease.heal()
+        await fault.heal()
 
     @scenario("lose_unsynced")
     async def test_a_power_cut_loses_what_was_not_synced(self, cluster: ClusterFixture) -> None:

@@ -19,8 +19,8 @@ FORTH = frozenset({("n1", "n2")})
 BOTH = FORTH | {("n2", "n1")}
 
 
-async def _effect_count(lease: FaultHandle) -> int:
-    healed = await lease.heal()
+async def _effect_count(fault: FaultHandle) -> int:
+    healed = await fault.heal()
     if healed.effect is None:
         pytest.skip("this backend does not report the effect of this fault")
     assert healed.hold is InjectionStatus.INSTALLED

@@ -26,9 +26,9 @@ _ARRIVAL_TIMEOUT = 10.0
 
 async def _impair(cluster: ClusterFixture, pairs: Pairs, rule: LinkRule) -> FaultHandle:
     assert isinstance(cluster.world, HasLinks)
-    lease = await cast(HasLinks, cluster.world).impair(pairs, rule)
-    assert lease.evidence.hold is not InjectionStatus.SKIPPED
-    return lease
+    fault = await cast(HasLinks, cluster.world).impair(pairs, rule)
+    assert fault.evidence.hold is not InjectionStatus.SKIPPED
+    return fault
 
 
 async def _only_the_pair_is_hit(cluster: ClusterFixture) -> None:
@@ -41,22 +41,22 @@ class TestLinks:
     @scenario("partition")
     async def test_a_cut_link_lets_nothing_through_and_heals(self, cluster: ClusterFixture) -> None:
         await cluster.start("n1", "n2", "n3")
-        lease = await _impair(cluster, BOTH, LinkRule(cut=True))
+        fault = await _impair(cluster, BOTH, LinkRule(cut=True))
         assert await cluster.is_unresponsive("n1", "relay n2 x", within=1.0)
         assert await cluster.is_unresponsive("n2", "relay n1 x", within=1.0)
         await _only_the_pair_is_hit(cluster)
-        await lease.heal()
+        await fault.heal()
         assert await cluster.request("n1", "relay n2 x") == "x"
 
     @scenario("partition")
     async def test_an_open_connection_survives_a_short_cut(self, cluster: ClusterFixture) -> None:
         await cluster.start("n1", "n2")
         await cluster.request("n1", "hold n2")
-        lease = await _impair(cluster, BOTH, LinkRule(cut=True))
+        fault = await _impair(cluster, BOTH, LinkRule(cut=True))
         waiting = asyncio.ensure_future(cluster.request("n1", "held late", within=30.0))
         await asyncio.sleep(0.5)
         assert not waiting.done()
-        await lease.heal()
+        await fault.heal()
         assert await waiting == "late"
 
     @scenario("partition")
@@ -74,10 +74,10 @@ class TestLinks:
     async def test_the_client_can_be_cut_off_like_a_node(self, cluster: ClusterFixture) -> None:
         await cluster.start("n1", "n2")
         pairs = frozenset({("client", "n1"), ("n1", "client")})
-        lease = await _impair(cluster, pairs, LinkRule(cut=True))
+        fault = await _impair(cluster, pairs, LinkRule(cut=True))
         assert await cluster.is_unresponsive("n1", within=1.0)
         assert await cluster.request("n2", "relay n1 x") == "x"
-        await lease.heal()
+        await fault.heal()
         assert await cluster.request("n1", "echo x") == "x"
 
     @scenario("slow")
@@ -86,10 +86,10 @@ class TestLinks:
     ) -> None:
         await cluster.start("n1", "n2", "n3")
         await cluster.request("n1", "hold n2")
-        lease = await _impair(cluster, BOTH, LinkRule(delay=0.2))
+        fault = await _impair(cluster, BOTH, LinkRule(delay=0.2))
         assert await cluster.timed("n1", "held x") >= 0.39
         assert await cluster.fastest("n2", "relay n3 x", 0.39) < 0.39
-        await lease.heal()
+        await fault.heal()
         assert await cluster.fastest("n1", "held x", 0.39) < 0.39
 
     @scenario("slow")
@@ -112,48 +112,48 @@ class TestLinks:
     ) -> None:
         await cluster.start("n1", "n2", "n3")
         await cluster.request("n1", "hold n2")
-        lease = await _impair(cluster, FORTH, LinkRule(refuse=True))
+        fault = await _impair(cluster, FORTH, LinkRule(refuse=True))
         assert "ConnectionRefusedError" in await cluster.request("n1", "relay n2 x")
         assert await cluster.request("n1", "held x") == "x"
         await _only_the_pair_is_hit(cluster)
-        await lease.heal()
+        await fault.heal()
         assert await cluster.request("n1", "relay n2 x") == "x"
 
     @scenario("cut")
     async def test_cut_connections_break_and_new_ones_work(self, cluster: ClusterFixture) -> None:
         await cluster.start("n1", "n2")
         await cluster.request("n1", "hold n2")
-        lease = await _impair(cluster, BOTH, LinkRule(reset=True))
+        fault = await _impair(cluster, BOTH, LinkRule(reset=True))
         assert (await cluster.request("n1", "held x")).startswith("error")
         assert await cluster.request("n1", "relay n2 x") == "x"
-        await lease.heal()
+        await fault.heal()
 
     @scenario("limit")
     async def test_a_limited_link_takes_its_time(self, cluster: ClusterFixture) -> None:
         await cluster.start("n1", "n2")
         await cluster.request("n1", "hold n2")
-        lease = await _impair(cluster, FORTH, LinkRule(rate=80_000.0))
+        fault = await _impair(cluster, FORTH, LinkRule(rate=80_000.0))
         text = "x" * 10_000
         assert await cluster.timed("n1", f"held {text}") >= 0.8
-        await lease.heal()
+        await fault.heal()
 
 
 class TestDatagrams:
     @scenario("partition")
     async def test_a_one_way_cut_is_one_way(self, cluster: ClusterFixture) -> None:
         await cluster.start("n1", "n2")
-        lease = await _impair(cluster, FORTH, LinkRule(cut=True))
+        fault = await _impair(cluster, FORTH, LinkRule(cut=True))
         assert await _arrivals(cluster, THERE, 5, 0) == []
         assert len(await _arrivals(cluster, BACK, 5, 5)) == 5
-        await lease.heal()
+        await fault.heal()
         assert len(await _arrivals(cluster, THERE, 5, 5)) == 5
 
     @scenario("drop")
     async def test_some_are_dropped(self, cluster: ClusterFixture) -> None:
         await cluster.start("n1", "n2")
-        lease = await _impair(cluster, FORTH, LinkRule(loss=0.5))
+        fault = await _impair(cluster, FORTH, LinkRule(loss=0.5))
         assert 50 < len(await _arrivals(cluster, THERE, 200, 51)) < 150
-        await lease.heal()
+        await fault.heal()
         assert len(await _arrivals(cluster, BACK, 20, 20)) == 20
 
     @scenario("duplicate")
@@ -177,10 +177,10 @@ class TestDatagrams:
         self, cluster: ClusterFixture
     ) -> None:
         await cluster.start("n1", "n2")
-        lease = await _impair(cluster, FORTH, LinkRule(corrupt=1.0))
+        fault = await _impair(cluster, FORTH, LinkRule(corrupt=1.0))
         arrived = await _arrivals(cluster, THERE, 20, 0)
         assert set(arrived) <= {"damaged"}
-        await lease.heal()
+        await fault.heal()
 
 
 class TestIPv6:
@@ -194,21 +194,21 @@ class TestIPv6:
     @scenario("ipv6", "partition")
     async def test_a_cut_holds_for_both_protocols(self, cluster: ClusterFixture) -> None:
         await cluster.start("n1", "n2", "n3")
-        lease = await _impair(cluster, BOTH, LinkRule(cut=True))
+        fault = await _impair(cluster, BOTH, LinkRule(cut=True))
         assert await cluster.is_unresponsive("n1", "relay6 n2 x", within=1.0)
         assert await _arrivals(cluster, THERE, 5, 0, "send6") == []
         assert await cluster.request("n1", "relay6 n3 x") == "x"
-        await lease.heal()
+        await fault.heal()
         assert await cluster.request("n1", "relay6 n2 x") == "x"
 
     @scenario("ipv6", "slow")
     async def test_a_slow_link_is_slow_for_both_protocols(self, cluster: ClusterFixture) -> None:
         await cluster.start("n1", "n2", "n3")
         await cluster.request("n1", "hold6 n2")
-        lease = await _impair(cluster, BOTH, LinkRule(delay=0.2))
+        fault = await _impair(cluster, BOTH, LinkRule(delay=0.2))
         assert await cluster.timed("n1", "held x") >= 0.39
         assert await cluster.fastest("n2", "relay6 n3 x", 0.39) < 0.39
-        await lease.heal()
+        await fault.heal()
         assert await cluster.fastest("n1", "held x", 0.39) < 0.39
 
     @scenario("ipv6", "drop", "corrupt")
@@ -224,19 +224,19 @@ class TestIPv6:
     @scenario("ipv6", "refuse")
     async def test_connections_are_refused_by_both_protocols(self, cluster: ClusterFixture) -> None:
         await cluster.start("n1", "n2", "n3")
-        lease = await _impair(cluster, FORTH, LinkRule(refuse=True))
+        fault = await _impair(cluster, FORTH, LinkRule(refuse=True))
         assert "ConnectionRefusedError" in await cluster.request("n1", "relay6 n2 x")
         assert await cluster.request("n3", "relay6 n2 x") == "x"
-        await lease.heal()
+        await fault.heal()
         assert await cluster.request("n1", "relay6 n2 x") == "x"
 
     @scenario("ipv6", "cut")
     async def test_connections_of_both_protocols_break(self, cluster: ClusterFixture) -> None:
         await cluster.start("n1", "n2")
         await cluster.request("n1", "hold6 n2")
-        lease = await _impair(cluster, BOTH, LinkRule(reset=True))
+        fault = await _impair(cluster, BOTH, LinkRule(reset=True))
         assert (await cluster.request("n1", "held x")).startswith("error")
-        await lease.heal()
+        await fault.heal()
         assert await cluster.request("n1", "relay6 n2 x") == "x"
 
 
@@ -259,9 +259,9 @@ class TestMulticast:
         self, cluster: ClusterFixture
     ) -> None:
         await _listening(cluster, GROUP)
-        lease = await _impair(cluster, FORTH, LinkRule(cut=True))
+        fault = await _impair(cluster, FORTH, LinkRule(cut=True))
         assert await _group_arrivals(cluster, GROUP, (0, 5)) == (0, 5)
-        await lease.heal()
+        await fault.heal()
         assert await _group_arrivals(cluster, GROUP, (5, 5)) == (5, 5)
 
     @scenario("multicast", "slow")
@@ -269,7 +269,7 @@ class TestMulticast:
         self, cluster: ClusterFixture
     ) -> None:
         await _listening(cluster, EVERYBODY)
-        lease = await _impair(cluster, FORTH, LinkRule(delay=1.5))
+        fault = await _impair(cluster, FORTH, LinkRule(delay=1.5))
         began = cluster.world.now()
         await cluster.request("n1", f"shout {EVERYBODY} 5")
         await _received(cluster, "n3", 5)
@@ -277,7 +277,7 @@ class TestMulticast:
         assert early == 0 or cluster.world.now() - began >= 1.5
         await _received(cluster, "n2", 5)
         assert cluster.world.now() - began >= 1.5
-        await lease.heal()
+        await fault.heal()
         assert await _group_arrivals(cluster, EVERYBODY, (5, 5)) == (5, 5)
 
     @scenario("multicast", "drop", "duplicate")

@@ -23,8 +23,8 @@ class TestPauses:
         self, cluster: ClusterFixture
     ) -> None:
         await cluster.start("n1", "n2")
-        lease = await _pausing(cluster).pause("n1")
-        assert lease.evidence.hold is InjectionStatus.INSTALLED
+        fault = await _pausing(cluster).pause("n1")
+        assert fault.evidence.hold is InjectionStatus.INSTALLED
         assert cluster.node("n1").state is NodeState.PAUSED
         assert await cluster.is_unresponsive("n1")
         assert await cluster.request("n2", "echo here") == "here"
@@ -33,20 +33,20 @@ class TestPauses:
     async def test_a_resumed_node_keeps_its_state(self, cluster: ClusterFixture) -> None:
         await cluster.start("n1")
         await cluster.request("n1", "set k v")
-        lease = await _pausing(cluster).pause("n1")
+        fault = await _pausing(cluster).pause("n1")
         waiting = asyncio.ensure_future(cluster.request("n1", "get k", within=30.0))
         await asyncio.sleep(0.3)
         assert not waiting.done()
-        assert (await lease.heal()).hold is InjectionStatus.INSTALLED
+        assert (await fault.heal()).hold is InjectionStatus.INSTALLED
         assert await waiting == "v"
         assert cluster.node("n1").state is NodeState.RUNNING
 
     @scenario("pause")
     async def test_healing_twice_is_harmless(self, cluster: ClusterFixture) -> None:
         await cluster.start("n1")
-        lease = await _pausing(cluster).pause("n1")
-        await lease.heal()
-        await lease.heal()
+        fault = await _pausing(cluster).pause("n1")
+        await fault.heal()
+        await fault.heal()
         assert await cluster.request("n1", "echo here") == "here"
 
     @scenario("pause")
@@ -64,10 +64,10 @@ class TestPauses:
         self, cluster: ClusterFixture
     ) -> None:
         await cluster.start("n1")
-        lease = await _pausing(cluster).pause("n1")
+        fault = await _pausing(cluster).pause("n1")
         assert (await cluster.node("n1").kill()).hold is InjectionStatus.INSTALLED
         await cluster.restart("n1")
-        await lease.heal()
+        await fault.heal()
         assert cluster.node("n1").state is NodeState.RUNNING
         assert await cluster.request("n1", "echo here") == "here"
 
@@ -75,7 +75,7 @@ class TestPauses:
     async def test_a_node_that_is_down_is_not_paused(self, cluster: ClusterFixture) -> None:
         await cluster.start("n1")
         await cluster.node("n1").kill()
-        lease = await _pausing(cluster).pause("n1")
-        assert lease.evidence.hold is InjectionStatus.SKIPPED
-        await lease.heal()
+        fault = await _pausing(cluster).pause("n1")
+        assert fault.evidence.hold is InjectionStatus.SKIPPED
+        await fault.heal()
         assert cluster.node("n1").state is NodeState.CRASHED

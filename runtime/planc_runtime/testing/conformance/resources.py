@@ -50,11 +50,11 @@ class TestResources:
         self, cluster: ClusterFixture
     ) -> None:
         await cluster.start("n1", "n2")
-        lease = await cast(HasResources, cluster.world).set_resources("n1", ResourceRule(cpu=0.05))
-        assert lease.evidence.hold is not InjectionStatus.SKIPPED
+        fault = await cast(HasResources, cluster.world).set_resources("n1", ResourceRule(cpu=0.05))
+        assert fault.evidence.hold is not InjectionStatus.SKIPPED
         throttled = await cluster.timed("n1", "spin 1000")
         assert await cluster.fastest("n2", "spin 1000", throttled / 2) < throttled / 2
-        await lease.heal()
+        await fault.heal()
         assert await cluster.fastest("n1", "spin 1000", throttled / 2) < throttled / 2
 
     @scenario("exhaust_files")
@@ -63,13 +63,13 @@ class TestResources:
     ) -> None:
         await cluster.start("n1", "n2")
         await cluster.request("n1", "write f x")
-        lease = await cast(HasResources, cluster.world).set_resources(
+        fault = await cast(HasResources, cluster.world).set_resources(
             "n1", ResourceRule(files=True)
         )
-        assert lease.evidence.hold is InjectionStatus.INSTALLED
+        assert fault.evidence.hold is InjectionStatus.INSTALLED
         assert await _cannot_read(cluster)
         assert await cluster.request("n2", "echo here") == "here"
-        await lease.heal()
+        await fault.heal()
         assert await cluster.request("n1", "read f") == "x"
 
     @scenario("limit_memory")
@@ -79,11 +79,11 @@ class TestResources:
         await cluster.start("n1", "n2")
         assert await cluster.request("n1", "grow 512") == "512"
         rule = ResourceRule(memory=256 << 20)
-        lease = await cast(HasResources, cluster.world).set_resources("n1", rule)
-        assert lease.evidence.hold is InjectionStatus.INSTALLED
+        fault = await cast(HasResources, cluster.world).set_resources("n1", rule)
+        assert fault.evidence.hold is InjectionStatus.INSTALLED
         assert (await cluster.request("n1", "grow 512")).startswith("error 12")
         assert await cluster.request("n2", "grow 512") == "512"
-        await lease.heal()
+        await fault.heal()
         assert await cluster.request("n1", "grow 512") == "512"
 
 
@@ -92,8 +92,8 @@ class TestNames:
     async def test_names_fail_until_healed(self, cluster: ClusterFixture) -> None:
         await cluster.start("n1", "n2")
         assert not (await cluster.request("n1", "resolve n2")).startswith("error")
-        lease = await cast(HasNames, cluster.world).fail_names("n1")
+        fault = await cast(HasNames, cluster.world).fail_names("n1")
         assert (await cluster.request("n1", "resolve n2")).startswith("error")
         assert not (await cluster.request("n2", "resolve n1")).startswith("error")
-        await lease.heal()
+        await fault.heal()
         assert not (await cluster.request("n1", "resolve n2")).startswith("error")

@@ -194,7 +194,7 @@ time.sleep(1000)
         await stage.begin(node, (sys.executable, "-u", "-c", begin + source))
         await line_in(node.placement.log, "under faults")
         assert node.container is not None
-        found = (await node.container.look())["HostConfig"]["CpuQuota"]
+        found = (await node.container.inspect())["HostConfig"]["CpuQuota"]
         assert found == 50_000
 
     run(main)

@@ -49,7 +49,9 @@ class _Measurement:
         if signal.getsignal(signal.SIGTERM) is signal.SIG_DFL:
             signal.signal(signal.SIGTERM, self._on_end)
         _notify_supervisor("hello")
-        threading.Thread(target=self._ask_now_and_then, name="planc coverage", daemon=True).start()
+        threading.Thread(
+            target=self._request_periodic_saves, name="planc coverage", daemon=True
+        ).start()
 
     def save(self) -> None:
         """Publish all data so far. A signal can request another save while one is in progress."""
@@ -78,7 +80,7 @@ class _Measurement:
         partial.replace(target)
         self._took = time.monotonic() - began
 
-    def _ask_now_and_then(self) -> None:
+    def _request_periodic_saves(self) -> None:
         """Periodically make the main thread save, because only it can be interrupted safely."""
         pause = threading.Event()
         while not pause.wait(max(_PERIOD, self._took / _SHARE)):
@@ -99,9 +101,12 @@ def _notify_supervisor(word: str) -> None:
     """Send a message to the node supervisor, without ever blocking the node."""
     node_supervisor = os.environ.get("PLANC_SAVER")
     if node_supervisor:
-        with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as line:
-            line.setblocking(False)
-            line.sendto(f"{word} {os.getpid()}".encode(), "\0" + node_supervisor)
+        with (
+            contextlib.suppress(OSError),
+            socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as connection,
+        ):
+            connection.setblocking(False)
+            connection.sendto(f"{word} {os.getpid()}".encode(), "\0" + node_supervisor)
 
 
 def _run_shadowed_sitecustomize() -> None:
