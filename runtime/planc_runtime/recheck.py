@@ -191,7 +191,7 @@ def _properties(named: Sequence[str]) -> list[str]:
 def _listed() -> Iterator[str]:
     width = max(map(len, HISTORY_CHECKS))
     for name, check in HISTORY_CHECKS.items():
-        meaning = (check.__doc__ or "").strip().splitlines()[0]
+        meaning = " ".join((check.__doc__ or "").partition("\n\n")[0].split())
         yield f"{name:{width}}  {meaning}"
 
 

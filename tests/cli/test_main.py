@@ -35,7 +35,7 @@ def test_every_verb_has_help(verb: str, capsys: pytest.CaptureFixture[str]) -> N
     assert main([verb, "--help"]) == 0
     printed = capsys.readouterr().out
     assert printed.startswith(f"usage: planc {verb} [options]")
-    assert re.search(rf"\nexamples?:\n  planc {verb}\b", printed)
+    assert re.search(rf"\nexamples?:\n  .*planc {verb}\b", printed)
     assert "\nexit status:\n  0  " in printed
 
 

@@ -139,7 +139,7 @@ def test_a_bug_that_a_safety_property_catches_elsewhere_gets_no_note() -> None:
 def test_violations_of_an_inconclusive_run_do_not_count() -> None:
     matrix = caught_by(LOST, verdict="inconclusive")
     assert matrix.rows[0].caught_by("bug") == []
-    assert "proves nothing" in matrix.findings[0]
+    assert "is inconclusive" in matrix.findings[0]
 
 
 def test_the_healthy_run_is_not_read_for_violations() -> None:

@@ -104,9 +104,9 @@ def test_an_unreadable_history_is_reported(
         ({"completed": 0.5}, "it is `completed` before it was `invoked`"),
         ({"args": "k"}, "its `f` is not a string, or its `args` is not a list"),
         ({"outcome": "maybe"}, "its `outcome` is not one of ok, fail, unknown"),
-        ({"node": 3}, "its `node` is no text"),
+        ({"node": 3}, "its `node` is not a string"),
         ({"began": "x"}, "its `began` is not an integer"),
-        ({"index": 0}, "line 2 has the index 0 a second time"),
+        ({"index": 0}, "line 2 repeats the index 0"),
     ],
 )
 def test_a_damaged_operation_is_named_with_its_line(
@@ -146,8 +146,14 @@ def test_a_file_that_was_cut_names_the_line_where_it_ends(
     ("arguments", "said"),
     [
         (["--option", "ttl=5"], "no selected property has an option 'ttl'"),
-        (["--property", "mutually-exclusive", "--option", "ttl=soon"], "'soon' is no ttl"),
-        (["--property", "bank-total", "--option", "overdraft=1"], "'1' is no overdraft"),
+        (
+            ["--property", "mutually-exclusive", "--option", "ttl=soon"],
+            "'soon' is not a valid value for ttl",
+        ),
+        (
+            ["--property", "bank-total", "--option", "overdraft=1"],
+            "'1' is not a valid value for overdraft",
+        ),
         (
             ["--workload", "nobody"],
             "there is no workload 'nobody' in it\nhelp: there are registers",
@@ -179,7 +185,7 @@ def test_properties_are_explained(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["--list"]) == 0
     lines = capsys.readouterr().out.splitlines()
     assert [line.split()[0] for line in lines] == list(HISTORY_CHECKS)
-    assert all(" Judge " in line for line in lines)
+    assert all(" Check " in line and line.endswith(".") for line in lines)
 
 
 def test_options_reach_the_checker(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

@@ -25,7 +25,8 @@ FOUND = {
             "name": "weakening", "verdict": "failed", "measured": "1 change", "wanted": "nothing",
             "details": [f"a.plan:3: {EVIL}"],
         },
-        {"name": "code coverage", "verdict": gates.GateVerdict.INCONCLUSIVE.value, "measured": "none", "wanted": "80 %"},
+        {"name": "code coverage", "verdict": gates.GateVerdict.INCONCLUSIVE.value,
+         "measured": "none", "wanted": "80 %"},
     ],
 }  # fmt: skip
 

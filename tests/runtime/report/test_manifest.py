@@ -11,7 +11,12 @@ from lxml import etree, html
 
 from planc_runtime.report import assemble
 from planc_runtime.report.__main__ import main
-from planc_runtime.results.manifest import OmittedScenario, begin_run, record_omitted
+from planc_runtime.results.manifest import (
+    OmittedScenario,
+    begin_run,
+    record_not_started,
+    record_omitted,
+)
 
 Leave = Callable[..., Path]
 
@@ -66,9 +71,8 @@ def test_a_run_that_did_not_start_leaves_no_pass(leave: Leave, reports: Path) ->
     leave(plan="shop/stock")
     assemble(reports)
 
-    assert (
-        main([str(reports), "--never-began", "till.plan is `broken`", "--plans", "shop/till"]) == 0
-    )
+    record_not_started(reports, ["shop/till"], "till.plan is `broken`")
+    assemble(reports)
     assert headline(reports) == "did not run"
     assert (reports / "summary.md").read_text() == (
         "## planc: did not run\n\ntill\\.plan is \\`broken\\`\n"
@@ -76,7 +80,7 @@ def test_a_run_that_did_not_start_leaves_no_pass(leave: Leave, reports: Path) ->
     assert summary(reports)["verdict"] == "did not run"
     assert summary(reports)["counts"] == {}
     assert not (reports / "shop/till/junit.xml").exists()
-    assert main([str(reports)]) == 1, "made again they say the same"
+    assert main([str(reports)]) == 1, "a run that did not start is not a pass"
     assert headline(reports) == "did not run"
 
     begin_run(reports, ["shop/till"])

@@ -11,6 +11,7 @@ import sys
 from collections.abc import Sequence
 
 from planc.cli.arguments import Parser
+from planc.exit_status import FINDINGS
 from planc.project.host_capabilities import require_backend
 
 MODULE = "planc_runtime.doctor"
@@ -20,6 +21,8 @@ def main(arguments: Sequence[str]) -> int:
     parser = Parser(
         "doctor",
         "Report which backends are available on this host, and how to fix those that are not.",
+        examples=["planc doctor"],
+        statuses={FINDINGS: "the backend `local` cannot inject network faults on this host"},
     )
     parser.add_argument(
         "--format", choices=("text", "json"), default="text", help="output format (default: text)"
