@@ -55,7 +55,7 @@ def test_a_plugin_backend_and_client_catch_a_planted_bug(project):
 
     assert done.returncode == 1, done.stdout + done.stderr
     assert verdicts(project / "reports")["acme/register", "test_reads_see_writes"] == "failed"
-    [placed] = (project / "reports").glob("**/test_reads_see_writes/placed.txt")
+    [placed] = (project / "reports").glob("**/placed.txt")
     assert placed.read_text().split() == ["n1", "n1"]
 
 
