@@ -29,7 +29,7 @@ from planc_runtime.linux.netns.rpc_server import ROOT, NetnsServer, Reply
 from planc_runtime.linux.process import libc, procfs
 from planc_runtime.linux.process.cpu_wait import CpuWaitMeter
 
-SOCKET = "lab.sock"
+SOCKET = "netns.sock"
 _START_TIMEOUT = 10.0
 """Seconds that a container may take to start the node's program, and the program to identify
 itself. This takes milliseconds unless the host is overloaded.

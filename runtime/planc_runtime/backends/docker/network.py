@@ -59,7 +59,7 @@ async def open_network(
 def _probe_mode(rpc: NetnsClient, engine: EngineClient) -> NetworkMode:
     """Return the capabilities of the engine's host, which are probed once per process."""
     if engine.socket not in _probed_modes:
-        found = rpc.request("examine")
+        found = rpc.request("probe")
         _probed_modes[engine.socket] = NetworkMode(
             "docker", frozenset(found["capabilities"]), found["missing"]
         )

@@ -214,7 +214,7 @@ class DockerWorld:
         return {}
 
     async def _send_state(self, pid: int, state: State) -> State:
-        found: State = self.network.rpc.request("machine", pid=pid, state=state)
+        found: State = self.network.rpc.request("host_fault", pid=pid, state=state)
         return found
 
     def _on_exit(self, container: str, code: int) -> None:

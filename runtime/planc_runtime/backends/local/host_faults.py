@@ -115,7 +115,7 @@ class LocalHostFaults:
         incarnation = node.incarnation
         if incarnation is None:
             return None, None
-        return incarnation, await self._control.request(incarnation, "machine", state=state)
+        return incarnation, await self._control.request(incarnation, "host_fault", state=state)
 
 
 class _NodeCounter:

@@ -110,7 +110,7 @@ def _apply_once(network: NetnsNetwork, pairs: Pairs, rule: LinkRule) -> tuple[Ev
     """Apply the one-time parts of a rule. Return the evidence and the number of reset endpoints."""
     injected, ends = [], 0
     if rule.reset:
-        ends = network.rpc.request("sever", pairs=sorted({_unordered(pair) for pair in pairs}))
+        ends = network.rpc.request("reset", pairs=sorted({_unordered(pair) for pair in pairs}))
         injected.append(
             installed(f"{ends} connection endpoints on {describe_links(pairs)} reset", ends=ends)
         )

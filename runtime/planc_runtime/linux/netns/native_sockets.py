@@ -32,7 +32,7 @@ def redirect_thread(rpc: NetnsClient, name: str) -> bool:
     except OSError:
         return False
     try:
-        rpc.request_with_fd("lead", listener, name=name)
+        rpc.request_with_fd("redirect_thread", listener, name=name)
     finally:
         os.close(listener)
     return True

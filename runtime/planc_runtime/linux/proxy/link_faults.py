@@ -82,7 +82,7 @@ def _apply_once(network: RedirectNetwork, pairs: Pairs, rule: LinkRule) -> tuple
             f"applied to {describe_links(pairs)}, as confirmed by the proxy", links=len(pairs)
         ), 0
     both = {way for a, b in pairs for way in ((a, b), (b, a))}
-    ends = network.rpc.request("sever", pairs=[tuple(map(network.number, p)) for p in both])
+    ends = network.rpc.request("reset", pairs=[tuple(map(network.number, p)) for p in both])
     return installed(
         f"{ends} connection endpoints on {describe_links(pairs)} reset", ends=ends
     ), ends
@@ -91,7 +91,7 @@ def _apply_once(network: RedirectNetwork, pairs: Pairs, rule: LinkRule) -> tuple
 def _apply(network: RedirectNetwork, changes: Changes) -> None:
     rules = [(network.number(a), network.number(b), _serialize(new)) for (a, b), (_, new) in
              changes.items()]  # fmt: skip
-    network.rpc.request("follow", rules=rules)
+    network.rpc.request("set_rules", rules=rules)
 
 
 def _serialize(rule: LinkRule) -> dict[str, Any]:

@@ -83,7 +83,7 @@ class Prober:
         return attempt
 
     def _listener_address(self, pair: Pair) -> tuple[str, int]:
-        return self._network.listener(*pair)
+        return self._network.listener_address(*pair)
 
     def _accept(self) -> None:
         with contextlib.suppress(BlockingIOError):

@@ -101,7 +101,7 @@ class RedirectNetwork:
     def listener_address(self, source: str, target: str) -> tuple[str, int]:
         """Return the proxy endpoint for probes from one host to another."""
         a, b = self.number(source), self.number(target)
-        return self._proxy_address, self.rpc.request("gate", source=a, target=b, port=0)
+        return self._proxy_address, self.rpc.request("listener", source=a, target=b, port=0)
 
     def open_socket_channel(self) -> None:
         """Return None, because another process is proxied as a single host."""

@@ -25,7 +25,7 @@ _TIMEOUT = 20.0
 
 def socket_name(prefix: str) -> str:
     """Return the name of the socket on which the proxy of an address range listens."""
-    return f"\0planc/{prefix}/exchange"
+    return f"\0planc/{prefix}/proxy"
 
 
 class RouteResolver:

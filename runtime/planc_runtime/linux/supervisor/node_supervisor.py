@@ -129,7 +129,7 @@ class NodeSupervisor:
                 self._kill(save=message["save"])
             case "signal":
                 self._send_message(reply=message["id"], pids=self._send(message["signal"]))
-            case "machine":
+            case "host_fault":
                 self._send_message(reply=message["id"], **self._injector.apply(message["state"]))
             case "pause":
                 self._injector.paused(True)

@@ -231,7 +231,7 @@ def test_a_process_that_survives_teardown_is_named_in_an_error(
 
     async def disconnect(control: SupervisorClient) -> None:
         # It belongs to another loop, so only its descriptors still matter.
-        control._line.close()
+        control._connection.close()
         control._process.wait(LIMIT)
 
     with pytest.raises(CannotRun, match=r"could not be terminated: n1 \(pid \d+"):

@@ -51,7 +51,7 @@ async def _account(stage: Stage) -> dict[str, float]:
         incarnation = stage.world._nodes["n1"].incarnation
         assert incarnation is not None
         account = await stage.world._control.request(
-            incarnation, "machine", state={"what": "account"}
+            incarnation, "host_fault", state={"what": "account"}
         )
         assert account is not None
         if account["seconds"] >= 2.0 and account["stops"] > 3:

@@ -106,7 +106,9 @@ def test_redis_keeps_what_its_policy_says(tmp_path: Path, policy: str, left: set
 async def _syncs(world: Any) -> int:
     """How often the server has synced so far."""
     node = world._nodes["r1"]
-    state = await world._control.request(node.incarnation, "machine", state=node.host_rules.disk())
+    state = await world._control.request(
+        node.incarnation, "host_fault", state=node.host_rules.disk()
+    )
     return int(state["met"]["seen"])
 
 

@@ -54,7 +54,7 @@ def test_membership_reports_do_not_count_as_an_effect(mode: str, play: Play) -> 
         lease = await world.impair(FORTH, LinkRule(cut=True))
         await lease.proven()
         to = (scene.node("n2").placement.address, 0)
-        factory = NetnsSocketFactory(world._network.line, "n1")
+        factory = NetnsSocketFactory(world._network.rpc, "n1")
         made = factory.descriptor(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_IGMP)
         with socket.socket(fileno=made) as kernel:
             kernel.sendto(bytes(8), to)

@@ -123,8 +123,8 @@ def joined(test: Callable[[Link, Link, Ends], Awaitable[None]]) -> None:
             forth.set_rule({})
             back.set_rule({})
             await over.wait()
-        assert not forth.flows
-        assert not back.flows
+        assert not forth.streams
+        assert not back.streams
         gate.close()
         server.close()
 
