@@ -52,24 +52,25 @@ copybutton_only_copy_prompt_lines = True
 
 _FOLDER = Path(__file__).parent
 _TITLED = re.compile(r'^```(\w+) title="([^"]+)"$', re.MULTILINE)
-# Files of the repository that are not pages: on the site a link to them has nowhere to go.
+# Links to files of the repository that are not pages. They have no target on the site.
 _OUTSIDE = re.compile(r"\[([^\]]+)\]\((?:\.\./)+(?:plans|tests|grammar|generated)[^)]*\)")
 _PARTS = {
     "Start": ["tutorial", "concepts", "install"],
     "How to": ["how-to/*", "hunt", "mutation", "controls", "ci/*"],
     "Look up": ["reference/README", "reference/properties", "reference/measures",
                 "reference/evidence", "reference/http",
-                "reference/functions", "reference/python", "command-line", "gates",
+                "reference/functions", "reference/python", "reference/python-api",
+                "command-line", "gates",
                 "reference/run-files", "reference/backends", "reference/lint", "reference/limits",
                 "reference/changes", "reference/diagnostics"],
     "More": ["accuracy", "catalogue", "track-record", "performance", "*"],
-    "Inside": ["internals/README", "decisions/README"],
+    "Internals": ["internals/README", "decisions/README"],
 }  # fmt: skip
 """The table of contents: pages under their captions; a page is shown where it is named first."""
 
 
 def _as_site(app: Sphinx, name: str, source: list[str]) -> None:
-    """Turn what forges read as plain Markdown into what the site can show better."""
+    """Convert plain Markdown constructs into their Sphinx equivalents."""
     text = _TITLED.sub(r"```{code-block} \1\n:caption: \2\n", source[0])
     text = _OUTSIDE.sub(r"\1", text)
     if name == "index":

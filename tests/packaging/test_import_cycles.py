@@ -1,0 +1,25 @@
+"""No import cycle spans packages. Imports in functions and under TYPE_CHECKING count too."""
+
+from collections import defaultdict
+
+import grimp
+from scipy.sparse import dok_array
+from scipy.sparse.csgraph import connected_components
+
+
+def test_every_import_cycle_is_inside_one_package():
+    roots = ("planc", "planc_grammar", "planc_runtime", "planc_vocabulary")
+    graph = grimp.build_graph(*roots, cache_dir=None)
+    index = {module: number for number, module in enumerate(graph.modules)}
+    edges = dok_array((len(index), len(index)))
+    for module in index:
+        for imported in graph.find_modules_directly_imported_by(module):
+            edges[index[module], index[imported]] = 1
+    parents = {module.rpartition(".")[0] for module in index}
+
+    _, components = connected_components(edges, connection="strong")
+
+    packages = defaultdict(set)
+    for module, component in zip(index, components, strict=True):
+        packages[component].add(module if module in parents else module.rpartition(".")[0])
+    assert [sorted(each) for each in packages.values() if len(each) > 1] == []
