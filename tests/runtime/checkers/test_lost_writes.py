@@ -147,7 +147,7 @@ def test_every_read_is_evidence_for_the_writes_before_it() -> None:
     assert verdict.data["judged"] == 2
     assert "2 could be checked, and the others had been overwritten" in verdict.measured
     whole = run_check(*writes[1:2], final("x", 2))
-    assert "could be judged" not in whole.measured
+    assert "could be checked" not in whole.measured
 
 
 def test_without_final_reads_the_last_read_decides() -> None:
