@@ -331,7 +331,7 @@ def test_many_weaker_plans_stay_folded(git: Git, capfd: pytest.CaptureFixture[st
     assert out.count("<details open>") == 5
     assert out.index("many/5.plan") < out.index("many/0.plan"), "what is stronger comes last"
     assert "| 🔴 weaker | 6 → – |" in out
-    assert "<sub>Weaker: " in out
+    assert "<sub>Weaker means " in out
 
     write(1, range(6))
     out = diff(capfd, "--against", base, "--format", "markdown")[1]

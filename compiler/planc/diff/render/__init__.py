@@ -36,7 +36,7 @@ def render(comparison: Comparison, output_format: str, context: RenderContext) -
     if output_format not in FORMATS:
         raise ValueError(f"unknown output format {output_format!r}")
     own = output_format in ("text", "markdown", "json")
-    module = import_module(f"{__name__}.{output_format if own else 'findings'}")
+    module = import_module(f"{__name__}.{output_format if own else 'diagnostics'}")
     if own:
         return cast(Renderer, module.render)(comparison, context)
     return str(module.render(comparison, context, output_format))
