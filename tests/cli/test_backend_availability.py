@@ -44,7 +44,7 @@ def lossy(project: Path) -> None:
 def test_a_capability_that_the_network_mode_lacks_is_named_with_its_fix(
     planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setenv("PLANC_LOCAL_RUNG", "redirect")
+    monkeypatch.setenv("PLANC_NETWORK_MODE", "redirect")
 
     done = planc("check", "--on", "local")
 
@@ -52,7 +52,7 @@ def test_a_capability_that_the_network_mode_lacks_is_named_with_its_fix(
     assert "PLC0605" in done.out
     assert "the proxy forwards TCP streams" in done.out
     assert "uses the network mode `redirect` here" in done.out
-    assert "unset PLANC_LOCAL_RUNG" in done.out
+    assert "unset PLANC_NETWORK_MODE" in done.out
 
 
 def test_other_backends_do_not_probe_the_host(

@@ -145,8 +145,8 @@ def _severity(inputs: GateInputs, severity: str, share: float) -> Gate:
 
 def _weakening(found: Weakening, ref: str) -> Gate:
     wanted = f"nothing weaker than at {ref}"
-    if found.trouble:
-        return gate("weakening", GateVerdict.INCONCLUSIVE, found.trouble, wanted, found.help)
+    if found.error:
+        return gate("weakening", GateVerdict.INCONCLUSIVE, found.error, wanted, found.help)
     count = len(found.weaker)
     measured = f"{count or 'no'} weakening change{'' if count == 1 else 's'}"
     if found.allowed:

@@ -19,7 +19,7 @@ class Weakening:
     weaker: Sequence[str] = ()
     """The weakenings that no `allow weaker` accepts, each with its location."""
     allowed: int = 0
-    trouble: str = ""
+    error: str = ""
     """The reason why the comparison failed."""
     help: Sequence[str] = ()
     """Suggested fixes for that error."""
@@ -35,13 +35,13 @@ def weakened(root: Path, ref: str) -> Weakening:
         with _former(root, ref) as (folder, version):
             found = compare(*snapshots(folder, str(root)))
     except GitError as error:
-        return Weakening(trouble=error.message, help=[error.help] if error.help else [])
+        return Weakening(error=error.message, help=[error.help] if error.help else [])
     broken = [each.path for each in found.broken]
     if broken:
-        return Weakening(trouble=f"{broken[0]} has errors in one of the two revisions")
+        return Weakening(error=f"{broken[0]} has errors in one of the two revisions")
     if version.present and not found.changes:
         return Weakening(
-            trouble=f"the work tree is {ref} itself, so there is nothing to compare",
+            error=f"the work tree is {ref} itself, so there is nothing to compare",
             help=[f"when {ref} is built, compare with an earlier commit: `weakening: {ref}~1`"],
         )
     weaker = [each for each in found.changes if each.verdict is Verdict.WEAKER]

@@ -8,10 +8,10 @@ from math import inf, isinf
 
 from planc_runtime.checkers.measures.baseline_comparison import Answer, Ratio
 from planc_runtime.report.plain_text import format_value
-from planc_runtime.report.regressions import NEEDED, Comparison, measure_trend
+from planc_runtime.report.regressions import NEEDED, measure_trend
 from planc_runtime.report.sparklines import when
 from planc_runtime.report.trend_store import RECENT, Series, Trend
-from planc_runtime.results.trends import MeasureTrend
+from planc_runtime.results.trends import Comparison, MeasureTrend
 
 LEFT, RIGHT, TOP, BOTTOM = 66.0, 354.0, 8.0, 88.0
 MIN_CHANGE = 0.05

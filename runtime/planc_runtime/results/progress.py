@@ -10,7 +10,7 @@ import json
 import re
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass, fields
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     from planc_runtime.results.summary import ScenarioSummary
@@ -155,7 +155,7 @@ def decode(line: str) -> ProgressLine | None:
     try:
         values = json.loads(line)
         message_type = _TYPES[values["kind"]]
-        known = {
+        known: dict[str, Any] = {
             field.name: tuple(value) if isinstance(value, list) else value
             for field in fields(message_type)
             if (value := values.get(field.name)) is not None
