@@ -43,11 +43,11 @@ from planc.runner.report_dir import lock_or_side_dir
 from planc.runner.reporting import RunReports, report_compile_errors
 from planc.runner.request import RunRequest
 from planc.runner.result import NO_TESTS, RunResult, record_errors
+from planc.runner.scenario_arguments import chosen_tests, without_tests
 from planc.runner.selection import ScenarioFilter, Selection, at_least
 from planc.runner.session import on_stop_signal
 from planc.runner.stale_results import remove_stale_junit
 from planc.runner.terminal_control import Terminal
-from planc.runner.test_ids import chosen_tests, without_tests
 from planc_runtime.results.gates import GateResults
 from planc_vocabulary.report_dir import ReportDir
 
