@@ -32,11 +32,11 @@ def test_an_image_is_for_all_services_or_for_one(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("text", "message"),
     [
-        ("backends: {docker: {imgae: x}}", "`imgae` is no setting"),
+        ("backends: {docker: {imgae: x}}", "`imgae` is not a setting"),
         ("backends: {docker: {image: 7}}", "`image` must be the name of an image"),
-        ("backends: {docker: {images: [x]}}", "`images` must hold names"),
-        ("backends: {docker: {images: {etcd: 7}}}", "`images` must hold names"),
-        ("backends: {docker: [x]}", "`docker` must hold settings"),
+        ("backends: {docker: {images: [x]}}", "`images` must map service names"),
+        ("backends: {docker: {images: {etcd: 7}}}", "`images` must map service names"),
+        ("backends: {docker: [x]}", "`docker` must be a mapping"),
         ("backends: [docker", "cannot be read"),
         ("- docker", "cannot be read"),
     ],

@@ -28,13 +28,13 @@ def test_a_missing_engine_is_reported_with_a_fix(
     monkeypatch.setenv(VARIABLE, f"unix://{tmp_path}/none.sock")
     with pytest.raises(CannotRun, match="No such file or directory") as fault:
         DockerBackend(DockerConfig()).execute(Settings(1, tmp_path / "run"), _nothing)
-    assert "tests/docker/engine start" in fault.value.help
+    assert "systemctl start docker" in fault.value.help
     assert not (tmp_path / "run").exists()
 
 
 def test_a_remote_engine_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv(VARIABLE, "tcp://192.0.2.1:2375")
-    with pytest.raises(CannotRun, match="is not on this machine"):
+    with pytest.raises(CannotRun, match="is not on this host"):
         EngineClient.connect()
 
 

@@ -220,5 +220,5 @@ def test_losing_the_test_network_ends_the_scenario_with_a_message(run: Run) -> N
             api.kill(container["Id"])
         stage.world.host("client")
 
-    with pytest.raises(CannotRun, match="the lab of the nodes"):
+    with pytest.raises(CannotRun, match="the test network"):
         run(main)
