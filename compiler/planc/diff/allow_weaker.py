@@ -78,7 +78,7 @@ class Allows:
 
     def accept(self, change: Change) -> Change:
         """Attach the accepting annotation to a change, if the change needs one and one exists."""
-        if not change.counts:
+        if not change.is_unaccepted:
             return change
         found = self._for(change)
         if found is None:
@@ -102,7 +102,7 @@ class Allows:
         Also return the old annotations that would accept one of `changes` if they were new.
         """
         found = []
-        open_ = {(each.plan, each.scenario) for each in changes if each.counts}
+        open_ = {(each.plan, each.scenario) for each in changes if each.is_unaccepted}
         for former, allow, plan, scenario in self.stale:
             if any(at == plan and scenario in (None, scenario_ref) for at, scenario_ref in open_):
                 subject = "`allow weaker` existed before and accepts no new changes"

@@ -118,7 +118,7 @@ class Change:
         return tuple(sorted({each.plan for each in self.reaches}))
 
     @property
-    def counts(self) -> bool:
+    def is_unaccepted(self) -> bool:
         """Whether the change is a weakening that no annotation accepts."""
         return self.verdict is WEAKER and self.allowed is None
 

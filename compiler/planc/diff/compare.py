@@ -123,7 +123,7 @@ class _Comparator:
     @staticmethod
     def allowed(change: Change, allows: Allows, removals: Removals) -> Change:
         accepted = allows.accept(change)
-        if not accepted.counts:
+        if not accepted.is_unaccepted:
             return accepted
         return accepted.changed(allowed=removals.accept(accepted))
 

@@ -50,7 +50,7 @@ class Removals:
 
     def listed(self, changes: Iterable[Change]) -> Iterator[Change]:
         """Yield the added and deleted entries, and the old entries that no longer apply."""
-        open_ = {self._gone(each) for each in changes if each.counts} - {""}
+        open_ = {self._gone(each) for each in changes if each.is_unaccepted} - {""}
         for path, entry in self.fresh.items():
             plans = self.accepted.get(path, [])
             subject = f"`removed: {path}` of planc.yaml {self._does(path, plans)}"

@@ -127,7 +127,7 @@ def _rows(old: Settings, new: Settings) -> Iterator[Change]:
 def rows_lost(old: Settings, new: Settings) -> dict[str, str]:
     """Return the rows that were removed without a reason, each with its file."""
     file = old.catalogue.file if old.catalogue else ""
-    return {each.old: file for each in _rows(old, new) if each.counts}
+    return {each.old: file for each in _rows(old, new) if each.is_unaccepted}
 
 
 def _is_weakened(name: str, old: Settings, new: Settings) -> bool:

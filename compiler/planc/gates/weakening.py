@@ -45,7 +45,9 @@ def weakened(root: Path, ref: str) -> Weakening:
             help=[f"when {ref} is built, compare with an earlier commit: `weakening: {ref}~1`"],
         )
     weaker = [each for each in found.changes if each.verdict is Verdict.WEAKER]
-    lines = [f"{each.span.path}:{each.span.line}  {each.text}" for each in weaker if each.counts]
+    lines = [
+        f"{each.span.path}:{each.span.line}  {each.text}" for each in weaker if each.is_unaccepted
+    ]
     return Weakening(lines, len(weaker) - len(lines))
 
 

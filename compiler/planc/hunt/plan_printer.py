@@ -123,15 +123,17 @@ def _without_unused(items: Sequence[Step], users: Sequence[Step]) -> list[Step]:
     An unused `let` of a call becomes the call, because the call may have side effects.
     """
     remaining = list(items)
+    names, external = [_names([item]) for item in items], _names(users)
     for index, item in reversed(list(enumerate(items))):
         if isinstance(item, n.Let | n.FaultDeclaration | n.Client):
-            others = [*remaining[:index], *remaining[index + 1 :], *users]
-            if declared_name(item) in _names(others):
+            others = (*names[:index], *names[index + 1 :], external)
+            if any(declared_name(item) in each for each in others):
                 continue
             if isinstance(item, n.Let) and isinstance(item.value, CALLS):
                 remaining[index] = n.CallStatement(GENERATED, item.value)
+                names[index] = _names([item.value])
             else:
-                del remaining[index]
+                del remaining[index], names[index]
     return remaining
 
 

@@ -54,7 +54,7 @@ def to_diagnostic(change: Change, context: RenderContext) -> Diagnostic:
         f"{change.verdict}: {where}{change.text}",
         place,
         notes=tuple(each for each in notes if each),
-        help=_fix(change, context) if change.counts else "",
+        help=_fix(change, context) if change.is_unaccepted else "",
         related=related,
         severity=_severity(change, context),
     )
@@ -70,4 +70,4 @@ def _fix(change: Change, context: RenderContext) -> str:
 def _severity(change: Change, context: RenderContext) -> Severity:
     if change.allowed is None and change.verdict in context.failing:
         return Severity.ERROR
-    return Severity.WARNING if change.counts else Severity.NOTE
+    return Severity.WARNING if change.is_unaccepted else Severity.NOTE

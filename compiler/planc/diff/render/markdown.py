@@ -39,13 +39,15 @@ def render(comparison: Comparison, context: RenderContext) -> str:
     plans = by_plan(comparison)
     spread = f" in {len(plans)} files" if len(plans) > 1 else ""
     sentence = f"**{summary(comparison)}**{spread} against {code(context.against)}"
-    open_ = sum(each.counts for each in comparison.changes)
+    open_ = sum(each.is_unaccepted for each in comparison.changes)
     allowed = comparison.count(Verdict.WEAKER) - open_
     if allowed:
         sentence += f"; {allowed} of the weaker ones allowed by their author"
     head += [f"{sentence}.", "", *(f"> {escape(note)}\n" for note in context.notes)]
     blocks = _broken(comparison)
-    weaker = [plan for plan, changes in plans.items() if any(each.counts for each in changes)]
+    weaker = [
+        plan for plan, changes in plans.items() if any(each.is_unaccepted for each in changes)
+    ]
     for plan in dict.fromkeys([*weaker, *plans]):
         shown = plan in weaker and len(weaker) <= _UNFOLDED
         blocks.append(_plan(comparison, plan, plans[plan], shown))
