@@ -93,7 +93,7 @@ def plans() -> tuple[CompiledPlan, ...]:
 def chosen(manner: RunConditions = SIM) -> set[str]:
     project, (plan,) = Project.find(), plans()
     found = analyze_impact(project, "main", [plan], PlannedRun(project.reports(None), manner, "ci"))
-    return {each.title for each in plan.scenarios if found.why(plan.source, each.title)}
+    return {each.title for each in plan.scenarios if found.reason(plan.source, each.title)}
 
 
 @pytest.mark.parametrize(

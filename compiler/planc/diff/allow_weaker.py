@@ -65,14 +65,14 @@ class Allows:
     ) -> None:
         before = {each.reason: each for each in old if each.rule == RULE}
         after = {each.reason: each for each in new if each.rule == RULE}
-        fresh = [_NewAllow(each, path, scenario) for reason, each in after.items()
+        added = [_NewAllow(each, path, scenario) for reason, each in after.items()
                  if reason not in before]  # fmt: skip
         self.stale += [(before[reason], each, path, scenario) for reason, each in after.items()
                        if reason in before]  # fmt: skip
         if scenario is None:
-            self.plans[path] = fresh
+            self.plans[path] = added
         else:
-            self.scenario_pairs[ScenarioRef(path, scenario)] = fresh
+            self.scenario_pairs[ScenarioRef(path, scenario)] = added
         self.removed += [(each, path, scenario) for reason, each in before.items()
                       if reason not in after]  # fmt: skip
 
@@ -109,15 +109,15 @@ class Allows:
                 reason = f'"{allow.reason}"'
                 found.append(Change(NEUTRAL, "allow", subject, reason, reason, former.span,
                                     allow.span, plan, scenario))  # fmt: skip
-        for fresh in (
+        for added in (
             e for held in (*self.plans.values(), *self.scenario_pairs.values()) for e in held
         ):
-            number = fresh.accepted
+            number = added.accepted
             does = f"accepts {number} change{'' if number == 1 else 's'}" if number else \
                 "accepts nothing: nothing here is weaker"  # fmt: skip
             subject = f"`allow weaker` {does}"
-            found.append(Change(NEUTRAL, "allow", subject, "", f'"{fresh.allow.reason}"',
-                                None, fresh.allow.span, fresh.plan, fresh.scenario))  # fmt: skip
+            found.append(Change(NEUTRAL, "allow", subject, "", f'"{added.allow.reason}"',
+                                None, added.allow.span, added.plan, added.scenario))  # fmt: skip
         for allow, plan, scenario in self.removed:
             found.append(Change(NEUTRAL, "allow", "`allow weaker`", f'"{allow.reason}"', "",
                                 allow.span, None, plan, scenario))  # fmt: skip

@@ -158,14 +158,14 @@ def match_locals(differ: Differ, old: Body, new: Body, scope: Scope) -> Scope:
     for one in list(before):
         other = next((each for each in after if each.name == one.name), None)
         if other is not None:
-            names[0][one.name] = names[1][other.name] = differ.fresh()
+            names[0][one.name] = names[1][other.name] = differ.new_local()
             before.remove(one)
             after.remove(other)
     for same in (True, False):
         _renamed(differ, before, after, names, scope, same)
     for side, binds in enumerate((before, after)):
         for each in binds:
-            names[side][each.name] = differ.fresh()
+            names[side][each.name] = differ.new_local()
     return scope.inner(*names)
 
 
@@ -183,7 +183,7 @@ def _renamed(
         form = differ.old_canon.of(one.value or one.call, inner.old)
         for other in new:
             if not same or form == differ.new_canon.of(other.value or other.call, inner.new):
-                names[0][one.name] = names[1][other.name] = differ.fresh()
+                names[0][one.name] = names[1][other.name] = differ.new_local()
                 old.remove(one)
                 new.remove(other)
                 break

@@ -202,8 +202,8 @@ class Canonicalizer:
     def loop(self, part: m.For, env: Env) -> Form:
         inner = {**env, part.name: ("local", depth(env))}
         word = "FindLargest" if part.largest else "For"
-        made = part.generated and (part.generated.form, self.of(part.generated.count, env))
-        return (word, made, self.of(part.values, env), self.block(part.body, inner))
+        generated = part.generated and (part.generated.form, self.of(part.generated.count, env))
+        return (word, generated, self.of(part.values, env), self.block(part.body, inner))
 
     def together(self, part: m.Together, env: Env) -> Form:
         return ("Together", ordered(self.block(part.body, env)))

@@ -70,7 +70,7 @@ def unify_names(
     held: Sequence[Sequence[Form]],
 ) -> None:
     """Bind an old and a new name to the same form. `held` are the values of each."""
-    form = differ.fresh()
+    form = differ.new_local()
     values = [constant_of(each) for side in held for each in side]
     if values and all(each is not UNKNOWN for each in values):
         differ.columns[form] = list({repr(each): each for each in values}.values())

@@ -28,18 +28,18 @@ class _Use:
 
 
 def compare(
-    old: Revision, new: Revision, reach: DeclarationUsage, files: Mapping[str, str]
+    old: Revision, new: Revision, usage: DeclarationUsage, files: Mapping[str, str]
 ) -> Iterator[Change]:
     """Yield a change for each reference whose code has changed.
 
     `files` maps the previous paths of plans and libraries to their current paths.
     """
     former = {present: previous for previous, present in files.items()}
-    before, after = _uses(old, None), _uses(new, reach)
-    for place, use in after.items():
+    before, after = _uses(old, None), _uses(new, usage)
+    for reference, use in after.items():
         path = use.item.span.path
-        previous = place._replace(folder=posixpath.dirname(former.get(path, path)))
-        sides = (_inside(old, previous), _inside(new, place))
+        previous = reference._replace(folder=posixpath.dirname(former.get(path, path)))
+        sides = (_inside(old, previous), _inside(new, reference))
         if previous not in before or not all(sides) or sides[0] == sides[1]:
             continue
         both = {*sides[0]} & {*sides[1]}
@@ -47,37 +47,37 @@ def compare(
         # If no common file changed, the name now resolves to a module in another folder.
         changed = changed or sorted({*sides[0]} ^ {*sides[1]})
         reached = sorted(use.reached, key=lambda each: (each.plan, each.scenario))
-        yield Change(DIFFERENT, "python", _subject(place, changed), "", "", None, use.item.span,
+        yield Change(DIFFERENT, "python", _subject(reference, changed), "", "", None, use.item.span,
                      path, reaches=tuple(reached))  # fmt: skip
 
 
-def _uses(side: Revision, reach: DeclarationUsage | None) -> dict[CodeReference, _Use]:
+def _uses(side: Revision, usage: DeclarationUsage | None) -> dict[CodeReference, _Use]:
     found: dict[CodeReference, _Use] = {}
     for declared in side.declarations.values():
-        for place, item in code_references(declared):
-            use = found.setdefault(place, _Use(item))
-            use.reached |= set(reach.of(declared.key)) if reach else set()
+        for reference, item in code_references(declared):
+            use = found.setdefault(reference, _Use(item))
+            use.reached |= set(usage.of(declared.key)) if usage else set()
     for plan in side.snapshot.plans.values():
         for scenario in plan.scenarios:
-            for place, item in code_references(scenario):
-                found.setdefault(place, _Use(item)).reached.add(
+            for reference, item in code_references(scenario):
+                found.setdefault(reference, _Use(item)).reached.add(
                     ScenarioRef(plan.path, scenario.name)
                 )
     return found
 
 
-def _inside(side: Revision, place: CodeReference) -> dict[str, str]:
+def _inside(side: Revision, reference: CodeReference) -> dict[str, str]:
     """Return the files of a reference, relative to the folder of the referring plan."""
-    code = side.snapshot.code.get(place, {})
-    if place.copied:
+    code = side.snapshot.code.get(reference, {})
+    if reference.copied:
         return dict(code)
-    return {posixpath.relpath(path, place.folder or "."): each for path, each in code.items()}
+    return {posixpath.relpath(path, reference.folder or "."): each for path, each in code.items()}
 
 
-def _subject(place: CodeReference, changed: list[str]) -> str:
-    if place.copied:
-        return f"the file {place.name}"
-    paths = [posixpath.normpath(posixpath.join(place.folder, each)) for each in changed]
+def _subject(reference: CodeReference, changed: list[str]) -> str:
+    if reference.copied:
+        return f"the file {reference.name}"
+    paths = [posixpath.normpath(posixpath.join(reference.folder, each)) for each in changed]
     shown = ", ".join(paths[:_SHOWN])
     more = f" and {len(changed) - _SHOWN} more" if len(changed) > _SHOWN else ""
-    return f"the code of `{place.name}` ({shown}{more})"
+    return f"the code of `{reference.name}` ({shown}{more})"

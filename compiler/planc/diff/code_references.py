@@ -158,13 +158,13 @@ def with_schema_refs(paths: Iterable[str], read: Callable[[str], bytes | None]) 
 # --- resolution to files ---
 
 
-def files_of(place: CodeReference, files: Files) -> dict[str, str]:
+def files_of(reference: CodeReference, files: Files) -> dict[str, str]:
     """Return the hash of each file of a reference, including the project files that it imports."""
-    if place.copied:
-        return {path: files.hash(path) for path in with_schema_refs([place.name], files.data)}
+    if reference.copied:
+        return {path: files.hash(path) for path in with_schema_refs([reference.name], files.data)}
     found: dict[str, str] = {}
-    near = (place.folder, posixpath.join(place.folder, _SYSTEMS), "", _SOURCE)
-    waiting = _resolve(place.name, near, files)
+    near = (reference.folder, posixpath.join(reference.folder, _SYSTEMS), "", _SOURCE)
+    waiting = _resolve(reference.name, near, files)
     while waiting:
         path = waiting.pop()
         if path not in found:
@@ -177,9 +177,9 @@ def files_of(place: CodeReference, files: Files) -> dict[str, str]:
 def _resolve(name: str, folders: Iterable[str], files: Files) -> list[str]:
     """Return the files of a module or script in the first folder that contains it."""
     for folder in dict.fromkeys(folders):
-        there = [path for path in paths_of(name, folder) if files.data(path) is not None]
-        if there:
-            return there
+        existing = [path for path in paths_of(name, folder) if files.data(path) is not None]
+        if existing:
+            return existing
     return []
 
 
@@ -272,10 +272,10 @@ def hash_references(
 ) -> tuple[Code, Code]:
     """Return the file hashes of some references in both revisions, ignoring formatting changes."""
     both: tuple[dict[CodeReference, dict[str, str]], dict[CodeReference, dict[str, str]]] = ({}, {})
-    for place in wanted:
-        old, new = (files_of(place, side) for side in sides)
+    for reference in wanted:
+        old, new = (files_of(reference, side) for side in sides)
         for path in {*old} & {*new}:
             if old[path] != new[path] and path.endswith(SUFFIX):
                 old[path], new[path] = (semantic_hash(side.data(path) or b"") for side in sides)
-        both[0][place], both[1][place] = old, new
+        both[0][reference], both[1][reference] = old, new
     return both

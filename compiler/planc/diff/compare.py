@@ -54,15 +54,15 @@ class Comparison:
         if "" in wanted:  # The project itself.
             return self
 
-        def meant(path: str) -> bool:
+        def is_selected(path: str) -> bool:
             return any(path == each or path.startswith(f"{each}/") for each in wanted)
 
-        kept = tuple(
+        changes = tuple(
             each for each in self.changes
-            if any(meant(path) for path in (each.plan, each.span.path, *each.plans))
+            if any(is_selected(path) for path in (each.plan, each.span.path, *each.plans))
         )  # fmt: skip
-        broken = tuple(each for each in self.broken if meant(each.path))
-        return Comparison(kept, broken, self.titles)
+        broken = tuple(each for each in self.broken if is_selected(each.path))
+        return Comparison(changes, broken, self.titles)
 
 
 def compare(old: Snapshot, new: Snapshot) -> Comparison:

@@ -346,7 +346,9 @@ def compare_fault_declarations(
     if len(old.parameters) != len(new.parameters):
         differ.add(DIFFERENT, "fault", f"the parameters of `{new.name}`", old, new)
         return
-    names = [(differ.fresh(), *pair) for pair in zip(old.parameters, new.parameters, strict=True)]
+    names = [
+        (differ.new_local(), *pair) for pair in zip(old.parameters, new.parameters, strict=True)
+    ]
     scope = Scope({a: form for form, a, _ in names}, {b: form for form, _, b in names})
     compare_blocks(differ, old.body, new.body, scope)
 

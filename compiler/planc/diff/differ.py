@@ -76,7 +76,7 @@ class Differ:
         """The combined caveat of all changes that were found."""
         return either(*(each.caveat for each in self.found if each.caveat))
 
-    def fresh(self) -> Form:
+    def new_local(self) -> Form:
         """Return a new form that represents a local name in both revisions."""
         return ("local", f"\0both {next(self._numbers)}")
 

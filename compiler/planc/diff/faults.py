@@ -245,7 +245,7 @@ def compare_fault_uses(differ: Differ, old: m.FaultUse, new: m.FaultUse, scope: 
         if "nodes" in (one.type, other.type) or "cluster" in (one.type, other.type):
             compare_target(differ, one, other, scope, (old, new))
         else:
-            shared = [differ.fresh() for _ in old.arguments]
+            shared = [differ.new_local() for _ in old.arguments]
             given = [(*shared[:position], form, *shared[position + 1 :])
                      for form in differ.forms(one, other, scope)]  # fmt: skip
             trial = _expanded(differ, old, new, (given[0], given[1]))

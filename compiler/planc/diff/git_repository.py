@@ -87,9 +87,9 @@ class Repository:
             note += "; the clone is shallow: fetch more of it (git fetch --unshallow)"
         return BaseCommit(name, commit, note)
 
-    def trunk(self, asked: str | None = None) -> str:
+    def trunk(self, requested: str | None = None) -> str:
         """Return the default branch. Raise GitError if none is found."""
-        names = [f"origin/{asked}"] if asked else []
+        names = [f"origin/{requested}"] if requested else []
         for name in (*names, "origin/HEAD", "origin/main", "main", "origin/master", "master"):
             if self._query("rev-parse", "--verify", "--quiet", f"{name}^{{commit}}"):
                 return name
@@ -102,8 +102,8 @@ class Repository:
     def _commit(self, name: str) -> str:
         if not name or name.startswith("-") or any(c in name for c in "\0\n\r"):
             raise GitError(f"`{name}` is not a valid commit name", "name a branch, tag or commit")
-        asked = ("--verify", "--quiet", "--end-of-options", f"{name}^{{commit}}")
-        found = self._query("rev-parse", *asked)
+        requested = ("--verify", "--quiet", "--end-of-options", f"{name}^{{commit}}")
+        found = self._query("rev-parse", *requested)
         if found is not None:
             return found
         help = "see `git branch -a` and `git tag`"
@@ -152,7 +152,7 @@ class Repository:
         return next(self._contents([blob]))
 
     def _code(
-        self, there: Mapping[str, str], plans: Mapping[str, bytes]
+        self, existing: Mapping[str, str], plans: Mapping[str, bytes]
     ) -> Iterator[tuple[str, bytes]]:
         """Yield the Python files that plans may refer to, and the files that those may import.
 
@@ -160,7 +160,7 @@ class Repository:
         names.
         """
         by_name: dict[str, list[str]] = {}
-        for path in there:
+        for path in existing:
             inner = path.removesuffix("/__init__.py").removesuffix(PYTHON)
             by_name.setdefault(inner.rpartition("/")[2], []).append(path)
         words = {part for path, data in plans.items() for place in possible_references(data, "")
@@ -170,7 +170,9 @@ class Repository:
             done |= fresh
             chosen = [path for word in sorted(fresh) for path in by_name.get(word, ())]
             words = set()
-            for path, data in zip(chosen, self._contents([there[e] for e in chosen]), strict=True):
+            for path, data in zip(
+                chosen, self._contents([existing[e] for e in chosen]), strict=True
+            ):
                 yield path, data
                 words |= {part for name, _ in imports(data, path) for part in parts_of(name)}
 

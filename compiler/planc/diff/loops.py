@@ -29,7 +29,7 @@ def compare_loops(differ: Differ, old: m.For, new: m.For, scope: Scope) -> None:
     elif old.generated or new.generated:
         differ.add(DIFFERENT, "step", "the generated values", old, new, scope)
     _values(differ, old, new, scope)
-    name = differ.fresh()
+    name = differ.new_local()
     compare_blocks(differ, old.body, new.body, scope.inner({old.name: name}, {new.name: name}))
 
 
@@ -80,7 +80,7 @@ def _replaced(
         return DIFFERENT
     changed = [(a, b) for a, b in zip(*values, strict=True) if a != b]
     bound = [scope.inner({old.name: a}, {new.name: b}) for a, b in changed]
-    name = differ.fresh()
+    name = differ.new_local()
     return by_values(
         differ, old.body, new.body, scope.inner({old.name: name}, {new.name: name}), bound
     )

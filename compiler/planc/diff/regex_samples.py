@@ -61,8 +61,8 @@ def samples(pattern: str) -> list[str]:
     """Return a string that matches a pattern, and variants that each differ from it in one
     position.
     """
-    made = _sequence(_parsed(pattern))
-    return list(dict.fromkeys(made))[:_MAX_SAMPLES]
+    generated = _sequence(_parsed(pattern))
+    return list(dict.fromkeys(generated))[:_MAX_SAMPLES]
 
 
 def is_cheap(pattern: str) -> bool:
@@ -85,10 +85,10 @@ def _sequence(items: Iterable[Any]) -> list[str]:
     """Vary one item at a time, so that long patterns also have few samples."""
     parts = [options for item in items if (options := _options(*item))]
     base = [options[0] for options in parts]
-    made = ["".join(base)]
+    generated = ["".join(base)]
     for i, options in enumerate(parts):
-        made += ["".join([*base[:i], each, *base[i + 1 :]]) for each in options[1:]]
-    return made
+        generated += ["".join([*base[:i], each, *base[i + 1 :]]) for each in options[1:]]
+    return generated
 
 
 def _options(op: Any, argument: Any) -> list[str]:
@@ -116,8 +116,8 @@ def _repeated(least: int, most: int, inner: Any) -> list[str]:
     options = _sequence(inner)
     most = min(int(most), LONGEST)
     numbers = dict.fromkeys((least, min(least + 1, most), most))
-    made = [options[0] * number for number in numbers if number <= LONGEST]
-    return [*made, *(each * max(least, 1) for each in options[1:] if most)] or [""]
+    generated = [options[0] * number for number in numbers if number <= LONGEST]
+    return [*generated, *(each * max(least, 1) for each in options[1:] if most)] or [""]
 
 
 def _members(argument: Sequence[Any]) -> Iterator[str]:

@@ -19,7 +19,7 @@ from planc.diff.revisions import Revision
 class Removals:
     """The plans and folders that `removed:` lists in both revisions."""
 
-    fresh: dict[str, m.Suppression]
+    added: dict[str, m.Suppression]
     stale: dict[str, m.Suppression]
     dropped: dict[str, m.Suppression]
     """Entries that were deleted."""
@@ -42,7 +42,7 @@ class Removals:
     def accept(self, change: Change) -> m.Suppression | None:
         """Return the entry that accepts the removal of a scenario together with its plan."""
         plan = self._gone(change)
-        for path, entry in self.fresh.items() if plan else ():
+        for path, entry in self.added.items() if plan else ():
             if _within(plan, path):
                 self.accepted.setdefault(path, []).append(plan)
                 return entry
@@ -51,7 +51,7 @@ class Removals:
     def listed(self, changes: Iterable[Change]) -> Iterator[Change]:
         """Yield the added and deleted entries, and the old entries that no longer apply."""
         open_ = {self._gone(each) for each in changes if each.is_unaccepted} - {""}
-        for path, entry in self.fresh.items():
+        for path, entry in self.added.items():
             plans = self.accepted.get(path, [])
             subject = f"`removed: {path}` of planc.yaml {self._does(path, plans)}"
             # An entry that accepts a single plan is listed under that plan.

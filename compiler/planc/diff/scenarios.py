@@ -163,8 +163,8 @@ def compare_backends(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
 
 
 def runs_on(scenario: m.Scenario, known: set[str]) -> set[str]:
-    meant = set(scenario.only_on) or known
-    return meant - {name for name, _ in scenario.skip_on}
+    selected = set(scenario.only_on) or known
+    return selected - {name for name, _ in scenario.skip_on}
 
 
 def named_backends(scenario: m.Scenario) -> set[str]:

@@ -74,7 +74,7 @@ def compare(old: Settings, new: Settings) -> Iterator[Change]:
         a, b = old.values.get(name), new.values.get(name)
         if a != b or (name in old.values) != (name in new.values):
             declared = new.weaker.get(name)
-            fresh = declared is not None and old.weaker.get(name) != declared
+            is_new = declared is not None and old.weaker.get(name) != declared
             verdict = _change(name, old, new)
             allowed = m.Suppression(
                 span=new.span(f"weaker.{name}"), rule="weaker", reason=declared or ""
@@ -88,7 +88,7 @@ def compare(old: Settings, new: Settings) -> Iterator[Change]:
                 old.span(name) if a is not None else None,
                 new.span(name) if b is not None else None,
                 CONFIG,
-                allowed=allowed if fresh and verdict is WEAKER else None,
+                allowed=allowed if is_new and verdict is WEAKER else None,
             )
 
     yield from _rows(old, new)
@@ -118,10 +118,10 @@ def _rows(old: Settings, new: Settings) -> Iterator[Change]:
         declared = m.Suppression(
             span=new.span(f"weaker.{name}"), rule="weaker", reason=reason or ""
         )
-        fresh = gone and reason is not None and old.weaker.get(name) != reason
+        is_new = gone and reason is not None and old.weaker.get(name) != reason
         yield Change(WEAKER if gone else STRONGER, "covers", "a row of the catalogue",
                      row if gone else "", "" if gone else row, spans[0], spans[1], after.file,
-                     allowed=declared if fresh else None)  # fmt: skip
+                     allowed=declared if is_new else None)  # fmt: skip
 
 
 def rows_lost(old: Settings, new: Settings) -> dict[str, str]:
@@ -133,8 +133,8 @@ def rows_lost(old: Settings, new: Settings) -> dict[str, str]:
 def _is_weakened(name: str, old: Settings, new: Settings) -> bool:
     if name.startswith(f"{ROW}."):
         row = name.removeprefix(f"{ROW}.")
-        there = [row in side.catalogue.lines if side.catalogue else False for side in (old, new)]
-        return there == [True, False]
+        existing = [row in side.catalogue.lines if side.catalogue else False for side in (old, new)]
+        return existing == [True, False]
     return _change(name, old, new) is WEAKER
 
 
@@ -168,8 +168,8 @@ def _verdict(name: str, old: Any, new: Any) -> Verdict:
     if last in _LISTS:
         return _of_lists(last, old or [], new or [])
     if old is None or new is None:
-        asked = last in _STRICTER_WHEN_SET or name.startswith("profiles.")
-        return DIFFERENT if not asked else STRONGER if old is None else WEAKER
+        is_requirement = last in _STRICTER_WHEN_SET or name.startswith("profiles.")
+        return DIFFERENT if not is_requirement else STRONGER if old is None else WEAKER
     if last in _NUMBERS:
         return by_size(old, new, _NUMBERS[last]) or NEUTRAL
     return DIFFERENT

@@ -238,10 +238,10 @@ def compare_picks(differ: Differ, old: m.Pick, new: m.Pick, scope: Scope) -> Non
         if not differ.same(*weights, scope):
             lines = (old.choices[i].span, new.choices[j].span)
             # A higher weight for an empty choice makes the faults less likely.
-            idle = not old.choices[i].body and not new.choices[j].body
+            is_empty = not old.choices[i].body and not new.choices[j].body
             verdict = (
                 strictness.compare_amounts(*differ.forms(*weights, scope), WEAKER)
-                if idle
+                if is_empty
                 else DIFFERENT
             )
             differ.add(verdict, "fault-rhythm", "the weight", *weights, scope, lines=lines,
@@ -257,9 +257,9 @@ def compare_picks(differ: Differ, old: m.Pick, new: m.Pick, scope: Scope) -> Non
 def _choice(differ: Differ, old: m.WeightedChoice | None, new: m.WeightedChoice | None) -> None:
     """Report a removed or added choice. Removing an empty choice makes the others more likely."""
     choice = old or new
-    idle = choice is not None and not choice.body
-    verdict = WEAKER if faults.injects_fault(choice) else STRONGER if idle else DIFFERENT
-    caveat = caveats.more_faults if idle else caveats.always("the others are chosen less often")
+    is_empty = choice is not None and not choice.body
+    verdict = WEAKER if faults.injects_fault(choice) else STRONGER if is_empty else DIFFERENT
+    caveat = caveats.more_faults if is_empty else caveats.always("the others are chosen less often")
     differ.add(verdict if old else verdict.mirrored, "fault", "one of the choices", old, new,
                caveat=caveat)  # fmt: skip
 

@@ -53,16 +53,16 @@ class Impact:
     """Scenarios that depend on a changed file but execute none of its changed lines."""
     unmeasured: set[tuple[str, str]] = field(default_factory=set)
     """Scenarios that coverage data might have excluded."""
-    idle: list[str] = field(default_factory=list)
+    unused_files: list[str] = field(default_factory=list)
     """Changed files on which no scenario depends."""
     note: str = ""
     """A note for the user about the choice of the base commit."""
 
-    def why(self, plan: str, title: str) -> str:
+    def reason(self, plan: str, title: str) -> str:
         """Return why a scenario is affected, or "" if it is not."""
         return self.all or self.plans.get(plan) or self.scenarios.get((plan, title), "")
 
-    def why_not(self, plan: str, title: str) -> str:
+    def exclusion_reason(self, plan: str, title: str) -> str:
         return _NOT_RUN if (plan, title) in self.excluded_by_coverage else _NO_CHANGED_DEPENDENCY
 
 
@@ -114,21 +114,21 @@ def _by_plans(
     for change in compared.changes:
         if change.verdict is Verdict.NEUTRAL:
             continue
-        why = f"{change.span.path}:{change.span.line}  {change.text}"
+        reason = f"{change.span.path}:{change.span.line}  {change.text}"
         if change.kind == "settings":
-            found.all = found.all or (why if _is_of_this_run(change, profile) else "")
+            found.all = found.all or (reason if _is_of_this_run(change, profile) else "")
         elif change.scenario is not None:
-            found.scenarios.setdefault((change.plan, change.scenario), why)
+            found.scenarios.setdefault((change.plan, change.scenario), reason)
         elif change.kind == "scenario" and change.new:
-            found.scenarios.setdefault((change.plan, change.new[1:-1]), why)
+            found.scenarios.setdefault((change.plan, change.new[1:-1]), reason)
         elif change.reaches or change.kind == "python":
             for each in change.reaches:
                 # Python files are checked one by one, but an edited plan may now refer to different
                 # files.
                 if change.kind != "python" or each.plan in edited:
-                    found.scenarios.setdefault((each.plan, each.scenario), why)
+                    found.scenarios.setdefault((each.plan, each.scenario), reason)
         else:
-            found.plans.setdefault(change.plan, why)
+            found.plans.setdefault(change.plan, reason)
 
 
 def _is_of_this_run(setting: Change, profile: str | None) -> bool:
@@ -166,20 +166,20 @@ def _by_files(
                 continue
             measured = measurements.get(f"{plan.source}::{scenario.test}")
             ran = measured.lines if measured else seen
-            reasons = {path: why for path in changes.files
-                       if (why := changes.reason(path, dependencies, ran))}  # fmt: skip
+            reasons = {path: reason for path in changes.files
+                       if (reason := changes.reason(path, dependencies, ran))}  # fmt: skip
             reached.update(reasons)
             if reasons and measured and changes.is_current(measured, dependencies, run.conditions):
                 lines = (changes.reason_by_lines(path, dependencies, measured) for path in reasons)
-                if why := next(filter(None, lines), ""):
-                    found.scenarios[key] = why
+                if reason := next(filter(None, lines), ""):
+                    found.scenarios[key] = reason
                 else:
                     found.excluded_by_coverage.add(key)
             elif reasons:
                 found.scenarios[key] = next(iter(reasons.values()))
                 if dependencies.nodes.files.issuperset(reasons):
                     found.unmeasured.add(key)
-    found.idle = [path for path in changes.files if path not in reached]
+    found.unused_files = [path for path in changes.files if path not in reached]
     return {
         plan for (plan, _), each in by_scenario.items() if not each.plans.isdisjoint(changes.all)
     }

@@ -73,8 +73,8 @@ def _python_of(plan: PlanResult, files: Inputs) -> list[str]:
     """
     found: set[str] = set()
     for path in (plan.path, *plan.uses):
-        for place in possible_references(files.data(path) or b"", posixpath.dirname(path)):
-            found.update(files_of(place, files))
+        for reference in possible_references(files.data(path) or b"", posixpath.dirname(path)):
+            found.update(files_of(reference, files))
     return sorted(found)
 
 

@@ -48,13 +48,13 @@ def find_dependencies(
     """Return the dependencies among `paths` of each scenario, by plan and title."""
     paths = list(paths)
     side = Revision(snapshot(str(tree.root), plans))
-    reach, modules = DeclarationUsage(side), ImportGraph(tree, paths)
+    usage, modules = DeclarationUsage(side), ImportGraph(tree, paths)
     go = {posixpath.dirname(path) for path in paths if posixpath.basename(path) == "go.mod"}
     found = {}
     for plan in side.snapshot.plans.values():
         for scenario in plan.scenarios:
             named = (*m.references(scenario), *scenario.clusters, *scenario.mocks)
-            keys = sorted({key for each in named for key in reach.closure(each)})
+            keys = sorted({key for each in named for key in usage.closure(each)})
             used = [side.declarations[key] for key in keys if key in side.declarations]
             found[plan.path, scenario.name] = _dependencies_of(plan, scenario, used, modules, go)
     return found
@@ -88,10 +88,10 @@ def _dependencies_of(
         else:
             programs.append(f"the command of `{service.name}`")
 
-    named = [place for part in around for place, _ in code_references(part)]
-    copies = frozenset(place.name for place in named if place.copied)
+    named = [reference for part in around for reference, _ in code_references(part)]
+    copies = frozenset(reference.name for reference in named if reference.copied)
     texts = [text for part in around for text in _strings(part)]
-    helpers = files(place.name for place in named if not place.copied)
+    helpers = files(reference.name for reference in named if not reference.copied)
     helpers |= files(name for text in texts for name in programs_in_command(text))
     helpers |= {path for path in copies if path.endswith(SUFFIX)}
     both = modules.code(nodes, near), modules.code(helpers, near)

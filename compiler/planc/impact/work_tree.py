@@ -94,8 +94,8 @@ class WorkTree:
         listed = {self._from_top(path) for path in self.git.listed()} if self.git else set()
         if all(path.startswith("../") for path in listed):  # No git, or the project is ignored.
             listed |= set(self._walk())
-        there = (path for path in listed if os.path.lexists(self.root / path))
-        return sorted(path for path in there if not self._is_generated(posixpath.dirname(path)))
+        existing = (path for path in listed if os.path.lexists(self.root / path))
+        return sorted(path for path in existing if not self._is_generated(posixpath.dirname(path)))
 
     def now(self) -> dict[str, str]:
         return {path: _object_id(self.root / path) for path in self.paths}

@@ -56,11 +56,11 @@ class Selection:
     def affected_by(self, impact: Impact) -> Selection:
         """Keep the scenarios that a change can affect, and record the others as unaffected."""
         unaffected = tuple(
-            UnaffectedScenario(plan, each, impact.why_not(plan.source, each.title))
+            UnaffectedScenario(plan, each, impact.exclusion_reason(plan.source, each.title))
             for plan, each in self.scenarios()
-            if not impact.why(plan.source, each.title)
+            if not impact.reason(plan.source, each.title)
         )
-        affected = self.narrowed(lambda plan, each: bool(impact.why(plan.source, each.title)))
+        affected = self.narrowed(lambda plan, each: bool(impact.reason(plan.source, each.title)))
         return replace(affected, unaffected=unaffected)
 
     def scenarios(self) -> list[tuple[CompiledPlan, CompiledScenario]]:

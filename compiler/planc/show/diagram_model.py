@@ -71,45 +71,47 @@ class Diagrams:
     machines: tuple[StateMachine, ...]
 
 
-def build_diagrams(plan: m.Plan, words: SourceText) -> Diagrams:
+def build_diagrams(plan: m.Plan, source_text: SourceText) -> Diagrams:
     """Build the diagrams of a plan, in source order."""
     own = [each for scenario in plan.scenarios for each in scenario.own_clusters]
     shared = [each for each in plan.declarations if isinstance(each, m.Cluster)]
     return Diagrams(
         plan.title,
         plan.path,
-        tuple(_topology(plan, each, words) for each in [*shared, *own]),
-        tuple(timeline(plan, each, words) for each in plan.scenarios),
+        tuple(_topology(plan, each, source_text) for each in [*shared, *own]),
+        tuple(timeline(plan, each, source_text) for each in plan.scenarios),
         tuple(_machine(each) for each in plan.declarations if isinstance(each, m.StateMachine)),
     )
 
 
-def _topology(plan: m.Plan, cluster: m.Cluster, words: SourceText) -> Topology:
+def _topology(plan: m.Plan, cluster: m.Cluster, source_text: SourceText) -> Topology:
     nodes = []
     names = iter(cluster.node_names)
     for member in cluster.members:
-        for _ in range(_count(member, cluster, words)):
+        for _ in range(_count(member, cluster, source_text)):
             name = next(names, None)
             if name is not None:
                 nodes.append(Node(name, member.service.name, member.zone or "", member.spare))
     loads = tuple(
-        Load(each.name, each.client.name, _pace(each, words))
+        Load(each.name, each.client.name, _pace(each, source_text))
         for each in plan.declarations
         if isinstance(each, m.Workload) and each.cluster.key == cluster.key
     )
     return Topology(cluster.name, tuple(nodes), _network(cluster), loads, not cluster.counted)
 
 
-def _count(member: m.Nodes, cluster: m.Cluster, words: SourceText) -> int:
+def _count(member: m.Nodes, cluster: m.Cluster, source_text: SourceText) -> int:
     match member.count:
         case m.Constant(value=int() as count) | m.Reference(known=True, value=int() as count):
             return count
     return len(cluster.node_names)
 
 
-def _pace(workload: m.Workload, words: SourceText) -> str:
-    clients = words.of(workload.clients.span) if workload.clients else "1"
-    rate = words.of(workload.rate.span).removeprefix("rate ") if workload.rate else "closed loop"
+def _pace(workload: m.Workload, source_text: SourceText) -> str:
+    clients = source_text.of(workload.clients.span) if workload.clients else "1"
+    rate = (
+        source_text.of(workload.rate.span).removeprefix("rate ") if workload.rate else "closed loop"
+    )
     return f"{clients} clients, {rate}"
 
 

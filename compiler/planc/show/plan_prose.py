@@ -12,9 +12,9 @@ from planc.show.source_text import SourceText, join_words, seconds
 from planc.show.statement_prose import StatementDescriber
 
 
-def explain(plan: m.Plan, words: SourceText) -> str:
+def explain(plan: m.Plan, source_text: SourceText) -> str:
     """Return a plan as Markdown."""
-    return _PlanDescriber(plan, words).plan_text()
+    return _PlanDescriber(plan, source_text).plan_text()
 
 
 class _PlanDescriber(StatementDescriber):

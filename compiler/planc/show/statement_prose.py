@@ -12,9 +12,9 @@ from planc.show.source_text import SourceText, join_words
 class StatementDescriber:
     """Describes the statements of one plan."""
 
-    def __init__(self, plan: m.Plan, words: SourceText) -> None:
+    def __init__(self, plan: m.Plan, source_text: SourceText) -> None:
         self.plan = plan
-        self.words = words
+        self.source_text = source_text
         self.declared = {each.key: each for each in plan.declarations}
 
     def statements(self, body: Iterable[m.Statement]) -> list[str]:
@@ -39,22 +39,22 @@ class StatementDescriber:
 
     def statement(self, part: m.Statement) -> str:
         describe = _DESCRIBERS.get(type(part))
-        return describe(self, part) if describe else f"do `{self.words.of(part.span)}`"
+        return describe(self, part) if describe else f"do `{self.source_text.of(part.span)}`"
 
     def block(self, body: Iterable[m.Statement]) -> str:
         return join_words([self.statement(each) for each in body], "and then") or "do nothing"
 
     def text(self, part: m.Item) -> str:
         """Return the source of an expression. For a named constant, add its value."""
-        words = self.words.of(part.span)
+        source_text = self.source_text.of(part.span)
         if isinstance(part, m.Reference) and part.known and part.means == "let":
             let = self.declared.get(part.key)
-            value = self.words.of(let.value.span) if isinstance(let, m.Let) else ""
-            return f"{words} ({value})" if value else words
-        return words
+            value = self.source_text.of(let.value.span) if isinstance(let, m.Let) else ""
+            return f"{source_text} ({value})" if value else source_text
+        return source_text
 
     def code(self, part: m.Item) -> str:
-        return f"`{self.words.of(part.span, 120)}`"
+        return f"`{self.source_text.of(part.span, 120)}`"
 
     # --- load and time --------------------------------------------------------------------------
 
@@ -126,7 +126,7 @@ class StatementDescriber:
     # --- actions ---
 
     def fault_statement(self, part: m.FaultInjection) -> str:
-        return self.words.of(part.span, 120)
+        return self.source_text.of(part.span, 120)
 
     def fault(self, part: m.FaultUse) -> str:
         arguments = join_words([self.text(each) for each in part.arguments])
@@ -211,20 +211,20 @@ class StatementDescriber:
                 return "some acknowledged write is lost" if negated else (
                     "no acknowledged write is lost")  # fmt: skip
             case m.ExpectHistory():
-                return f"the {self.words.of(expectation.span)}"
+                return f"the {self.source_text.of(expectation.span)}"
             case m.ExpectMeasure():
                 return self.measured(expectation)
             case m.ExpectNoLogLine():
-                return self.words.of(expectation.span)
+                return self.source_text.of(expectation.span)
             case m.ExpectReached():
-                return f"a node has {self.words.of(expectation.span)}"
+                return f"a node has {self.source_text.of(expectation.span)}"
             case m.ExpectPython():
                 return f"the check `{expectation.call.reference}` passes"
         return self.code(expectation)
 
     def measured(self, part: m.ExpectMeasure) -> str:
-        measure = self.words.of(part.measure.span)
-        window = f" {self.words.of(part.measure.window.span)}" if part.measure.window else ""
+        measure = self.source_text.of(part.measure.span)
+        window = f" {self.source_text.of(part.measure.window.span)}" if part.measure.window else ""
         value = self.text(part.value) if part.value else ""
         amount = self.text(part.amount) if part.amount else ""
         if window and window.strip() in measure:

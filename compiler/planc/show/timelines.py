@@ -51,19 +51,19 @@ class Timeline:
         return [bar for bar in self.bars if bar.kind == kind]
 
 
-def timeline(plan: m.Plan, scenario: m.Scenario, words: SourceText) -> Timeline:
+def timeline(plan: m.Plan, scenario: m.Scenario, source_text: SourceText) -> Timeline:
     """Build the timeline of a scenario."""
     result = Timeline(scenario.name, scenario.span.line)
-    walker = _TimelineBuilder(plan, words, result)
+    walker = _TimelineBuilder(plan, source_text, result)
     end = walker.steps(scenario.body, 0.0)
     walker.finish(end)
     return result
 
 
 class _TimelineBuilder:
-    def __init__(self, plan: m.Plan, words: SourceText, result: Timeline) -> None:
+    def __init__(self, plan: m.Plan, source_text: SourceText, result: Timeline) -> None:
         self.plan = plan
-        self.words = words
+        self.source_text = source_text
         self.result = result
         self.open: list[tuple[str, m.Item, float]] = []
         """Invariants that hold until the end of the scenario."""
@@ -91,12 +91,14 @@ class _TimelineBuilder:
         certain = end is not None
         self.result.certain &= certain
         until = end if end is not None else start + UNKNOWN
-        text = label or self.words.of(part.span)
+        text = label or self.source_text.of(part.span)
         self.result.bars.append(Bar(kind, text, start, until, certain, part.span.line))
         return until
 
     def moment(self, kind: Kind, part: m.Item, at: float) -> float:
-        self.result.bars.append(Bar(kind, self.words.of(part.span), at, at, True, part.span.line))
+        self.result.bars.append(
+            Bar(kind, self.source_text.of(part.span), at, at, True, part.span.line)
+        )
         return at
 
     # --- sequences ---
@@ -181,10 +183,10 @@ class _TimelineBuilder:
             return ""
         rate = part.rate if isinstance(part, m.Run) else None
         if rate is not None:
-            return f" at {self.words.of(rate.span)}"
+            return f" at {self.source_text.of(rate.span)}"
         if declared.rate is not None:
-            return f" at {self.words.of(declared.rate.span).removeprefix('rate ')}"
-        clients = self.words.of(declared.clients.span) if declared.clients else "1"
+            return f" at {self.source_text.of(declared.rate.span).removeprefix('rate ')}"
+        clients = self.source_text.of(declared.clients.span) if declared.clients else "1"
         return f" by {clients} clients in a closed loop"
 
     # --- faults ---------------------------------------------------------------------------------
@@ -207,24 +209,24 @@ class _TimelineBuilder:
         if not isinstance(declared, m.FaultDeclaration):
             return self.add("fault", part, now, None)
         scratch = Timeline("", 0)
-        inner = _TimelineBuilder(self.plan, self.words, scratch)
+        inner = _TimelineBuilder(self.plan, self.source_text, scratch)
         end = max(inner.steps(declared.body, now, until), now)
         end = max([end, *(bar.end for bar in scratch.bars)])
         self.add("fault", part, now, end if end > now else None)
         return end if until is None else now
 
     def repeated(self, part: m.RepeatEvery) -> str:
-        inside = "; ".join(self.words.of(each.span, 60) for each in part.body[:2])
-        return f"every {self.words.of(part.every.span)}: {inside}"
+        inside = "; ".join(self.source_text.of(each.span, 60) for each in part.body[:2])
+        return f"every {self.source_text.of(part.every.span)}: {inside}"
 
     def picked(self, part: m.Pick, now: float, until: float | None) -> float:
         """Add one bar for a `pick`, as long as its longest choice."""
         scratch = Timeline("", 0)
-        inner = _TimelineBuilder(self.plan, self.words, scratch)
+        inner = _TimelineBuilder(self.plan, self.source_text, scratch)
         for each in part.choices:
             inner.steps(each.body, now, until)
         end = max([now, *(bar.end for bar in scratch.bars)])
-        label = f"{self.words.of(part.span).removesuffix(' ...')} of {len(part.choices)}"
+        label = f"{self.source_text.of(part.span).removesuffix(' ...')} of {len(part.choices)}"
         self.add("fault", part, now, end if end > now else None, label)
         return end if until is None else now
 

@@ -17,15 +17,15 @@ def show_impact(ref: str, impact: Impact, selection: Selection) -> None:
     total = len(affected) + len(omitted)
     rest = f"; left out: {len(omitted)}" if omitted else ""
     print(f"changed since {ref}: {len(affected)} of {total} scenarios can be affected{rest}")
-    reasons = Counter(impact.why(plan.source, each.title) for plan, each in affected)
+    reasons = Counter(impact.reason(plan.source, each.title) for plan, each in affected)
     _list([f"{reason}: {n} scenario{'s' if n > 1 else ''}" for reason, n in reasons.items()])
     for because in dict.fromkeys(each.because for each in omitted):
         print(f"left out, because {because}:")
         _list([f"{each.plan.source}:{each.scenario.line}  {each.scenario.title}"
                for each in omitted if each.because == because])  # fmt: skip
-    if impact.idle and omitted:
+    if impact.unused_files and omitted:
         print("changed, but not used by these plans:")
-        _list(impact.idle)
+        _list(impact.unused_files)
     if impact.unmeasured and not impact.all:
         print(
             f"note: {len(impact.unmeasured)} of them have no line coverage, so whole files count; "

@@ -47,13 +47,13 @@ class ProjectCoverage:
 
 def read_coverage(tree: WorkTree, reports: Path, keys: Iterable[str]) -> ProjectCoverage:
     """Return the coverage of the last runs of some plans. Raise UsageError if it cannot be read."""
-    found, there, version = ProjectCoverage(), set(tree.paths), cache(tree.version)
+    found, existing, version = ProjectCoverage(), set(tree.paths), cache(tree.version)
     folders = [reports / key for key in keys]
     for folder in folders:
         blobs = read_source_versions(folder)
         entered = cache(partial(_entered, folder))
         for name, lines in read_line_coverage([folder / "coverage.xml"]).files.items():
-            path = _project_path(tree, there, name, blobs.get(name))
+            path = _project_path(tree, existing, name, blobs.get(name))
             if path is None:
                 continue
             now = tree.data(path) or b""
@@ -65,7 +65,7 @@ def read_coverage(tree: WorkTree, reports: Path, keys: Iterable[str]) -> Project
     measured = [each for folder in folders for each in go_coverage.folders_in(folder)]
     written = min((each.stat().st_mtime for each in measured), default=0.0)
     for name, lines in go_coverage.lines_of_go(tree, measured).items():
-        if (path := tree.name(name)) in there:
+        if (path := tree.name(name)) in existing:
             found.files[path] = [FileCoverage(lines, tree.data(path))]
             # Go does not record the source version from which a program was built.
             if Path(name).stat().st_mtime > written:
@@ -88,18 +88,20 @@ def unmeasured_scenarios(
                 yield plan, each
 
 
-def _project_path(tree: WorkTree, there: set[str], name: str, measured: str | None) -> str | None:
+def _project_path(
+    tree: WorkTree, existing: set[str], name: str, measured: str | None
+) -> str | None:
     """Return the project path of a measured file, even if the project was measured at another
     location.
     """
-    if (path := tree.name(name)) in there:
+    if (path := tree.name(name)) in existing:
         return path
     if not path.startswith("../"):
         return None
     parts = Path(name).parts
     for start in range(1, len(parts)):
         path = "/".join(parts[start:])
-        if path in there and (
+        if path in existing and (
             start < len(parts) - 1 or blob_hash(tree.data(path) or b"") == measured
         ):
             return path

@@ -62,8 +62,8 @@ def _only_declares(function: _Function) -> bool:
     method.
     """
     names = {ast.unparse(each).rpartition(".")[2] for each in function.decorator_list}
-    idle = (ast.Pass, ast.Raise) if "abstractmethod" in names else ()
-    return all(is_docstring(each) or isinstance(each, idle) for each in function.body)
+    placeholders = (ast.Pass, ast.Raise) if "abstractmethod" in names else ()
+    return all(is_docstring(each) or isinstance(each, placeholders) for each in function.body)
 
 
 def is_docstring(statement: ast.stmt) -> bool:

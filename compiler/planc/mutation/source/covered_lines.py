@@ -51,11 +51,11 @@ def helper_files(compiled: Compiled, root: Path) -> set[str]:
     """
     inputs, services, others = Inputs(str(root)), set[str](), set[str]()
     for plan in snapshot(str(root), [each.source for each in compiled.plans]).plans.values():
-        for place, item in code_references(plan):
-            files = files_of(place, inputs)
+        for reference, item in code_references(plan):
+            files = files_of(reference, inputs)
             if isinstance(item, m.Service):
                 services.update(files)
             else:
-                own = f"/{place.name.replace('.', '/')}{SUFFIX}"
+                own = f"/{reference.name.replace('.', '/')}{SUFFIX}"
                 others.update(path for path in files if f"/{path}".endswith(own))
     return others - services
