@@ -14,8 +14,9 @@ from dataclasses import dataclass, field
 from planc.source import SourceFile
 from planc.syntax.error_recovery import Recovery
 from planc.syntax.lalr import LalrParser
-from planc.syntax.lexer import END, OPEN_TEXT, UNCLOSED, Row, TooDeep
+from planc.syntax.lexer import END, OPEN_TEXT, UNCLOSED, TooDeep
 from planc.syntax.parser import TreeBuilder
+from planc.syntax.parser_cache import Row
 from planc.syntax.string_scanner import scan_string
 from planc.syntax.tokens import RecordingLexer, Token
 

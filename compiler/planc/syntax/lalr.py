@@ -19,8 +19,8 @@ from lark.parsers.lalr_analysis import Shift
 from lark.parsers.lalr_parser_state import ParseConf, ParserState
 
 from planc.source.span import Span
-from planc.syntax.lexer import END, Lexer, Row
-from planc.syntax.parser_cache import load_parser
+from planc.syntax.lexer import END, Lexer
+from planc.syntax.parser_cache import Row, load_parser, parse_table
 
 Method = Callable[[Span, list[Any]], Any]
 ErrorHandler = Callable[["LalrParser", str], str]
@@ -28,7 +28,7 @@ _Callback = Callable[[list["Symbol"]], "Symbol"]
 
 _LARK = load_parser()
 _LARK_CONF = _LARK.parse_interactive("", start="file").parser_state.parse_conf
-_ROWS: dict[int, Row] = _LARK_CONF.states
+_ROWS = parse_table(_LARK)
 _NO_CALLBACKS: Any = ParseConf(_LARK_CONF.parse_table, {}, "file")
 _NO_TERMINAL = "$none"
 _new_tuple = tuple.__new__

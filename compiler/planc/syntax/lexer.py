@@ -8,16 +8,12 @@ a statement, which `{` opens a record, and where a string with nested interpolat
 from __future__ import annotations
 
 import re
-from typing import Any
 
 from planc.diagnostics.diagnostic import Diagnostic
 from planc.source.file import SourceFile
 from planc.syntax.nodes import Comment
-from planc.syntax.parser_cache import load_parser
+from planc.syntax.parser_cache import Row, load_parser
 from planc.syntax.string_scanner import scan_string
-
-Row = dict[str, tuple[Any, Any]]
-"""One state of Lark's parse table: the action and its argument for each symbol."""
 
 END = "$END"
 UNCLOSED = "_UNCLOSED"

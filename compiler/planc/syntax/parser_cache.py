@@ -18,17 +18,22 @@ import stat
 from contextlib import suppress
 from functools import cache
 from pathlib import Path
+from typing import Any
 
 import lark
 from lark import Lark
 from lark.grammar import Rule
 from lark.lexer import TerminalDef
+from lark.parsers.lalr_analysis import Reduce, Shift
 
 from planc.atomic_write import write_atomically
 from planc.cache import content_hash
 from planc_grammar.build import build_parser, parser_inputs
 
-_FORMAT = "planc-parser-1"
+Row = dict[str, tuple[Any, Any]]
+"""One state of Lark's parse table: the action and its argument for each symbol."""
+
+_FORMAT = "planc-parser-2"
 _MAX_FILES = 16
 """Number of saved parsers to keep. Each installed version of planc or Lark needs its own."""
 
@@ -47,6 +52,13 @@ def load_parser() -> Lark:
         _write(path, text)
     # Deserialize a new parser too, so that the first run behaves like every later run.
     return _deserialize(text)
+
+
+def parse_table(parser: Lark) -> dict[int, Row]:
+    """Return the rows of a parser's table by state number."""
+    frontend: Any = parser.parser
+    states: dict[int, Row] = frontend.parser.parser.parse_table.states
+    return states
 
 
 def cache_path() -> Path | None:
@@ -97,22 +109,41 @@ def _write(path: Path, text: str) -> None:
 
 
 def _serialize(parser: Lark) -> str:
-    """Return the data of `Lark.save` as JSON."""
+    """Return the data of `Lark.save` as JSON, with the parse table in a compact form.
+
+    Lark stores each of the table's 26,000 cells as an object, and restoring those would take most
+    of the loading time. Here a row is two lists of indices into shared symbols and actions.
+    """
     data, memo = parser.memo_serialize([TerminalDef, Rule])
-    return json.dumps({"data": data, "memo": memo}, separators=(",", ":"))
+    data["parser"]["parser"] |= {"states": {}, "tokens": {}}
+    rules = {rule: number for number, rule in enumerate(parser.rules)}
+    symbols: dict[str, int] = {}
+    rows = []
+    for _, row in sorted(parse_table(parser).items()):
+        columns = [symbols.setdefault(symbol, len(symbols)) for symbol in row]
+        actions = [to if action is Shift else ~rules[to] for action, to in row.values()]
+        rows.append([columns, actions])
+    saved = {"data": data, "memo": memo, "symbols": list(symbols), "rows": rows}
+    return json.dumps(saved, separators=(",", ":"))
 
 
 def _deserialize(text: str) -> Lark:
-    # Loading allocates 100,000 objects and frees none. Garbage collection would double its time.
+    # Loading allocates many objects and frees none, so garbage collection would only add time.
     collecting = gc.isenabled()
     gc.disable()
     try:
         saved = json.loads(text)
-        # JSON turns the numbers of rules and states into strings where they are keys.
-        table = saved["data"]["parser"]["parser"]
-        table["states"] = {int(number): row for number, row in table["states"].items()}
+        # JSON has converted the integer keys to strings.
         saved["memo"] = {int(number): value for number, value in saved["memo"].items()}
-        return Lark.load(saved)
+        parser = Lark.load(saved)
+        # A reduction is stored as ~rule number, which indexes this list from its end.
+        actions: list[Any] = [(Shift, state) for state in range(len(saved["rows"]))]
+        actions += [(Reduce, rule) for rule in reversed(parser.rules)]
+        symbol, action = saved["symbols"].__getitem__, actions.__getitem__
+        table = parse_table(parser)
+        for state, (columns, cells) in enumerate(saved["rows"]):
+            table[state] = dict(zip(map(symbol, columns), map(action, cells), strict=True))
+        return parser
     finally:
         if collecting:
             gc.enable()

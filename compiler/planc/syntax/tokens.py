@@ -6,9 +6,10 @@ from typing import NamedTuple
 
 from planc.source.file import SourceFile
 from planc.syntax.lalr import LalrParser
-from planc.syntax.lexer import END, UNCLOSED, Lexer, Row
+from planc.syntax.lexer import END, UNCLOSED, Lexer
 from planc.syntax.nodes import Comment
 from planc.syntax.parser import TreeBuilder
+from planc.syntax.parser_cache import Row
 
 
 class Token(NamedTuple):
