@@ -92,7 +92,7 @@ def test_all_plain_settings(tmp_path: Path) -> None:
         ("profiles: {ci: {coverage: 1}}", "must be true or false, but is 1"),
         ("profiles: {ci: {stretch: 0.5}}", "must be at least 1, but is 0.5"),
         ("profiles: {ci: {gates: {speed: 1%}}}", "`profiles.ci.gates.speed`: is not a gate"),
-        ("gates:\n  success-rate: 95%\n  success-rate: 98%", "planc.yaml:3: `success-rate`: st"),
+        ("gates:\n  success-rate: 95%\n  success-rate: 98%", "planc.yaml:3: `success-rate`: ap"),
         (
             "lint: {rules: []}",
             "`lint.rules`: is not a `planc lint` setting; the choices are select, ignore",

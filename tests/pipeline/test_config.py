@@ -30,12 +30,12 @@ def test_folders_can_be_moved(project: Files) -> None:
 @pytest.mark.parametrize(
     ("text", "message"),
     [
-        ("plans: /etc", "below the project"),
-        ("generated: ../x", "below the project"),
+        ("plans: /etc", "under the project"),
+        ("generated: ../x", "under the project"),
         ("bakend: sim", "bakend"),
         ("backend: 3", "backend"),
         ("- a", "must contain settings"),
-        ("a: [", "not YAML"),
+        ("a: [", "not valid YAML"),
     ],
 )
 def test_an_invalid_file_is_explained(tmp_path: Path, text: str, message: str) -> None:

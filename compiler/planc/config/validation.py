@@ -25,16 +25,14 @@ _WORDS_OF: Mapping[type[BaseModel], str] = {
 
 
 def read(text: str) -> dict[str, Any]:
-    """Return what Config is made of; raises ConfigError with all mistakes, in the file's order."""
+    """Return the arguments for Config, or raise ConfigError with all errors in file order."""
     try:
         node = yaml.compose(text, Loader=yaml.SafeLoader)
         data = yaml.safe_load(text)
     except yaml.YAMLError as error:
         raise ConfigError(_not_yaml(error)) from error
     except RecursionError as error:
-        raise ConfigError(
-            f"{CONFIG} is not YAML that can be read: it is nested too deep"
-        ) from error
+        raise ConfigError(f"{CONFIG} is not valid YAML: it is nested too deeply") from error
     if data is None or node is None:
         return {}
     if not isinstance(data, dict):
