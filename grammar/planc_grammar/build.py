@@ -19,7 +19,7 @@ from lark import Lark, logger
 from planc_grammar.grammar_source import PATH, grammar
 
 FOLDER = Path(__file__).parent
-# The compiler feeds the parser from its own lexer. "basic" is the Lark lexer that loads fastest.
+# The compiler has its own lexer. "basic" needs no parse table, which the cache restores last.
 _OPTIONS: dict[str, Any] = {
     "parser": "lalr",
     "lexer": "basic",

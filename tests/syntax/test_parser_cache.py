@@ -29,7 +29,7 @@ class CacheFixture:
     def build(self) -> lark.Lark:
         self.builds += 1
         self.on_build()
-        return lark.Lark(GRAMMAR, parser="lalr")
+        return lark.Lark(GRAMMAR, parser="lalr", lexer="basic")
 
     def load(self) -> None:
         """Load the parser as a new process would, and check that it works."""
