@@ -210,14 +210,14 @@ def test_a_worker_that_dies_is_replaced(tmp_path: Path) -> None:
 
 STUCK = """
 import sys, time
-from planc.lsp import checking
+from planc.lsp import diagnostics_worker
 
 def check(self, texts, paths):
     print("begun", flush=True, file=sys.stderr)
     time.sleep(1000)
 
-checking.Checker.check = check
-checking.serve()
+diagnostics_worker.ProjectChecker.check = check
+diagnostics_worker.serve()
 """
 
 
