@@ -43,7 +43,7 @@ class PlanFile(pytest.Module):
     _fixtures: Any = None
 
     def collect(self) -> Iterator[pytest.Item | pytest.Collector]:
-        result = self._compiled()
+        result = self._compile()
         if result.has_errors:
             raise self.CollectError(diagnostics_text(result))
         index = result.plans[0].index
@@ -54,9 +54,9 @@ class PlanFile(pytest.Module):
                 yield Scenario.of(self, index or {}, row)
 
     def _getobj(self) -> ModuleType:
-        return load_module(self._compiled())
+        return load_module(self._compile())
 
-    def _compiled(self) -> Result:
+    def _compile(self) -> Result:
         from planc import pipeline
         from planc.config import ConfigError
 

@@ -72,7 +72,7 @@ def _rows(data: Any, *, inside: bool) -> Iterator[tuple[str, str]]:
     elif isinstance(data, dict):
         rows = data.get("rows")
         if isinstance(rows, dict):
-            yield from ((str(row), _sentence(values)) for row, values in rows.items())
+            yield from ((str(row), _description(values)) for row, values in rows.items())
         elif rows is not None:
             yield from _rows(rows, inside=True)
         else:
@@ -86,12 +86,12 @@ def _row(item: Any) -> Iterator[tuple[str, str]]:
         named = [word for word in _IDS if isinstance(item.get(word), str)]
         if named:
             others = (value for word, value in item.items() if word != named[0])
-            yield item[named[0]], next(filter(None, map(_sentence, others)), "")
+            yield item[named[0]], next(filter(None, map(_description, others)), "")
         else:
-            yield from ((str(row), _sentence(values)) for row, values in list(item.items())[:1])
+            yield from ((str(row), _description(values)) for row, values in list(item.items())[:1])
     elif isinstance(item, str) and item.strip():
         yield item.strip(), ""
 
 
-def _sentence(values: Any) -> str:
+def _description(values: Any) -> str:
     return " ".join(values.split()) if isinstance(values, str) else ""

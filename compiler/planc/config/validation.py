@@ -15,7 +15,7 @@ from planc.diagnostics.spelling import did_you_mean
 
 Path = tuple[str | int, ...]
 
-_WORDS_OF: Mapping[type[BaseModel], str] = {
+_UNKNOWN_KEY_MESSAGES: Mapping[type[BaseModel], str] = {
     File: "is not a setting",
     Profile: "is not a profile setting",
     Gates: "is not a gate",
@@ -79,10 +79,10 @@ def _format_error(error: Any, data: Any, lines: Mapping[Path, int]) -> tuple[int
     path: Path = tuple(part for part in error["loc"] if part != "[key]")
     name = ".".join(str(part) for part in path) or CONFIG
     line = next(lines[path[:end]] for end in range(len(path), -1, -1) if path[:end] in lines)
-    return line, f"`{name}`: {_words(error, path, data)}"
+    return line, f"`{name}`: {_error_text(error, path, data)}"
 
 
-def _words(error: Any, path: Path, data: Any) -> str:
+def _error_text(error: Any, path: Path, data: Any) -> str:
     kind, given = error["type"], error["input"]
     if kind in ("extra_forbidden", "invalid_key"):
         return _unknown(path)
@@ -91,24 +91,24 @@ def _words(error: Any, path: Path, data: Any) -> str:
     if given is None:
         return "has no value; add one or remove the line"
     if kind == "list_type":
-        return f"must be a list such as `[a, b]`, but is {_shown(given)}"
+        return f"must be a list such as `[a, b]`, but is {_format_value(given)}"
     if kind in ("dict_type", "model_type"):
-        return _wants_settings(path, given)
+        return _mapping_expected(path, given)
     if kind == "string_type":
         folder = path[-1] in FOLDERS
-        return f"must be a {'directory' if folder else 'string'}, but is {_shown(given)}" + (
+        return f"must be a {'directory' if folder else 'string'}, but is {_format_value(given)}" + (
             f'; write "{given}" if that is its name' if isinstance(given, int | float) else ""
         )
     if kind == "bool_type":
-        return f"must be true or false, but is {_shown(given)}"
+        return f"must be true or false, but is {_format_value(given)}"
     if kind.startswith(("int", "float")):
         whole = "whole " if kind.startswith("int") else ""
-        return f"must be a {whole}number, but is {_shown(given)}"
+        return f"must be a {whole}number, but is {_format_value(given)}"
     limit = {"greater_than_equal": ("at least", "ge"), "less_than_equal": ("at most", "le")}
     if kind in limit:
         words, key = limit[kind]
         return f"must be {words} {error['ctx'][key]:g}, but is {given}"
-    return f"{error['msg']}, but is {_shown(given)}"
+    return f"{error['msg']}, but is {_format_value(given)}"
 
 
 def _unknown(path: Path) -> str:
@@ -124,10 +124,10 @@ def _unknown(path: Path) -> str:
         model = sections.get(path[0], File)
     known = [field.alias or name for name, field in model.model_fields.items()]
     listed = f"the choices are {', '.join(known)}"
-    return f"{_WORDS_OF[model]}; {did_you_mean(str(path[-1]), known) or listed}"
+    return f"{_UNKNOWN_KEY_MESSAGES[model]}; {did_you_mean(str(path[-1]), known) or listed}"
 
 
-def _wants_settings(path: Path, given: Any) -> str:
+def _mapping_expected(path: Path, given: Any) -> str:
     known: dict[Path, str] = {
         ("backends",): "must map backend names to their settings",
         ("profiles",): "must map profile names to their settings, such as `ci: {repeat: 5}`",
@@ -142,10 +142,10 @@ def _wants_settings(path: Path, given: Any) -> str:
     if wanted is None and path[-1] == "gates":
         wanted = "must contain gates, such as `success-rate: 98%`"
     wanted = wanted or "must contain settings, such as `backend: sim`"
-    return f"{wanted}, but is {_shown(given)}"
+    return f"{wanted}, but is {_format_value(given)}"
 
 
-def _shown(value: Any) -> str:
+def _format_value(value: Any) -> str:
     match value:
         case bool():
             return str(value).lower()

@@ -35,10 +35,10 @@ class ChunkLayout:
                     *(comment.span.end for comment in comments[-1:])])  # fmt: skip
         self.newlines = text.count("\n", last)
         """The number of newlines after the last token or comment."""
-        self.top_lines = tuple(_tops(Layout(text, tokens, comments).lines()))
+        self.top_lines = tuple(_top_lines(Layout(text, tokens, comments).lines()))
 
 
-def _tops(lines: list[Line]) -> Iterator[TopLevelLine]:
+def _top_lines(lines: list[Line]) -> Iterator[TopLevelLine]:
     trim(lines)
     texts = in_columns(lines)
     starts = [index for index, line in enumerate(lines) if line.block == 0]
@@ -59,7 +59,7 @@ def join_chunks(parts: Sequence[ChunkLayout]) -> list[str]:
     """
     top_lines = [top for part in parts for top in part.top_lines]
     blanks = separate_declarations([top.line for top in top_lines], list(_blanks(parts)))
-    whole = list(_finished(top_lines))
+    whole = list(_render_lines(top_lines))
     found: list[str] = []
     end = 0
     for part in parts:
@@ -83,7 +83,7 @@ def _blanks(parts: Iterable[ChunkLayout]) -> Iterator[bool]:
         newlines = part.newlines + (0 if part.top_lines else newlines)
 
 
-def _finished(top_lines: Sequence[TopLevelLine]) -> Iterator[str]:
+def _render_lines(top_lines: Sequence[TopLevelLine]) -> Iterator[str]:
     """Yield the text of each top-level line with its blocks. A block ends a comment column."""
     neighbours: list[TopLevelLine] = []
     for top in top_lines:

@@ -16,11 +16,11 @@ from planc.lsp.completion_rules import candidate_kind, likely_unit
 from planc.lsp.cursor_context import Cursor, cursor_at
 from planc.lsp.document import Document, PositionedChunk
 from planc.lsp.keyword_docs import (
-    about_fault,
-    about_function,
-    about_keyword,
-    about_measure,
-    about_property,
+    describe_fault,
+    describe_function,
+    describe_keyword,
+    describe_measure,
+    describe_property,
 )
 from planc.lsp.member_completion import fields_of
 from planc.lsp.positions import PositionMap
@@ -82,12 +82,12 @@ def complete(
         return []
     context = CompletionContext(project, document, positioned, cursor, offset, snippets)
     span = positions.range(positioned.start + cursor.start, offset)
-    return [_item(each, span, markdown) for each in _unique(_offers(context))]
+    return [_item(each, span, markdown) for each in _unique(_candidates(context))]
 
 
-def _unique(offers: Iterable[Candidate]) -> list[Candidate]:
+def _unique(candidates: Iterable[Candidate]) -> list[Candidate]:
     found: dict[tuple[str, str], Candidate] = {}
-    for each in offers:
+    for each in candidates:
         found.setdefault((each.label, each.text), each)
     return sorted(found.values(), key=lambda each: (each.rank, each.label))
 
@@ -108,7 +108,7 @@ def _item(candidate: Candidate, span: lsp.Range, markdown: bool) -> lsp.Completi
     )
 
 
-def _offers(context: CompletionContext) -> Iterator[Candidate]:
+def _candidates(context: CompletionContext) -> Iterator[Candidate]:
     cursor = context.cursor
     if cursor.text is not None:
         yield from _paths(context)
@@ -142,7 +142,7 @@ def _keywords(context: CompletionContext) -> Iterator[Candidate]:
     for word in keywords(context.cursor.expected):
         if word not in ("true", "false", "none") or context.cursor.is_expression:
             yield Candidate(word, Kind.Keyword, rank=7,
-                        about=partial(about_keyword, word, statement, block))  # fmt: skip
+                        about=partial(describe_keyword, word, statement, block))  # fmt: skip
 
 
 def _statements(context: CompletionContext) -> Iterator[Candidate]:
@@ -155,7 +155,7 @@ def _statements(context: CompletionContext) -> Iterator[Candidate]:
         return
     for kind, (form, pattern) in patterns.fault_patterns().items():
         if form.split()[0].upper() in expected:
-            yield _snippet(context, form, form, pattern, 4, partial(about_fault, kind))
+            yield _snippet(context, form, form, pattern, 4, partial(describe_fault, kind))
     for word, (form, pattern) in patterns.STATEMENTS.items():
         if word.upper() in expected:
             yield _snippet(context, form, form, pattern, 3)
@@ -211,7 +211,7 @@ def _named(context: CompletionContext, what: str) -> Iterator[Candidate]:
     for name, kind, detail in names_for(
         context.project, context.document, context.positioned, context.cursor, what
     ):
-        about = partial(about_property, name) if what == "property" else None
+        about = partial(describe_property, name) if what == "property" else None
         yield Candidate(name, KINDS.get(kind, Kind.EnumMember), detail=detail, about=about, rank=1)
 
 
@@ -234,18 +234,18 @@ def _values(context: CompletionContext) -> Iterator[Candidate]:
     ):
         yield Candidate(name, KINDS.get(kind, Kind.Value), detail=detail, rank=3)
     for name, function in FUNCTIONS.items():
-        world = "" if context.cursor.is_expression else "nodes"
-        if not world or function.returns == "nodes":
+        node_type = "" if context.cursor.is_expression else "nodes"
+        if not node_type or function.returns == "nodes":
             pattern = f"{name}({{}})"
             text = patterns.render_snippet(pattern, snippets=context.snippets)
             yield Candidate(name, Kind.Function, text, function.returns,
-                            partial(about_function, name), 4, context.snippets,
+                            partial(describe_function, name), 4, context.snippets,
                             filter=name)  # fmt: skip
     if context.cursor.kinds == "EXPECT":
         for name, measure in MEASURES.items():
             word = _MEASURES.get(name, name)
             yield Candidate(word, Kind.Property, detail=f"measure: {measure.type}", rank=3,
-                        about=partial(about_measure, name))  # fmt: skip
+                        about=partial(describe_measure, name))  # fmt: skip
 
 
 def _paths(context: CompletionContext) -> Iterator[Candidate]:

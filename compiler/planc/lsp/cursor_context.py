@@ -118,7 +118,7 @@ def _parse_to_cursor(before: str, offset: int) -> Cursor | None:
     if lexer.comments and lexer.comments[-1].span.end > len(before):
         return None
     if recovery.inside is not None:
-        return _in_text(source, parser, lexer, recovery.inside, offset)
+        return _in_string(source, parser, lexer, recovery.inside, offset)
     return _describe(parser, lexer, len(before), offset)
 
 
@@ -162,7 +162,7 @@ def _statement(tokens: list[Token]) -> list[Token]:
     return tokens
 
 
-def _in_text(
+def _in_string(
     source: SourceFile, parser: LalrParser, lexer: RecordingLexer, start: int, offset: int
 ) -> Cursor:
     """Describe a cursor inside a string, either in an interpolation or in literal text."""
@@ -173,9 +173,9 @@ def _in_text(
     if shape.unclosed_interpolation is None:
         found.text, found.expected = start, frozenset()
         return found
-    hole = _CursorLexer(source, shape.unclosed_interpolation + 1, len(source.text), cut)
-    hole.inside_text = True
-    inner = LalrParser(hole, TreeBuilder(source, []), "interpolation")
+    inner_lexer = _CursorLexer(source, shape.unclosed_interpolation + 1, len(source.text), cut)
+    inner_lexer.inside_text = True
+    inner = LalrParser(inner_lexer, TreeBuilder(source, []), "interpolation")
     recovery = _SilentRecovery(source, cut)
     with suppress(_AtCursor, TooDeep):
         inner.run(recovery.stop)
@@ -183,5 +183,5 @@ def _in_text(
         found.text, found.expected = recovery.inside, frozenset()
         return found
     found.expected = inner.expected()
-    found.statement = [token for token in hole.tokens if token.start < cut]
+    found.statement = [token for token in inner_lexer.tokens if token.start < cut]
     return found

@@ -85,15 +85,15 @@ class DiagnosticsClient:
         try:
             process.stdin.write(LENGTH.pack(len(body)) + body)
             process.stdin.flush()
-            (length,) = LENGTH.unpack(_exactly(process.stdout, LENGTH.size))
-            return pickle.loads(_exactly(process.stdout, length))
+            (length,) = LENGTH.unpack(_read_exactly(process.stdout, LENGTH.size))
+            return pickle.loads(_read_exactly(process.stdout, length))
         except Exception:
             process.kill()
             process.wait()
             raise
 
 
-def _exactly(pipe: IO[bytes], length: int) -> bytes:
+def _read_exactly(pipe: IO[bytes], length: int) -> bytes:
     read = pipe.read(length)
     if len(read) < length:
         raise EOFError

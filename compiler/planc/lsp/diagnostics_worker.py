@@ -57,7 +57,7 @@ class ProjectChecker:
         now: dict[str, Parsed] = {}
 
         def read(path: str) -> tuple[File, list[Diagnostic]]:
-            now[path] = self._parsed(path, texts.get(path))
+            now[path] = self._parse(path, texts.get(path))
             return now[path][1], list(now[path][2])
 
         project = Analysed(Path(self.root), read)
@@ -71,7 +71,7 @@ class ProjectChecker:
         sources = {path: each[0] for path, each in now.items() if found[path]}
         return CheckResult(found, sources)
 
-    def _parsed(self, path: str, text: str | None) -> Parsed:
+    def _parse(self, path: str, text: str | None) -> Parsed:
         root = Path(self.root)
         source = from_text(text, path) if text is not None else load(root / path, root)
         cached = self._parsed_files.get(path)

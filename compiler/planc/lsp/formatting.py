@@ -34,7 +34,7 @@ def changes(document: Document, within: tuple[int, int] | None = None) -> Iterat
         if old == new or (within and (positioned.end < within[0] or positioned.start > within[1])):
             continue
         if within is None:
-            yield _trimmed(positioned.start, old, new)
+            yield _minimal_edit(positioned.start, old, new)
         else:
             yield from _by_line(positioned.start, old, new, within)
 
@@ -71,7 +71,7 @@ def is_valid(document: Document) -> bool:
     return not found
 
 
-def _trimmed(start: int, old: str, new: str) -> Change:
+def _minimal_edit(start: int, old: str, new: str) -> Change:
     """Return an edit that omits the unchanged lines at both ends."""
     before, after = _lines(old), _lines(new)
     head = _common(before, after)

@@ -6,16 +6,16 @@ from planc import model as m
 from planc.lsp.constant_values import Values, format_constant, scalar
 from planc.lsp.document import Document, PositionedChunk
 from planc.lsp.keyword_docs import (
-    about_expectations,
-    about_fault,
-    about_function,
-    about_keyword,
-    about_measure,
-    about_property,
-    about_unit,
+    describe_expectations,
+    describe_fault,
+    describe_function,
+    describe_keyword,
+    describe_measure,
+    describe_property,
+    describe_unit,
     fenced,
 )
-from planc.lsp.lint_diagnostics import about_rule
+from planc.lsp.lint_diagnostics import describe_rule
 from planc.lsp.navigation import symbol_at
 from planc.lsp.project import Project, ResolvedSymbol
 from planc.syntax.tokens import Token
@@ -29,14 +29,14 @@ def hover(project: Project, path: str, offset: int) -> tuple[str, int, int] | No
     found = symbol_at(project, path, offset)
     if found is not None:
         site, resolved = found
-        if text := about_name(project, site.document, site.positioned, resolved):
+        if text := describe_name(project, site.document, site.positioned, resolved):
             return text, site.start, site.end
     document = project.document(path)
     positioned = document.at(offset)
     token = _word_at(positioned, offset - positioned.start)
     if token is None:
         return None
-    text = about_word(positioned, token)
+    text = describe_token(positioned, token)
     return (text, positioned.start + token.start, positioned.start + token.end) if text else None
 
 
@@ -49,17 +49,17 @@ def _word_at(positioned: PositionedChunk, offset: int) -> Token | None:
 # --- names --------------------------------------------------------------------------------------
 
 
-def about_name(
+def describe_name(
     project: Project, document: Document, positioned: PositionedChunk, resolved: ResolvedSymbol
 ) -> str:
     """Describe the symbol that a name refers to, or return ""."""
     match resolved.kind:
         case "function":
-            return about_function(resolved.name)
+            return describe_function(resolved.name)
         case "backend" | "outcome" | "word" | "field" | "severity" | "route" | "hook":
             return ""
         case "rule":
-            return about_rule(resolved.name)
+            return describe_rule(resolved.name)
         case "tag" | "cover" | "label":
             return f"{resolved.kind} `{resolved.name}`"
     if ":" in resolved.owner:
@@ -79,13 +79,15 @@ def _local(
     line = positioned.chunk.source.line(positioned.chunk.source.line_and_column(start)[0]).strip()
     parts = [f"{resolved.kind} `{resolved.name}`", fenced(line)]
     if resolved.kind == "variable" and (
-        value := _bound(project, document, positioned, resolved.name)
+        value := _describe_binding(project, document, positioned, resolved.name)
     ):
         parts.append(value)
     return "\n\n".join(parts)
 
 
-def _bound(project: Project, document: Document, positioned: PositionedChunk, name: str) -> str:
+def _describe_binding(
+    project: Project, document: Document, positioned: PositionedChunk, name: str
+) -> str:
     """Describe the value of a scenario's `let`, if it is known at compile time."""
     found = Values(project, document).scenario(positioned)
     for each in m.walk(found[0]) if found else ():
@@ -122,12 +124,12 @@ def _declared(project: Project, resolved: ResolvedSymbol) -> str:
     more = ["  ..."] if len(text) > _MAX_DECLARATION_LINES else []
     parts.append(fenced("\n".join([*text[:_MAX_DECLARATION_LINES], *more])))
     model = Values(project, document).declaration(resolved.name)
-    if fact := _fact(model):
+    if fact := _describe_model(model):
         parts.append(fact)
     return "\n\n".join(parts)
 
 
-def _fact(model: m.Declaration | None) -> str:
+def _describe_model(model: m.Declaration | None) -> str:
     """Describe the properties of a declaration that the compiler has derived."""
     match model:
         case m.Let(value=value):
@@ -163,7 +165,7 @@ def comment_above(text: str, start: int) -> str:
 # --- keywords ---
 
 
-def about_word(positioned: PositionedChunk, token: Token) -> str:
+def describe_token(positioned: PositionedChunk, token: Token) -> str:
     """Describe a keyword, a quantity or a history property."""
     if token.kind == "QUANTITY":
         return _quantity(token.text)
@@ -171,13 +173,13 @@ def about_word(positioned: PositionedChunk, token: Token) -> str:
         return ""
     statement = _statement_of(positioned, token)
     if statement and token.kind in ("DASHED", "NAME"):
-        return about_property(token.text)
+        return describe_property(token.text)
     first = statement[0].text if statement else ""
     if text := _fault(statement, token):
         return text
     if text := _measure(statement, token):
         return text
-    return about_keyword(token.text, first, _block_of(positioned, token))
+    return describe_keyword(token.text, first, _block_of(positioned, token))
 
 
 def _measure(statement: list[Token], token: Token) -> str:
@@ -186,13 +188,13 @@ def _measure(statement: list[Token], token: Token) -> str:
         return ""
     texts, at = [each.text for each in statement], statement.index(token)
     if token.text in (*_OF_METRICS, "metric") and "metric" in texts[at : at + 3]:
-        return about_measure("metric")
+        return describe_measure("metric")
     for name in sorted(MEASURES, key=len, reverse=True):
         name_words = name.split()
         starts = range(max(at - len(name_words) + 1, 0), at + 1)
         if any(texts[start : start + len(name_words)] == name_words for start in starts):
-            return about_measure(name)
-    return about_expectations() if texts[2:4] == ["log", "line"] and at < 5 else ""
+            return describe_measure(name)
+    return describe_expectations() if texts[2:4] == ["log", "line"] and at < 5 else ""
 
 
 _OF_METRICS = ("increase", "rate", "max", "min", "mean")
@@ -204,7 +206,7 @@ def _fault(statement: list[Token], token: Token) -> str:
     after = statement[index + 1].text if 0 <= index < len(statement) - 1 else ""
     for kind in (f"{token.text}_{after}", token.text, f"{token.text}_{after}s"):
         if kind in FAULTS and FAULTS[kind].form.startswith(token.text):
-            return about_fault(kind)
+            return describe_fault(kind)
     return ""
 
 
@@ -240,4 +242,4 @@ def _quantity(text: str) -> str:
         return ""
     same = scalar(value, found.type)
     more = f" = {value:.9g} s" if found.type == "duration" and same == text else f" = {same}"
-    return f"`{text}`{more}: {about_unit(unit)}"
+    return f"`{text}`{more}: {describe_unit(unit)}"

@@ -42,7 +42,7 @@ def _of_scenario(values: Values, positioned: PositionedChunk) -> Iterator[Hint]:
         return
     scenario, timeline = found
     source = positioned.chunk.source
-    signs = _signs(scenario)
+    signs = _uncertainty_markers(scenario)
     lines: dict[int, list[Bar]] = {}
     for bar in timeline.bars:
         if 0 < bar.line <= len(source.line_starts) and _is_timed(bar, scenario):
@@ -50,7 +50,7 @@ def _of_scenario(values: Values, positioned: PositionedChunk) -> Iterator[Hint]:
     for line, bars in sorted(lines.items()):
         first = min(bar.start for bar in bars)
         last = max(bar.end for bar in bars if bar.certain) if any(b.certain for b in bars) else 0.0
-        sign = _sign_at(signs, line)
+        sign = _marker_at(signs, line)
         text = f"{sign}{seconds(first)}" + (f"–{seconds(last)}" if last > first else "")
         code = _code_end(positioned, line)
         yield source.line_starts[line - 1] + code, text, _MEANING[sign]
@@ -70,19 +70,19 @@ def _code_end(positioned: PositionedChunk, line: int) -> int:
     return len(text[:comment].rstrip())
 
 
-def _signs(scenario: m.Scenario) -> list[tuple[int, str]]:
+def _uncertainty_markers(scenario: m.Scenario) -> list[tuple[int, str]]:
     """Return the lines after which times are upper bounds (`≤`) or incomplete (`+`)."""
     found = []
     for each in scenario.body:
         may_end_early = isinstance(each, m.Run) and each.until is not None
         if isinstance(each, m.WaitUntil | m.Eventually) or may_end_early:
             found.append((each.span.end_line, "≤"))
-        elif _is_open(each):
+        elif _has_unknown_duration(each):
             found.append((each.span.end_line, "+"))
     return found
 
 
-def _is_open(statement: m.Statement) -> bool:
+def _has_unknown_duration(statement: m.Statement) -> bool:
     match statement:
         case m.Run(duration=None) | m.Explore() | m.Play() | m.Invoke():
             return True
@@ -91,6 +91,6 @@ def _is_open(statement: m.Statement) -> bool:
     return False
 
 
-def _sign_at(signs: list[tuple[int, str]], line: int) -> str:
+def _marker_at(signs: list[tuple[int, str]], line: int) -> str:
     before = [sign for end, sign in signs if end < line]
     return "+" if "+" in before else "≤" if before else ""

@@ -37,7 +37,7 @@ def _entries() -> dict[str, list[Entry]]:
     return {word: firsts.get(word) or others[word] for word in {**others, **firsts}}
 
 
-def about_keyword(word: str, statement: str = "", block: str = "") -> str:
+def describe_keyword(word: str, statement: str = "", block: str = "") -> str:
     """Return the reference text for a keyword as Markdown, or "" if there is none.
 
     `statement` and `block` are the keywords of the enclosing statement and block. They distinguish,
@@ -51,7 +51,7 @@ def about_keyword(word: str, statement: str = "", block: str = "") -> str:
     return _format_entry(next((each for each in found if each.place == block), found[0]))
 
 
-def about_expectations() -> str:
+def describe_expectations() -> str:
     """Return the reference text for `expect`."""
     entries = (entry for page in read_pages() for entry in page.entries)
     return next(_format_entry(entry) for entry in entries if entry.title == "expect")
@@ -62,18 +62,20 @@ def _format_entry(entry: Entry) -> str:
     return f"**{entry.title}**\n\n{prose}\n\n{fenced(chr(10).join(entry.example))}"
 
 
-def about_fault(kind: str) -> str:
+def describe_fault(kind: str) -> str:
     fault = FAULTS[kind]
-    able = [name for name, backend in BACKENDS.items() if fault.capability in backend.capabilities]
+    backends = [
+        name for name, backend in BACKENDS.items() if fault.capability in backend.capabilities
+    ]
     where = (
         "it needs a hook in the service" if fault.capability == "hooks" else
-        f"supported on {', '.join(able)}" if able else "no built-in backend supports it"
+        f"supported on {', '.join(backends)}" if backends else "no built-in backend supports it"
     )  # fmt: skip
-    kept = "" if fault.lasts else "; it is instantaneous and needs no healing"
-    return f"{fenced(fault.form)}\n\nFault ({fault.category}): {where}{kept}."
+    suffix = "" if fault.lasts else "; it is instantaneous and needs no healing"
+    return f"{fenced(fault.form)}\n\nFault ({fault.category}): {where}{suffix}."
 
 
-def about_function(name: str) -> str:
+def describe_function(name: str) -> str:
     function = FUNCTIONS.get(name)
     if function is None:
         return ""
@@ -88,12 +90,12 @@ def about_function(name: str) -> str:
     return fenced(f"{name}({listed}{more}{by}) -> {function.returns}") + when
 
 
-def about_property(name: str) -> str:
+def describe_property(name: str) -> str:
     found = HISTORY_PROPERTIES.get(name)
     return f"**history is {name}**: {found.meaning}." if found else ""
 
 
-def about_measure(name: str) -> str:
+def describe_measure(name: str) -> str:
     found = MEASURES.get(name)
     if found is None:
         return ""
@@ -101,7 +103,7 @@ def about_measure(name: str) -> str:
     return f"{fenced(found.form)}\n\nA measure of the run{unit}: {found.meaning}."
 
 
-def about_unit(unit: str) -> str:
+def describe_unit(unit: str) -> str:
     found = UNITS.get(unit)
     return f"a {found.type}" if found else ""
 

@@ -62,7 +62,7 @@ def rules() -> Iterator[tuple[str, str]]:
     yield from ((each.name, each.summary) for each in all_rules().values())
 
 
-def about_rule(name: str) -> str:
+def describe_rule(name: str) -> str:
     """Return a rule's summary and rationale as Markdown, or "" if it is not built in."""
     found = all_rules().get(name)
     return f"**{found.name}**: {found.summary}\n\n{found.why}" if found else ""

@@ -27,7 +27,7 @@ def symbol_at(project: Project, path: str, offset: int) -> tuple[Site, ResolvedS
     site = project.site(path, offset)
     if site is None:
         return None
-    found = project.meaning(site.document, site.positioned, site.occurrence.target)
+    found = project.resolve_symbol(site.document, site.positioned, site.occurrence.target)
     return (site, found) if found else None
 
 
@@ -88,7 +88,7 @@ def highlights(project: Project, path: str, offset: int) -> list[tuple[int, int,
         (positioned.start + each.start, positioned.start + each.end, each.defines)
         for positioned, each in document.occurrences()
         if each.name == site.occurrence.name
-        and project.meaning(document, positioned, each.target) == wanted
+        and project.resolve_symbol(document, positioned, each.target) == wanted
     ]
 
 

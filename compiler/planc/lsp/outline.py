@@ -106,7 +106,7 @@ def project_symbols(project: Project, query: str) -> Iterator[tuple[Document, in
                 if not isinstance(name, n.Name | n.Text) or isinstance(node, n.Header):
                     continue
                 text = _title(positioned, name)
-                if _holds(text.lower(), wanted):
+                if _is_subsequence(text.lower(), wanted):
                     start, end = (
                         positioned.start + name.span.start,
                         positioned.start + name.span.end,
@@ -114,7 +114,7 @@ def project_symbols(project: Project, query: str) -> Iterator[tuple[Document, in
                     yield document, start, end, text, type(node).__name__.lower()
 
 
-def _holds(text: str, wanted: str) -> bool:
+def _is_subsequence(text: str, wanted: str) -> bool:
     position = 0
     for letter in wanted:
         position = text.find(letter, position) + 1

@@ -38,10 +38,10 @@ class Chunk:
         """The ranges that could not be parsed."""
         self.is_valid = True
         """False if the chunk has syntax errors."""
-        self.items: tuple[Node, ...] = tuple(self._parsed())
+        self.items: tuple[Node, ...] = tuple(self._parse())
         self.header = next((item for item in self.items if isinstance(item, Header)), None)
 
-    def _parsed(self) -> list[Node]:
+    def _parse(self) -> list[Node]:
         lexer = RecordingLexer(self.source, 0, len(self.text))
         found: list[Diagnostic] = []
         builder = TreeBuilder(self.source, found)
@@ -96,18 +96,18 @@ def chunk_starts(text: str) -> list[int]:
     """Return the start offset of each chunk. The first is 0."""
     starts = [match.start() for match in DECLARATION_START.finditer(text)]
     if '"""' in text:
-        starts = _outside_texts(text, starts)
+        starts = _outside_strings(text, starts)
     return starts if starts and starts[0] == 0 else [0, *starts]
 
 
-def _outside_texts(text: str, starts: list[int]) -> list[int]:
+def _outside_strings(text: str, starts: list[int]) -> list[int]:
     """Remove the offsets that are inside multi-line strings."""
-    kept: list[int] = []
+    outside: list[int] = []
     position = 0
     for start in starts:
         while (found := _SKIPPED.search(text, position)) and found.start() < start:
             is_text = found.group() == '"'
             position = scan_string(text, found.start(), len(text)).end if is_text else found.end()
         if position <= start:
-            kept.append(start)
-    return kept
+            outside.append(start)
+    return outside

@@ -68,7 +68,7 @@ class Project:
     def __init__(self, root: str) -> None:
         self.root = root
         self.texts: dict[str, str] = {}
-        self._views: dict[str, tuple[object, Document]] = {}
+        self._documents: dict[str, tuple[object, Document]] = {}
         self._config: tuple[object, Config] | None = None
         self._uses: dict[str, tuple[Document, dict[str, str | None]]] = {}
 
@@ -84,11 +84,11 @@ class Project:
         """Return the current document for a path. A missing file is empty and marked unreadable."""
         text = self.texts.get(path)
         stamp: object = text if text is not None else self._stamp(path)
-        before = self._views.get(path)
+        before = self._documents.get(path)
         if before is not None and (before[0] is stamp or before[0] == stamp):
             return before[1]
         document = Document(path, self._source(path, text), before[1] if before else None)
-        self._views[path] = stamp, document
+        self._documents[path] = stamp, document
         return document
 
     def _source(self, path: str, text: str | None) -> SourceFile:
@@ -200,7 +200,9 @@ class Project:
     ) -> tuple[Document, str] | None:
         """Return the file and the name of the declaration that has a member."""
         for owner in target.owners:
-            for found, declaration in self._possible(document, positioned, owner, target.group):
+            for found, declaration in self._candidate_owners(
+                document, positioned, owner, target.group
+            ):
                 name = declaration.node.name.id
                 symbol = found.symbols.get(name)
                 names = symbol.positioned.chunk.names if symbol else None
@@ -208,7 +210,7 @@ class Project:
                     return found, name
         return None
 
-    def _possible(
+    def _candidate_owners(
         self, document: Document, positioned: PositionedChunk, owner: Owner, group: str
     ) -> Iterator[tuple[Document, Declaration]]:
         found = self.owner(document, positioned, owner)
@@ -229,7 +231,7 @@ class Project:
         if found := self.lookup(document, qualified_name(node)):
             yield found[0], found[1].declaration
 
-    def meaning(
+    def resolve_symbol(
         self, document: Document, positioned: PositionedChunk, target: Target
     ) -> ResolvedSymbol | None:
         """Resolve a name to its symbol, or return None if it is unknown."""
@@ -311,7 +313,10 @@ class Project:
         for document in self.documents_in_scope(resolved):
             for positioned, occurrence in document.occurrences():
                 same = occurrence.name == resolved.name
-                if same and self.meaning(document, positioned, occurrence.target) == resolved:
+                if (
+                    same
+                    and self.resolve_symbol(document, positioned, occurrence.target) == resolved
+                ):
                     yield Site(document, positioned, occurrence)
 
     def documents_in_scope(self, resolved: ResolvedSymbol) -> list[Document]:

@@ -67,7 +67,7 @@ def _check_operation(project: Project, resolved: ResolvedSymbol, to: str = "") -
 def rename(project: Project, path: str, offset: int, to: str) -> dict[str, list[Site]]:
     """Return the occurrences to change, by file, or raise RenameError."""
     site = prepare(project, path, offset)
-    resolved = project.meaning(site.document, site.positioned, site.occurrence.target)
+    resolved = project.resolve_symbol(site.document, site.positioned, site.occurrence.target)
     assert resolved is not None
     if not _NAME.fullmatch(to):
         raise RenameError(
@@ -83,13 +83,13 @@ def rename(project: Project, path: str, offset: int, to: str) -> dict[str, list[
     files: dict[str, list[Site]] = {}
     for each in project.sites(resolved):
         files.setdefault(each.document.path, []).append(each)
-    _check_unread(project, resolved)
+    _check_unparsed(project, resolved)
     _check_unique(project, resolved, to)
-    _try(project, resolved, files, to)
+    _verify_rename(project, resolved, files, to)
     return files
 
 
-def _check_unread(project: Project, resolved: ResolvedSymbol) -> None:
+def _check_unparsed(project: Project, resolved: ResolvedSymbol) -> None:
     """Reject the rename if the name may occur in lines that could not be parsed."""
     word = re.compile(rf"\b{re.escape(resolved.name)}\b")
     for document in project.documents_in_scope(resolved):
@@ -103,28 +103,30 @@ def _check_unread(project: Project, resolved: ResolvedSymbol) -> None:
                     )
 
 
-def _try(
+def _verify_rename(
     project: Project, resolved: ResolvedSymbol, files: Mapping[str, list[Site]], to: str
 ) -> None:
     """Apply the rename in memory, and reject it if any name would resolve differently."""
-    views = project.documents_in_scope(resolved)
-    before = {document.path: _meanings(project, document) for document in views}
-    tried = Project(project.root)
-    tried.texts = dict(project.texts)
+    documents = project.documents_in_scope(resolved)
+    before = {document.path: _resolve_all(project, document) for document in documents}
+    trial = Project(project.root)
+    trial.texts = dict(project.texts)
     for path, sites in files.items():
-        tried.texts[path] = changed(project.document(path).source.text, sites, to)
+        trial.texts[path] = apply_rename(project.document(path).source.text, sites, to)
     for path, old in before.items():
-        document = tried.document(path)
-        new = _meanings(tried, document)
-        mine = _without_offset(resolved, project.document(resolved.path))
-        assert mine is not None
-        wanted = [_renamed(each, mine, to) for each in old]
+        document = trial.document(path)
+        new = _resolve_all(trial, document)
+        original = _without_offset(resolved, project.document(resolved.path))
+        assert original is not None
+        wanted = [_after_rename(each, original, to) for each in old]
         found = new
-        if len(found) != len(wanted) or _broken(document) > _broken(project.document(path)):
+        if len(found) != len(wanted) or _count_broken(document) > _count_broken(
+            project.document(path)
+        ):
             raise RenameError(f"`{to}` is not valid in every position in `{path}`")
         for index, (was, now) in enumerate(zip(wanted, found, strict=True)):
             if was != now:
-                raise RenameError(_clash(tried, document, index))
+                raise RenameError(_clash(trial, document, index))
 
 
 def _check_unique(project: Project, resolved: ResolvedSymbol, to: str) -> None:
@@ -138,7 +140,7 @@ def _check_unique(project: Project, resolved: ResolvedSymbol, to: str) -> None:
             raise RenameError(f"in `{document.path}`, `{to}` is already the name of a {kind}")
 
 
-def _clash(tried: Project, document: Document, index: int) -> str:
+def _clash(trial: Project, document: Document, index: int) -> str:
     positioned, occurrence = list(document.occurrences())[index]
     line = document.source.line_and_column(positioned.start + occurrence.start)[0]
     name = occurrence.name
@@ -148,10 +150,10 @@ def _clash(tried: Project, document: Document, index: int) -> str:
     )
 
 
-def _meanings(project: Project, document: Document) -> list[ResolvedSymbol | None]:
+def _resolve_all(project: Project, document: Document) -> list[ResolvedSymbol | None]:
     """Resolve every name of a file, in order."""
     return [
-        _without_offset(project.meaning(document, positioned, each.target), document)
+        _without_offset(project.resolve_symbol(document, positioned, each.target), document)
         for positioned, each in document.occurrences()
     ]
 
@@ -165,7 +167,7 @@ def _without_offset(resolved: ResolvedSymbol | None, document: Document) -> Reso
     return ResolvedSymbol(resolved.kind, resolved.path, f"{index}:{number}", resolved.name)
 
 
-def _renamed(
+def _after_rename(
     each: ResolvedSymbol | None, resolved: ResolvedSymbol, to: str
 ) -> ResolvedSymbol | None:
     """Return the symbol that a name must resolve to after the rename."""
@@ -177,11 +179,11 @@ def _renamed(
     return ResolvedSymbol(each.kind, each.path, owner, name)
 
 
-def _broken(document: Document) -> int:
+def _count_broken(document: Document) -> int:
     return sum(len(positioned.chunk.broken) for positioned in document.positioned)
 
 
-def changed(text: str, sites: list[Site], to: str) -> str:
+def apply_rename(text: str, sites: list[Site], to: str) -> str:
     for site in sorted(sites, key=lambda each: each.start, reverse=True):
         text = text[: site.start] + to + text[site.end :]
     return text

@@ -55,7 +55,7 @@ def tokens(project: Project, document: Document, start: int, end: int) -> Iterat
             if each.kind in _KEYWORDS and each.start not in named
         ]
         for each in names:
-            resolved = project.meaning(document, positioned, each.target)
+            resolved = project.resolve_symbol(document, positioned, each.target)
             kind, modifiers = _OF_KINDS.get(resolved.kind if resolved else "node", ("variable", 0))
             found.append((each.start, each.end, _INDEX[kind], modifiers | each.defines))
         last = -1

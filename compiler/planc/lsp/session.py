@@ -40,7 +40,7 @@ class Session:
         self.running: set[asyncio.Task[None]] = set()
         self.found: dict[str, list[Diagnostic]] = {}
         """The diagnostics for the current text of each URI."""
-        self.shown: dict[str, set[str]] = {}
+        self.published: dict[str, set[str]] = {}
         """The paths that have published diagnostics, by project root."""
 
     # --- files ----------------------------------------------------------------------------------
@@ -146,9 +146,9 @@ class Session:
             source = findings.sources.get(path) or project.document(path).source
             return PositionMap(source, self.encoding)
 
-        shown = self.shown.setdefault(project.root, set())
+        published = self.published.setdefault(project.root, set())
         reported = {path for path, each in findings.found.items() if each or path in versions}
-        for path in sorted(reported | shown):
+        for path in sorted(reported | published):
             uri, buffer = open_now.get(path, (self.uri(project, path), None))
             if buffer is not None and buffer.version != versions.get(path):
                 continue
@@ -157,7 +157,7 @@ class Session:
             listed = [diagnostic(e, positions, lambda p: self.uri(project, p)) for e in here]
             version = buffer.version if buffer else None
             self.publish(lsp.PublishDiagnosticsParams(uri, listed, version))
-        self.shown[project.root] = {path for path in reported if findings.found.get(path)}
+        self.published[project.root] = {path for path in reported if findings.found.get(path)}
 
     def end(self) -> None:
         """Cancel all background work."""

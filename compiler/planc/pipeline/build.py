@@ -62,15 +62,15 @@ class Build:
             "uses": list(plan.uses) if plan is not None else [],
         }
         if plan is not None and not failed:
-            value |= self.finished(plan, modules)
+            value |= self.outputs_of(plan, modules)
         state = " ".join(
             word
-            for word, so in (
+            for word, is_set in (
                 ("clean", not found),
                 ("whole", modules or plan is None),
                 ("library", isinstance(plan, Library)),
             )
-            if so
+            if is_set
         )
         if self.plan_cache is not None and not failed:
             tried = {place for each in file.reach() for place in each.tried}
@@ -79,7 +79,7 @@ class Build:
             self.plan_cache.put(path, files, value, state=state)
         return FreshEntry(value, state)
 
-    def finished(self, plan: Plan | Library, modules: bool) -> dict[str, object]:
+    def outputs_of(self, plan: Plan | Library, modules: bool) -> dict[str, object]:
         """Return the index of a valid plan, and its module if `modules` is true."""
         if isinstance(plan, Library):
             return {"module": self.library_module(plan)} if modules else {}
@@ -109,11 +109,11 @@ class Build:
         """Return the model of a plan, or None for a library or a plan with errors."""
         plan = self.analyzer.plan(path)
         reach = {each.path for each in self.project.load(path).reach()}
-        wrong = (
+        invalid = (
             each.span.path in reach and each.severity is Severity.ERROR
             for each in self.project.problems.all()
         )
-        return None if any(wrong) else plan
+        return None if any(invalid) else plan
 
 
 class FreshEntry(Entry):

@@ -53,7 +53,7 @@ def snapshots(
     """
     sides = [Inputs(old_root), Inputs(new_root)]
     plans = list(files) if files else [_plans(each.root) for each in sides]
-    wanted = _changed(sides[0], sides[1], plans[0], plans[1])
+    wanted = _changed_plans(sides[0], sides[1], plans[0], plans[1])
     total = len(wanted[0]) + len(wanted[1])
     first = _snapshot(sides[0], wanted[0], lambda done: progress(done, total))
     second = _snapshot(sides[1], wanted[1], lambda done: progress(len(wanted[0]) + done, total))
@@ -115,10 +115,10 @@ def _snapshot(inputs: Inputs, paths: Iterable[str], progress: Callable[[int], No
         model = build.model(path)
         file = build.project.load(path)
         reach = {each.path for each in file.reach()}
-        wrong = tuple(each for each in build.project.problems.all()
+        invalid = tuple(each for each in build.project.problems.all()
                       if each.span.path in reach and each.severity is Severity.ERROR)  # fmt: skip
-        if wrong:
-            broken[path] = wrong
+        if invalid:
+            broken[path] = invalid
         elif model is not None:
             plans[path] = model
         for each in file.reach():
@@ -153,14 +153,14 @@ class _Sources(Mapping[str, SourceFile]):
 # --- change detection ---
 
 
-def _changed(
+def _changed_plans(
     old: Inputs, new: Inputs, old_plans: Sequence[str], new_plans: Sequence[str]
 ) -> tuple[list[str], list[str]]:
     """Return, for each version, the plans whose bytes or dependencies differ."""
     both = {*old_plans} & {*new_plans}  # A file can still exist although it is no longer a plan.
     shared = {path for path in both if old.hash(path) == new.hash(path) != "-"}
     names = {PurePosixPath(path).name for path in {*old_plans, *new_plans} - shared}
-    other_code = _with_other_code(old, new, _reached(new, shared))
+    other_code = _with_other_code(old, new, _with_libraries(new, shared))
     names |= {PurePosixPath(path).name for path in other_code}
     suspects = _users(new, shared, names) | other_code
     return (
@@ -169,7 +169,7 @@ def _changed(
     )
 
 
-def _reached(inputs: Inputs, paths: Iterable[str]) -> set[str]:
+def _with_libraries(inputs: Inputs, paths: Iterable[str]) -> set[str]:
     """Return the paths of the plans and of the libraries that they may use."""
     found = set(paths)
     waiting = list(found)
@@ -204,7 +204,7 @@ def _users(inputs: Inputs, paths: Iterable[str], changed: set[str]) -> set[str]:
     Libraries are matched by file name only. A library outside the plan list is assumed to have
     changed.
     """
-    uses = {path: _used(inputs.data(path) or b"") for path in paths}
+    uses = {path: _library_names(inputs.data(path) or b"") for path in paths}
     known = {PurePosixPath(path).name for path in uses} | changed
     found: set[str] = set()
     names = set(changed)
@@ -220,7 +220,7 @@ def _users(inputs: Inputs, paths: Iterable[str], changed: set[str]) -> set[str]:
         names |= {PurePosixPath(path).name for path in more}
 
 
-def _used(data: bytes) -> set[str] | None:
+def _library_names(data: bytes) -> set[str] | None:
     """Return the file names after `use`, or None if they contain escapes or interpolations."""
     found = _USE.findall(data)
     if any(b"\\" in each or b"{" in each for each in found):

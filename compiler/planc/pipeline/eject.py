@@ -15,13 +15,13 @@ from planc.emit.module import emit
 def eject(plan: m.Plan, scenario: m.Scenario, path: str) -> str:
     """Return the module for one scenario. `path` is its destination, relative to the root."""
     alone = plan.changed(
-        path=path, scenarios=(scenario,), declarations=_needed(plan, scenario), allows=()
+        path=path, scenarios=(scenario,), declarations=_dependencies(plan, scenario), allows=()
     )
     lines = _without_comments(emit(alone).text).splitlines(keepends=True)
     return "".join(lines[2:]).replace("\n\n\n\n", "\n\n\n").lstrip("\n")
 
 
-def _needed(plan: m.Plan, scenario: m.Scenario) -> tuple[m.AnyDeclaration, ...]:
+def _dependencies(plan: m.Plan, scenario: m.Scenario) -> tuple[m.AnyDeclaration, ...]:
     """Return the declarations that a scenario depends on, in the plan's order."""
     keys = {*m.references(scenario), *scenario.clusters, *scenario.mocks}
     waiting = list(keys)

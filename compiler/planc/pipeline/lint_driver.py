@@ -63,12 +63,12 @@ def lint_files(
     for done, path in enumerate(wanted, 1):
         model = build.model(path)
         reach = {each.path: each for each in build.project.load(path).reach()}
-        wrong = [each for each in build.project.problems.all()
+        invalid = [each for each in build.project.problems.all()
                  if each.span.path in reach and each.severity is Severity.ERROR]  # fmt: skip
-        errors += wrong
-        if not any(each.span.path == path for each in wrong):
+        errors += invalid
+        if not any(each.span.path == path for each in invalid):
             files.append(_file(build, path))
-        if model is not None and not wrong:
+        if model is not None and not invalid:
             plans.append(Subject(model, {each: _file(build, each) for each in reach}, rows))
         progress(done, len(wanted))
     found = lint(plans, files, selection)
@@ -97,13 +97,13 @@ def apply_fixes(
         if not count:
             break
         after = lint_files(root, paths, selection, catalogue=rows, texts=texts)
-        if _broken(after) - _broken(now):
+        if _error_keys(after) - _error_keys(now):
             break
         now, fixed = after, fixed + count
     return LintResult(now.found, now.errors, now.sources, now.texts, fixed)
 
 
-def _broken(linted: LintResult) -> set[tuple[str, str]]:
+def _error_keys(linted: LintResult) -> set[tuple[str, str]]:
     return {(each.span.path, each.message) for each in linted.errors}
 
 
@@ -113,11 +113,11 @@ def _round(linted: LintResult) -> tuple[dict[str, str], int]:
     texts = dict(linted.texts)
     for path, each in edits.items():
         texts[path] = apply(linted.sources[path].text, each)
-    done = [each for each in linted.found if _applied(each, edits)]
+    done = [each for each in linted.found if _is_applied(each, edits)]
     return texts, len(done)
 
 
-def _applied(diagnostic: Diagnostic, edits: Mapping[str, list[Edit]]) -> bool:
+def _is_applied(diagnostic: Diagnostic, edits: Mapping[str, list[Edit]]) -> bool:
     return bool(diagnostic.fix) and all(
         edit in edits.get(edit.span.path, ()) for edit in diagnostic.fix
     )

@@ -48,9 +48,11 @@ class Prerequisites:
         """Report what the backend cannot run on any host."""
         parts = self._parts(scenario)
         found = (
-            self._not_simulated(parts) if self.backend == "sim" else self._not_real(scenario, parts)
+            self._unsupported_on_sim(parts)
+            if self.backend == "sim"
+            else self._unsupported_on_real_backend(scenario, parts)
         )
-        return self._reported("backend-cannot-start", scenario, found)
+        return self._to_diagnostics("backend-cannot-start", scenario, found)
 
     def missing(self, scenario: m.Scenario) -> list[Diagnostic]:
         """Report what is not installed on this host."""
@@ -62,9 +64,9 @@ class Prerequisites:
             for part in parts:
                 if isinstance(part, m.ExecCall):
                     found += self._program(part.command, services)
-        return self._reported("not-installed", scenario, found)
+        return self._to_diagnostics("not-installed", scenario, found)
 
-    def _reported(
+    def _to_diagnostics(
         self, name: str, scenario: m.Scenario, found: Iterable[Problem]
     ) -> list[Diagnostic]:
         label = f'needed by "{scenario.name}"'
@@ -93,7 +95,7 @@ class Prerequisites:
 
     # --- unsupported features ---
 
-    def _not_simulated(self, parts: list[m.Part]) -> Iterator[Problem]:
+    def _unsupported_on_sim(self, parts: list[m.Part]) -> Iterator[Problem]:
         for part in parts:
             match part:
                 case m.Service(python=None, command=command) if command is not None:
@@ -111,7 +113,9 @@ class Prerequisites:
                 case m.ExecCall():
                     yield part.span, "`sim` cannot run a program", "run it `--on local`"
 
-    def _not_real(self, scenario: m.Scenario, parts: list[m.Part]) -> Iterator[Problem]:
+    def _unsupported_on_real_backend(
+        self, scenario: m.Scenario, parts: list[m.Part]
+    ) -> Iterator[Problem]:
         clusters = [part for part in parts if isinstance(part, m.Cluster)]
         nodes = sum(len(each.node_names) for each in clusters)
         if self.backend == "local" and (message := LOCAL_NODES.violation(nodes)):
@@ -160,7 +164,7 @@ class Prerequisites:
         return self.backend == "sim" or _locate(need, folders) is not None
 
     def _of_process(self, service: m.Service, folders: tuple[Path, Path]) -> Iterator[Problem]:
-        cwd, user = _written(service.cwd), _written(service.user)
+        cwd, user = _static_text(service.cwd), _static_text(service.user)
         settled = _VALUE not in cwd and service.setup is None
         if service.cwd and settled and not any((folder / cwd).is_dir() for folder in folders):
             fix = "the path is relative to this file or to the project root"
@@ -175,7 +179,7 @@ class Prerequisites:
     ) -> Iterator[Problem]:
         """Search for a command's program. `starts` is true for the command that starts the node."""
         try:
-            name = shlex.split(_written(command))[0]
+            name = shlex.split(_static_text(command))[0]
         except (ValueError, IndexError):
             yield (
                 command.span,
@@ -254,7 +258,7 @@ def _generates(part: m.Part) -> bool:
     return described or isinstance(part, m.GeneratedValues)
 
 
-def _written(text: m.Expression | None) -> str:
+def _static_text(text: m.Expression | None) -> str:
     """Return a string with a placeholder for each value that is not known at compile time."""
     match text:
         case None:
@@ -271,8 +275,8 @@ def _locate(need: m.Need, folders: tuple[Path, Path]) -> Path | None:
     sources = {source.form: source.name for source in need.sources}
     if need.form != "binary":
         return None
-    if "wheel" in sources and (carried := program_lookup.in_wheel(need.name, sources["wheel"])):
-        return carried[0]
+    if "wheel" in sources and (wheel_paths := program_lookup.in_wheel(need.name, sources["wheel"])):
+        return wheel_paths[0]
     if "path" in sources and (
         own := program_lookup.in_project(need.name, sources["path"], folders)
     ):

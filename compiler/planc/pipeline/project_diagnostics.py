@@ -103,8 +103,8 @@ def check_capabilities(
     found: list[Diagnostic] = []
     for name in on:
         if name not in BACKENDS:
-            if name not in (brought := plugin_backends()):
-                found.append(_unknown_backend(name, [*BACKENDS, *brought]))
+            if name not in (plugins := plugin_backends()):
+                found.append(_unknown_backend(name, [*BACKENDS, *plugins]))
             continue
         scenarios = [
             scenario

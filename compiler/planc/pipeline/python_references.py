@@ -39,7 +39,7 @@ class PythonReferenceChecker:
         module, _, name = reference.partition(":")
         if find_module(module, folders) is None:
             known = (file.stem for folder in folders for file in folder.glob("*.py"))
-            places = ", ".join(f"`{self._shown(folder)}`" for folder in folders)
+            places = ", ".join(f"`{self._display(folder)}`" for folder in folders)
             help = did_you_mean(module, known) or f"install it, or put it into one of {places}"
             return UnresolvedReference(f"there is no module `{module}`", help)
         file = _source(module, folders)
@@ -49,7 +49,7 @@ class PythonReferenceChecker:
             text = file.read_text("utf-8")
             tree = ast.parse(text)
         except SyntaxError as error:
-            where = f"{self._shown(file)}:{error.lineno}"
+            where = f"{self._display(file)}:{error.lineno}"
             return UnresolvedReference(
                 f"`{module}` cannot be imported: {error.msg}", f"correct {where}"
             )
@@ -74,7 +74,7 @@ class PythonReferenceChecker:
         for module, line in _imports(tree):
             top = module.partition(".")[0]
             if find_module(top, folders) is None:
-                message = f"there is no module `{top}`, which {self._shown(file)}:{line} imports"
+                message = f"there is no module `{top}`, which {self._display(file)}:{line} imports"
                 return UnresolvedReference(message, f"install the package that provides `{top}`")
             inner = _source(module, folders)
             if (
@@ -85,7 +85,7 @@ class PythonReferenceChecker:
                 return found
         return None
 
-    def _shown(self, path: Path) -> str:
+    def _display(self, path: Path) -> str:
         return (
             path.relative_to(self._root).as_posix()
             if path.is_relative_to(self._root)
@@ -108,7 +108,7 @@ def _imports(tree: ast.Module) -> Iterator[tuple[str, int]]:
             yield node.module, node.lineno
 
 
-def _bound(tree: ast.AST) -> set[str]:
+def _bound_names(tree: ast.AST) -> set[str]:
     """Return every name that is bound anywhere in a tree. Overapproximating avoids false errors."""
     found = set()
     for node in ast.walk(tree):
@@ -127,14 +127,16 @@ def _bound(tree: ast.AST) -> set[str]:
 def _missing_name(
     tree: ast.Module, module: str, name: str, methods: Collection[str]
 ) -> UnresolvedReference | None:
-    names = _bound(tree)
+    names = _bound_names(tree)
     if name and name not in names:
         help = did_you_mean(name, names) or f"define `{name}` in it"
         return UnresolvedReference(f"the module `{module}` has no `{name}`", help)
     for node in tree.body:
         if isinstance(node, ast.ClassDef) and node.name == name:
             inherits = node.bases or node.decorator_list or node.keywords
-            if not inherits and (lacking := [each for each in methods if each not in _bound(node)]):
+            if not inherits and (
+                lacking := [each for each in methods if each not in _bound_names(node)]
+            ):
                 help = "each operation that the plan declares is a method of the class"
                 return UnresolvedReference(f"the class `{name}` has no method `{lacking[0]}`", help)
     return None

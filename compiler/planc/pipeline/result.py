@@ -84,8 +84,8 @@ class Result:
     def modules(self) -> list[PlanResult]:
         """The requested files, followed by the other libraries that they use."""
         if self._used is None:
-            asked = {plan.path for plan in self.plans}
-            used = {path for plan in self.plans for path in plan.uses} - asked
+            requested = {plan.path for plan in self.plans}
+            used = {path for plan in self.plans for path in plan.uses} - requested
             self._used = [self._build(path) for path in sorted(used)] if self._build else []
         return [*self.plans, *self._used]
 

@@ -151,7 +151,7 @@ def _cases(plan: m.Plan, scenario: m.Scenario) -> list[dict[str, Any]]:
     if scenario.cases is not None:
         columns = scenario.cases.columns
         rows = scenario.cases.rows
-        tables.append([dict(zip(columns, map(_shown, row), strict=True)) for row in rows])
+        tables.append([dict(zip(columns, map(_display, row), strict=True)) for row in rows])
     if not tables:
         return []
     return [{k: v for part in parts for k, v in part.items()} for parts in product(*tables)]
@@ -161,14 +161,14 @@ def _members(plan: m.Plan, values: m.Expression) -> list[Any]:
     """Return the values of a loop over a list literal or a `let` that names one."""
     match values:
         case m.ListOf(items=items):
-            return [_shown(item) for item in items]
+            return [_display(item) for item in items]
         case m.Reference(means="let", key=key):
             named = plan.declaration(key)
             return _members(plan, named.value) if isinstance(named, m.Let) else []
     return []
 
 
-def _shown(cell: m.Expression) -> Any:
+def _display(cell: m.Expression) -> Any:
     """Return a cell's constant value, the name that it refers to, or None."""
     match cell:
         case m.Constant(value=value):

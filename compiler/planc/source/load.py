@@ -63,7 +63,7 @@ def from_text(text: str, path: str = "<text>") -> SourceFile:
     size = len(text.encode("utf-8", "surrogatepass"))
     if size > MAX_BYTES:
         return _too_large(path, size)
-    return _checked(path, text)
+    return _validate_text(path, text)
 
 
 def decode(data: bytes, path: str) -> SourceFile:
@@ -78,12 +78,12 @@ def decode(data: bytes, path: str) -> SourceFile:
     if (position := data.find(b"\0")) >= 0:
         return _binary(path, f"byte {position} is NUL")
     try:
-        return _checked(path, data.decode("utf-8-sig"))
+        return _validate_text(path, data.decode("utf-8-sig"))
     except UnicodeDecodeError as error:
         return _not_utf8(path, data, error)
 
 
-def _checked(path: str, text: str) -> SourceFile:
+def _validate_text(path: str, text: str) -> SourceFile:
     text = text.removeprefix("\ufeff").replace("\r\n", "\n").replace("\r", "\n")
     if "\0" in text:
         return _binary(path, f"character {text.index(chr(0))} is NUL")
@@ -101,11 +101,11 @@ def _checked(path: str, text: str) -> SourceFile:
                 ),
             ),
         )
-    problems = () if text.isascii() and text.isprintable() else tuple(_hidden(text))
+    problems = () if text.isascii() and text.isprintable() else tuple(_find_hidden_characters(text))
     return SourceFile(path, text, problems)
 
 
-def _hidden(text: str) -> list[Problem]:
+def _find_hidden_characters(text: str) -> list[Problem]:
     found = []
     for match in _HIDDEN.finditer(text):
         character = match.group()

@@ -72,7 +72,7 @@ def _likely_unclosed(context: ErrorContext) -> tuple[str, int]:
     return context.lexer.brackets[-1]
 
 
-def open_text(context: ErrorContext) -> Diagnostic | None:
+def unterminated_string(context: ErrorContext) -> Diagnostic | None:
     """Report an unterminated string."""
     if context.kind != OPEN_TEXT:
         return None
@@ -91,7 +91,7 @@ def stray_brace(context: ErrorContext) -> Diagnostic | None:
     """Report a `}` at the top level of a file."""
     if context.kind != "RBRACE" or context.parser.open_blocks:
         return None
-    if line := _unopened(context):
+    if line := _line_without_brace(context):
         raise MissingOpenBrace(context.source.text.index("\n", line.end), _brace_missing(line))
     return Diagnostic(
         "PLC0104",
@@ -110,7 +110,7 @@ def missing_brace(context: ErrorContext) -> Diagnostic | None:
     return _brace_missing(line)
 
 
-def _unopened(context: ErrorContext) -> Line | None:
+def _line_without_brace(context: ErrorContext) -> Line | None:
     """Return the line above an unmatched `}` that probably lacks its `{`, based on indentation."""
     source = context.source
     top = max(

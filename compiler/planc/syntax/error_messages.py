@@ -16,10 +16,10 @@ from planc.diagnostics.spelling import nearest
 from planc.source.file import SourceFile
 from planc.syntax.delimiter_errors import (
     missing_brace,
-    open_text,
     stray_brace,
     unclosed,
     unclosed_bracket,
+    unterminated_string,
 )
 from planc.syntax.error_context import ErrorContext
 from planc.syntax.expected_tokens import describe, keywords, line_keywords
@@ -164,7 +164,7 @@ def unexpected(context: ErrorContext) -> Diagnostic:
 
 _CHECKS: tuple[Callable[[ErrorContext], Diagnostic | None], ...] = (
     unclosed,
-    open_text,
+    unterminated_string,
     stray_brace,
     missing_brace,
     known_error,

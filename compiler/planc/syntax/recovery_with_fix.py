@@ -34,22 +34,22 @@ def parse_fixed_line(
     base = max((i for i, each in enumerate(parser.symbols) if each.end <= line.start), default=-1)
     if text is None or base < 0 or not parser.can_start_item(base):
         return None
-    for number, sentence in enumerate(text.split("\n")):
+    for number, statement in enumerate(text.split("\n")):
         if number:
             parser.feed("_NL", "\n", line.end, line.end)
             base = len(parser.states) - 1
-        if not _read_sentence(parser, base, line, sentence.strip(), builder_of):
+        if not _parse_statement(parser, base, line, statement.strip(), builder_of):
             return parser.lexer.next(parser.row) if number else None
     return parser.lexer.next(parser.row)
 
 
-def _read_sentence(
-    parser: LalrParser, base: int, line: Line, sentence: str, builder_of: BuilderOf
+def _parse_statement(
+    parser: LalrParser, base: int, line: Line, statement: str, builder_of: BuilderOf
 ) -> bool:
     """Parse one statement in place of `line`, starting from stack position `base`."""
     whole = line.source.text
-    source = SourceFile(line.source.path, whole[: line.start] + sentence + whole[line.end :])
-    lexer = Lexer(source, line.start, line.start + len(sentence))
+    source = SourceFile(line.source.path, whole[: line.start] + statement + whole[line.end :])
+    lexer = Lexer(source, line.start, line.start + len(statement))
     reader = LalrParser(lexer, builder_of(source), "file")
     reader.states[:] = parser.states[: base + 1]
     reader.symbols[:] = parser.symbols[: base + 1]

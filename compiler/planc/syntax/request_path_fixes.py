@@ -25,10 +25,10 @@ def fix_path(path: str, parameters: Sequence[str]) -> tuple[str, str] | None:
     if host := _HOST.match(path):
         message = "planc selects the node for a request, so write only the path"
         path = path[host.end() :]
-        return message, _with_slash(_filled(path, parameters))
+        return message, _with_slash(_brace_parameters(path, parameters))
     if path and not path.startswith(("/", "{")):
-        return "a path must start with `/`", _with_slash(_filled(path, parameters))
-    filled = _filled(path, parameters)
+        return "a path must start with `/`", _with_slash(_brace_parameters(path, parameters))
+    filled = _brace_parameters(path, parameters)
     return ("a path parameter is enclosed in braces", filled) if filled != path else None
 
 
@@ -36,7 +36,7 @@ def _with_slash(path: str) -> str:
     return path if path.startswith("/") else f"/{path}"
 
 
-def _filled(path: str, parameters: Sequence[str]) -> str:
+def _brace_parameters(path: str, parameters: Sequence[str]) -> str:
     """Enclose path parameters in braces. An unknown name becomes the operation's first
     parameter.
     """

@@ -226,11 +226,11 @@ def _mask_strings(line: str) -> str:
     """Replace the content of strings with private-use characters, preserving offsets."""
     count = iter(range(len(line)))
 
-    def kept(text: re.Match[str]) -> str:
+    def mask(text: re.Match[str]) -> str:
         sign = chr(_MASK_BASE + next(count))
         return text[0] if _OPEN.fullmatch(text[1]) else f'"{sign * len(text[1])}"'
 
-    return _TEXT.sub(kept, line)
+    return _TEXT.sub(mask, line)
 
 
 def _unmask_strings(line: str, texts: list[str]) -> str:

@@ -38,10 +38,10 @@ def _is_first(here: ErrorContext, start: int) -> bool:
 
 
 def _wrong_first_word(
-    situation: ErrorContext, span: Span, word: str, kinds: frozenset[str]
+    context: ErrorContext, span: Span, word: str, kinds: frozenset[str]
 ) -> Diagnostic | None:
     known = keywords(kinds)
-    inside = situation.facts.inside
+    inside = context.facts.inside
     here = f"in a `{inside}` block" if inside else "at the top level of a file"
     if word in known:
         return None
@@ -62,12 +62,12 @@ def _wrong_first_word(
         f"no line {here} can start with `{word}`",
         span,
         label="unknown keyword",
-        help=did_you_mean(word, known) or _belongs(known),
+        help=did_you_mean(word, known) or _list_valid_keywords(known),
         fix=(Edit(span, suggestion),) if suggestion else (),
     )
 
 
-def _belongs(known: list[str]) -> str:
+def _list_valid_keywords(known: list[str]) -> str:
     if "expect" not in known:
         return f"a line here starts with one of: {', '.join(known)}"
     return (

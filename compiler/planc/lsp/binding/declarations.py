@@ -43,7 +43,7 @@ class DeclarationBinder(StatementBinder):
                     self.name(alias, Alias(alias.id), True)
             case n.Let(name=n.Name() as named, value=value):
                 self.name(named, Declared(named.id), True)
-                self.every(value)
+                self.visit_all(value)
             case n.Scenario():
                 self.scenario(node)
             case _:
@@ -72,11 +72,11 @@ class DeclarationBinder(StatementBinder):
             case n.FaultDeclaration(parameters=parameters, body=body):
                 for parameter in parameters:
                     self.local(parameter, "parameter", node)
-                self.every(body)
+                self.visit_all(body)
             case n.Machine():
                 self.of_machine(node)
             case _:
-                self.below(node, "name")
+                self.visit_children(node, "name")
 
     def of_service(self, node: n.Service) -> None:
         self.service, self.words = Declared(node.name.id), _SERVICE_BUILTINS
@@ -87,12 +87,12 @@ class DeclarationBinder(StatementBinder):
                         self.member(node.name, "port", port.name)
                 case n.Setting(word="param", arguments=(n.Name() as param, value)):
                     self.member(node.name, "param", param)
-                    self.every(value)
+                    self.visit_all(value)
                 case n.Setting(word="env", arguments=(_, value)):
-                    self.every(value)
+                    self.visit_all(value)
                 case n.Role(name=role, when=when):
                     self.member(node.name, "role", role)
-                    self.every(when)
+                    self.visit_all(when)
                 case n.Plant(name=plant, settings=settings):
                     self.member(node.name, "plant", plant)
                     self.plant_settings(settings)
@@ -108,17 +108,17 @@ class DeclarationBinder(StatementBinder):
                 case n.Setting(word="param", arguments=(n.Name() as param, value)):
                     owners = (self.service,) if self.service else ()
                     self.name(param, Member(owners, "param", param.id))
-                    self.every(value)
+                    self.visit_all(value)
                 case n.Setting(word="env", arguments=(_, value)):
-                    self.every(value)
+                    self.visit_all(value)
                 case _:
-                    self.below(each)
+                    self.visit_children(each)
 
     def of_cluster(self, node: n.Cluster) -> None:
         services: list[Owner] = []
         for each in node.body:
             if isinstance(each, n.Nodes):
-                self.every(each.count)
+                self.visit_all(each.count)
                 if found := self.declared(each.service):
                     services.append(found)
                 if each.label:
@@ -129,7 +129,7 @@ class DeclarationBinder(StatementBinder):
                     pass
                 case n.Setting(word="set", arguments=(n.Name() as param, value)):
                     self.name(param, Member(tuple(services), "param", param.id))
-                    self.every(value)
+                    self.visit_all(value)
                 case _:
                     self.visit(each)
 
@@ -148,7 +148,7 @@ class DeclarationBinder(StatementBinder):
                     for operation, share in parts:
                         owners = (client,) if client else ()
                         self.name(operation, Member(owners, "operation", operation.id))
-                        self.every(share)
+                        self.visit_all(share)
                 case _:
                     self.visit(each)
 
@@ -161,7 +161,7 @@ class DeclarationBinder(StatementBinder):
                     client = self.declared(name)
                 case n.Setting(word="state", arguments=(value,)):
                     self.words = _SERVICE_BUILTINS
-                    self.every(value)
+                    self.visit_all(value)
         for each in node.body:
             match each:
                 case n.Setting(word="initial", arguments=(n.Name() as state,)):
@@ -184,12 +184,12 @@ class DeclarationBinder(StatementBinder):
         self.open(node.span.end)
         for each in node.parameters:
             self.local(each, "parameter", node)
-        self.below(node, "name", "parameters")
+        self.visit_children(node, "name", "parameters")
         self.close()
 
     def scenario(self, node: n.Scenario) -> None:
         for loop in node.loops:
-            self.every(loop.values)
+            self.visit_all(loop.values)
             self.local(loop.name, "loop", loop, node.span.start)
         for each in node.body:
             match each:
@@ -198,18 +198,18 @@ class DeclarationBinder(StatementBinder):
                         self.local(column, "column", each, node.span.start)
                 case n.Cluster(name=name):
                     self.local(name, "cluster", each, node.span.start)
-        self.workloads = tuple(_run_in(node.body))
+        self.workloads = tuple(_workloads_in(node.body))
         self.visit(node.title)
         for each in node.body:
             if isinstance(each, n.Cases):
-                self.every(each.rows)
+                self.visit_all(each.rows)
             elif isinstance(each, n.Cluster):
                 self.of_cluster(each)
             else:
                 self.visit(each)
 
 
-def _run_in(body: Any) -> Iterable[Owner]:
+def _workloads_in(body: Any) -> Iterable[Owner]:
     """Yield the workloads that a scenario runs, at any depth."""
     waiting = [body]
     while waiting:

@@ -19,45 +19,45 @@ class StatementBinder(ScopeRecorder):
 
     def block(self, body: Iterable[n.Node], end: int) -> None:
         self.open(end)
-        self.every(body)
+        self.visit_all(body)
         self.close()
 
-    def every(self, parts: Any) -> None:
+    def visit_all(self, parts: Any) -> None:
         """Visit a node or a sequence of nodes. Other values are ignored."""
         if isinstance(parts, n.Node):
             self.visit(parts)
         elif isinstance(parts, tuple | list):
             for each in parts:
-                self.every(each)
+                self.visit_all(each)
 
-    def below(self, node: n.Node, *but: str) -> None:
+    def visit_children(self, node: n.Node, *but: str) -> None:
         for word in node.__match_args__:
             if word != "span" and word not in but:
-                self.every(getattr(node, word))
+                self.visit_all(getattr(node, word))
 
     def visit(self, node: n.Node) -> None:
         """Visit any node inside a declaration."""
         handler = _HANDLERS.get(type(node))
         if handler is None:
-            self.below(node)
+            self.visit_children(node)
         else:
             handler(self, node)
 
     def let(self, node: n.Let) -> None:
-        self.every(node.value)
+        self.visit_all(node.value)
         self.local(node.name, "variable", node)
 
     def loop(self, node: n.For) -> None:
-        self.every(node.generated)
-        self.every(node.values)
+        self.visit_all(node.generated)
+        self.visit_all(node.values)
         self.open(node.span.end)
         self.local(node.name, "loop", node)
-        self.every(node.body)
+        self.visit_all(node.body)
         self.close()
 
     def nested(self, node: n.Node) -> None:
         """Visit a statement with a block."""
-        self.below(node, "body", "otherwise", "workloads")
+        self.visit_children(node, "body", "otherwise", "workloads")
         for workload in getattr(node, "workloads", ()):
             self.declared(workload)
         self.block(getattr(node, "body", ()), node.span.end)
@@ -96,13 +96,13 @@ class StatementBinder(ScopeRecorder):
             self.name(node.function, Undeclared("function", node.function.id))
         else:
             self.visit(node.function)
-        self.every(node.arguments)
+        self.visit_all(node.arguments)
 
     def client_call(self, node: n.ClientCall) -> None:
         owner = self.declared(node.client)
         owners = (owner,) if owner else ()
         self.name(node.operation, Member(owners, "operation", node.operation.id))
-        self.below(node, "client", "operation")
+        self.visit_children(node, "client", "operation")
 
     def http(self, node: n.HttpCall) -> None:
         if local := self.find(node.method):
@@ -111,7 +111,7 @@ class StatementBinder(ScopeRecorder):
                 self.add(at, at + len(node.method), node.method, local)
         if node.port is not None and self.service:
             self.name(node.port, Member((self.service,), "port", node.port.id))
-        self.below(node, "port")
+        self.visit_children(node, "port")
 
     def tcp(self, node: n.TcpCheck) -> None:
         if self.service:
@@ -119,7 +119,7 @@ class StatementBinder(ScopeRecorder):
 
     def fault_call(self, node: n.FaultCall) -> None:
         self.declared(node.name)
-        self.below(node, "name")
+        self.visit_children(node, "name")
 
     def explore(self, node: n.Explore) -> None:
         self.declared(node.machine)
@@ -128,7 +128,7 @@ class StatementBinder(ScopeRecorder):
     def play(self, node: n.Play) -> None:
         self.declared(node.schedule)
         self.declared(node.client)
-        self.below(node, "schedule", "client")
+        self.visit_children(node, "schedule", "client")
 
     def measure(self, node: n.Measure) -> None:
         owners = self.workloads
@@ -140,12 +140,12 @@ class StatementBinder(ScopeRecorder):
             if at is not None:
                 target = Member(owners, "operation", node.of)
                 self.add(at, at + len(node.of), node.of, target)
-        self.below(node, "workload")
+        self.visit_children(node, "workload")
 
     def history(self, node: n.ExpectHistory) -> None:
         if node.workload is not None:
             self.declared(node.workload)
-        self.below(node, "workload")
+        self.visit_children(node, "workload")
 
     def ids(self, node: n.Ids) -> None:
         for name in node.ids:
@@ -160,7 +160,7 @@ class StatementBinder(ScopeRecorder):
             if node.word in ("severity", "route") and isinstance(each, n.Name):
                 self.name(each, Undeclared(node.word, each.id))
             elif node.word != "header" or not isinstance(each, n.Name):
-                self.every(each)
+                self.visit_all(each)
 
 
 _HANDLERS: Mapping[type[n.Node], Any] = {

@@ -198,9 +198,9 @@ class Declarations(Statements):
         return n.ClientToken(span, self.client_call(span, [*children, None, None]))
 
     def operation(self, span: Span, children: Children) -> n.Operation:
-        name, meant, verb, action, *options = children
-        parameters = tuple(parameter for _, parameter in meant)
-        roles = tuple(role for role, _ in meant)
+        name, parameter_pairs, verb, action, *options = children
+        parameters = tuple(parameter for _, parameter in parameter_pairs)
+        roles = tuple(role for role, _ in parameter_pairs)
         if isinstance(action, n.HttpCall):
             self.check_path(action.url, tuple(each.id for each in parameters))
         return n.Operation(span, name, parameters, action, roles, verb, **self.options(options))
