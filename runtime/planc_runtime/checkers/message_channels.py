@@ -1,5 +1,4 @@
-"""Reconstruction of message channels: what was sent to a queue, log or set, and how often it was
-delivered.
+"""Reconstruction of the sends and deliveries of each queue, log or set in a history.
 
 The checkers in `message_delivery` build on it. A message is identified by its value, which
 workloads make unique. It is sent by enqueue, append, add, send or publish. It is delivered by

@@ -1,6 +1,4 @@
-"""Checkers for message delivery: `queue-total`, `at-least-once`, `exactly-once` and
-`ordered-per-sender`.
-"""
+"""Checkers for lost, duplicated, unexpected and reordered messages."""
 
 from __future__ import annotations
 

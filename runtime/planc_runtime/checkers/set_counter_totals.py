@@ -1,6 +1,4 @@
-"""Checkers for `set-total` and `counter-total`, which compare reads with all acknowledged
-changes.
-"""
+"""Checkers for `set-total` and `counter-total`, which compare reads with acknowledged changes."""
 
 from __future__ import annotations
 

@@ -1,5 +1,4 @@
-"""Checkers for `watch-ordered` and `watch-complete`, which examine the events that watchers
-receive.
+"""Checkers for `watch-ordered` and `watch-complete`, over the events that watchers receive.
 
 A watcher is a process. Its events are the concatenated results of its ok `watch`, `observe` or
 `events` operations. An event is a value, or a record with `value` and optionally `key` and

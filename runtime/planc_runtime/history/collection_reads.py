@@ -1,5 +1,4 @@
-"""Inference of whether `add` and `append` act on a set, a list or a counter, from the results of
-reads.
+"""Inference from read results of whether `add` and `append` act on a set, list or counter.
 
 A line protocol returns a set as the string `1 2 3`, and a service may call its increment `add`.
 Treating either result as an empty set would falsely report that a healthy system lost everything.

@@ -1,6 +1,4 @@
-"""Registry of the anomalies to inject for each property, and the message if none can be
-injected.
-"""
+"""Registry of the anomalies to inject for each history property."""
 
 from __future__ import annotations
 

@@ -1,5 +1,4 @@
-"""Rendering of the HTML pages: the index and one page per plan, each a single file that works
-offline.
+"""Rendering of the HTML index and plan pages, each a single file that works offline.
 
 Text from a plan, a node or a log is either escaped by Jinja's autoescape or packed as base64 data.
 Reports are often opened from a build server, so the Content Security Policy allows only the page's

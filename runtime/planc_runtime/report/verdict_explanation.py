@@ -1,6 +1,4 @@
-"""The explanation at the top of a scenario's report: what was expected, what was measured, and
-why.
-"""
+"""The verdict explanation at the top of a scenario's report: expected, measured and because."""
 
 from __future__ import annotations
 

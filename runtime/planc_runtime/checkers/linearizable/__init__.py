@@ -1,6 +1,4 @@
-"""Linearizability checker (Herlihy and Wing, 1990) for registers, sets, counters, queues and
-locks.
-"""
+"""Linearizability checker (Herlihy and Wing, 1990) for registers, collections and locks."""
 
 from __future__ import annotations
 

@@ -1,6 +1,4 @@
-"""Entry point of `history is linearizable`, which checks each object with the fastest exact
-method.
-"""
+"""Entry point of the linearizability checker, which picks the fastest exact method per object."""
 
 from __future__ import annotations
 

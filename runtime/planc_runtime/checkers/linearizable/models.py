@@ -1,5 +1,4 @@
-"""Sequential specifications (models) of the objects under test: the protocol, registers and custom
-models.
+"""Sequential models of the objects under test: the protocol, registers and custom models.
 
 A model is a pure function from a state and a call to the next state. The names of the operations
 select it:

@@ -1,5 +1,4 @@
-"""Measures of time without service: recovery after each fault, downtime, and availability over
-time.
+"""Measures of time without service: recovery, downtime and availability over time.
 
 An outage counts from when the first client waited in it: a system that receives no requests is not
 down. It lasts until every kind of operation that worked before is served again. An outage that

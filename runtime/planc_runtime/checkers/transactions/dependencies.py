@@ -1,6 +1,4 @@
-"""Construction of the dependency graph from version orders, and detection of G1b and lost
-updates.
-"""
+"""Construction of the transaction dependency graph, and detection of G1b and lost updates."""
 
 from __future__ import annotations
 

@@ -1,6 +1,4 @@
-"""Numpy version of the zone test of Gibbons and Korach. It gives the same results as
-`registers`.
-"""
+"""Numpy version of the zone test in `registers`, with the same results."""
 
 from __future__ import annotations
 

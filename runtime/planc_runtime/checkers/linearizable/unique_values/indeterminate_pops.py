@@ -1,5 +1,4 @@
-"""Matching of stack values that were never popped with the indeterminate pops that may have taken
-them.
+"""Matching of unpopped stack values with the indeterminate pops that may have taken them.
 
 A value must be gone by a given time in two cases:
 
