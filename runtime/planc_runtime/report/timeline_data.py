@@ -157,6 +157,6 @@ def _alternative(summary: ScenarioSummary, scenario_events: ScenarioEvents, oper
     """Return the text alternative of the timeline for screen readers."""
     nodes = ", ".join(lane.node for lane in scenario_events.lanes) or "no nodes"
     return (
-        f"Timeline of {summary.title!r}: {scenario_events.length:.1f} s, {nodes}, {len(summary.faults)} "
-        f"faults, {operations} operations."
+        f"Timeline of {summary.title!r}: {scenario_events.length:.1f} s, {nodes}, "
+        f"{len(summary.faults)} faults, {operations} operations."
     )
