@@ -13,21 +13,21 @@ import pytest
 HERE = Path(__file__).parent
 sys.path[:0] = [str(HERE), str(HERE.parents[2] / "plans" / "consensus" / "systems")]
 
-from memory_cluster import Build, Town  # noqa: E402
+from memory_cluster import Build, MemoryCluster  # noqa: E402
 
 
 @pytest.fixture
 def build(tmp_path: Path) -> Iterator[Build]:
     """Build a cluster whose nodes have one-letter names. The nodes are started by default."""
-    towns: list[Town] = []
+    clusters: list[MemoryCluster] = []
 
-    def make(names: str = "abc", *planted: str, seed: int = 0, **timing: Any) -> Town:
-        folder = tmp_path / str(len(towns))
-        town = Town(folder, names, frozenset(planted), random.Random(seed), **timing)
-        towns.append(town)
-        town.start()
-        return town
+    def make(names: str = "abc", *planted: str, seed: int = 0, **timing: Any) -> MemoryCluster:
+        folder = tmp_path / str(len(clusters))
+        cluster = MemoryCluster(folder, names, frozenset(planted), random.Random(seed), **timing)
+        clusters.append(cluster)
+        cluster.start()
+        return cluster
 
     yield make
-    for town in towns:
-        town.close()
+    for cluster in clusters:
+        cluster.close()
