@@ -31,8 +31,8 @@ consensus:
 byzantine:
   rows:
     byz-single:         "n=4, f=1, a lying, silent, equivocating or replaying replica does not break agreement"
-    byz-seven:          "n=7, f=2 likewise, throughput stays above a floor"
-    byz-too-many:       "f+1 liars do break agreement and the check says so (the check must fail)"
+    byz-seven:          "n=7, f=2, agreement holds and throughput stays above a floor"
+    byz-too-many:       "f+1 Byzantine replicas break agreement and the checker reports it (the check must fail)"
     byz-leader:         "a Byzantine primary is replaced by a view change"
     byz-join:           "a Byzantine node that joins late gains nothing"
     byz-partition:      "Byzantine replica together with a partition"
@@ -86,7 +86,7 @@ fault_tolerance:
     ft-overload:        "beyond capacity, excess is rejected quickly, goodput stays flat"
     ft-degrade:         "with a dependency gone, the degraded answer is served"
     ft-breaker:         "closed, open, half-open, closed; thresholds and timings as configured"
-    ft-exhaustion:      "memory, cpu, disk and file descriptors run out; the service says so and recovers"
+    ft-exhaustion:      "memory, cpu, disk and file descriptors run out; the service reports it and recovers"
 security:
   rows:
     sec-jwt:            "issue, verify, expire (virtual clock), refresh, tampered, malformed, wrong key, alg none"
@@ -103,7 +103,7 @@ security:
 redis_mesh:
   rows:
     mesh-task:          "enqueue, process, acknowledge, result"
-    mesh-groups:        "consumer groups share the work, nobody gets another's message"
+    mesh-groups:        "consumer groups share the work, no message goes to two consumers"
     mesh-agents:        "register, heartbeat, list, expire by TTL, deregister"
     mesh-dead-letter:   "a task that fails three times lands in the dead-letter stream, with its reason"
     mesh-crash:         "agents killed mid-task, every acknowledged task is still processed at least once"
@@ -118,7 +118,7 @@ redis_mesh:
     mesh-payload:       "1 KiB to 100 KiB payloads"
     mesh-concurrent:    "50 connections, 25 threads, unique message ids, no deadlock"
     mesh-memory:        "memory growth bounded over a long run"
-    mesh-shutdown:      "graceful shutdown finishes the task in hand"
+    mesh-shutdown:      "graceful shutdown finishes the current task"
 storage:
   rows:
     st-config:          "invalid tier configuration is refused with a clear error"
@@ -148,7 +148,7 @@ vm:
     vm-crash:           "crash is detected and the machine restarted"
     vm-exhaustion:      "no memory or no disk left: refused cleanly"
     vm-startup:         "start times, single and concurrent, as a table"
-    vm-clone:           "clone is equal, then independent"
+    vm-clone:           "a clone starts identical and is then independent"
     vm-soak:            "long run without leak"
 models_and_api:
   rows:

@@ -60,14 +60,14 @@ def restless_elections(target: planc.Expr) -> planc.Action:  # :22
 
 @planc.scenario(  # :33
     PLAN,
-    "no term has two leaders, whatever happens",
+    "no term has two leaders under random faults",
     clusters=[store],
     covers=["con-elect"],
     catches=["two_votes_per_term"],
     timeout=120.0,
     needs=["crash", "partition", "restart", "slow"],
 )
-async def test_no_term_has_two_leaders_whatever_happens(s: planc.Scenario) -> None:
+async def test_no_term_has_two_leaders_under_random_faults(s: planc.Scenario) -> None:
     async with s.run(registers, seconds=24.0) as run:  # :38
         run.do(restless_elections(store))  # :39
         run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :40

@@ -42,14 +42,14 @@ contended = planc.workload(  # :25
 
 @planc.scenario(  # :33
     PLAN,
-    "nodes stop gracefully, leave nothing behind, and start where they were",
+    "nodes stop gracefully, leak nothing, and restart with their state",
     clusters=[store],
     covers=["con-lifecycle"],
     catches=["forget_term"],
     timeout=60.0,
     needs=["start", "stop"],
 )
-async def test_nodes_stop_gracefully_leave_nothing_behind_and_start_where(
+async def test_nodes_stop_gracefully_leak_nothing_and_restart_with_their(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :38
@@ -96,7 +96,7 @@ async def test_a_single_node_elects_itself_and_serves_reads_and_writes(
     PLAN,
     planc.text(
         planc.var("size"),
-        " nodes elect one leader, and a majority of them is needed and enough",
+        " nodes elect one leader, and a majority is necessary and sufficient",
     ),
     covers=["con-size"],
     catches=["ack_before_quorum"],
@@ -104,7 +104,7 @@ async def test_a_single_node_elects_itself_and_serves_reads_and_writes(
     needs=["crash", "partition", "start"],
 )
 @planc.for_values("size", [3, 5, 7])  # :69
-async def test_nodes_elect_one_leader_and_a_majority_of_them_is_needed_and(
+async def test_nodes_elect_one_leader_and_a_majority_is_necessary_and(
     s: planc.Scenario,
     size: planc.Expr,
 ) -> None:

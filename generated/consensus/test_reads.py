@@ -51,16 +51,14 @@ busy = planc.workload(  # :29
 
 @planc.scenario(  # :38
     PLAN,
-    "reads of a node's own state are found to be stale",
+    "local reads are detected as stale",
     clusters=[store],
     covers=["con-stale"],
     catches=["ack_before_quorum"],
     timeout=60.0,
     needs=["partition"],
 )
-async def test_reads_of_a_node_s_own_state_are_found_to_be_stale(
-    s: planc.Scenario,
-) -> None:
+async def test_local_reads_are_detected_as_stale(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :43
     async with s.run(weak_reads, seconds=10.0) as run:  # :44
         run.at(  # :45
@@ -85,14 +83,16 @@ async def test_reads_of_a_node_s_own_state_are_found_to_be_stale(
 
 @planc.scenario(  # :54
     PLAN,
-    "confirmed reads of the same schedule are not",
+    "confirmed reads are not stale under the same schedule",
     clusters=[store],
     covers=["con-stale"],
     catches=["stale_read"],
     timeout=60.0,
     needs=["partition"],
 )
-async def test_confirmed_reads_of_the_same_schedule_are_not(s: planc.Scenario) -> None:
+async def test_confirmed_reads_are_not_stale_under_the_same_schedule(
+    s: planc.Scenario,
+) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :59
     async with s.run(registers, seconds=10.0) as run:  # :60
         run.at(  # :61
@@ -104,14 +104,14 @@ async def test_confirmed_reads_of_the_same_schedule_are_not(s: planc.Scenario) -
 
 @planc.scenario(  # :67
     PLAN,
-    "a leader paused past the election timeout says nothing stale on resume",
+    "a leader paused past the election timeout serves no stale read on resume",
     clusters=[store],
     covers=["con-pause"],
     catches=["resume_serves_reads"],
     timeout=120.0,
     needs=["partition", "pause", "slow"],
 )
-async def test_a_leader_paused_past_the_election_timeout_says_nothing(
+async def test_a_leader_paused_past_the_election_timeout_serves_no_stale(
     s: planc.Scenario,
 ) -> None:
     for round_ in await s.each([1, 2]):  # :72

@@ -10,7 +10,7 @@ PLAN = planc.plan(  # :1
     owner="storage team",
     tags=["consensus", "etcd", "network"],
     severity="critical",
-    about="Every member has an address and a network of its own; no root and no container is needed.",
+    about="Every member has its own address and network namespace. Neither root nor containers are needed.",
     version=3,
 )
 
@@ -31,7 +31,7 @@ registers = planc.workload(  # :14
 
 @planc.scenario(  # :22
     PLAN,
-    "every link takes 20 ms",
+    "every link has 20 ms of latency",
     clusters=[store],
     covers=["con-linear"],
     catches=["loners"],
@@ -39,7 +39,7 @@ registers = planc.workload(  # :14
     only_on=["local", "docker"],
     needs=["slow"],
 )
-async def test_every_link_takes_20_ms(s: planc.Scenario) -> None:
+async def test_every_link_has_20_ms_of_latency(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :28
     async with s.run(registers, seconds=10.0) as run:  # :29
         run.at(  # :30

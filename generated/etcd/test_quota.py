@@ -10,7 +10,7 @@ PLAN = planc.plan(  # :1
     owner="storage team",
     tags=["consensus", "etcd", "machine"],
     severity="high",
-    about="The NOSPACE alarm: writes are refused, reads are served, and an operator can bring it back.",
+    about="Under the NOSPACE alarm, etcd refuses writes and serves reads until an operator frees space.",
     version=3,
 )
 
@@ -46,14 +46,14 @@ registers = planc.workload(  # :24
 
 @planc.scenario(  # :32
     PLAN,
-    "writes are refused until somebody has made room",
+    "writes are refused until an operator frees space",
     clusters=[store],
     covers=["con-linear"],
     catches=["boundless"],
     timeout=40.0,
     only_on=["local", "docker"],
 )
-async def test_writes_are_refused_until_somebody_has_made_room(
+async def test_writes_are_refused_until_an_operator_frees_space(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :38

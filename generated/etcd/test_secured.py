@@ -10,7 +10,7 @@ PLAN = planc.plan(  # :1
     owner="storage team",
     tags=["consensus", "etcd", "security"],
     severity="high",
-    about="TLS between members and to clients, with an authority of the run's own; a token for each client.",
+    about="Uses TLS for peers and clients, with a certificate authority created for the run, and a token for each client.",
     version=3,
 )
 
@@ -31,7 +31,7 @@ registers = planc.workload(  # :14
 
 @planc.scenario(  # :22
     PLAN,
-    "the leader is killed, and only who is known is served",
+    "the leader is killed, and only authenticated clients are served",
     clusters=[store],
     covers=["con-failover", "con-linear"],
     catches=["loners"],
@@ -39,7 +39,7 @@ registers = planc.workload(  # :14
     only_on=["local", "docker"],
     needs=["crash"],
 )
-async def test_the_leader_is_killed_and_only_who_is_known_is_served(
+async def test_the_leader_is_killed_and_only_authenticated_clients_are(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :28
@@ -66,12 +66,12 @@ async def test_the_leader_is_killed_and_only_who_is_known_is_served(
 
 @planc.scenario(  # :53
     PLAN,
-    "only who shows a certificate is served",
+    "only clients with a certificate are served",
     catches=["trusting"],
     timeout=20.0,
     only_on=["local", "docker"],
 )
-async def test_only_who_shows_a_certificate_is_served(s: planc.Scenario) -> None:
+async def test_only_clients_with_a_certificate_are_served(s: planc.Scenario) -> None:
     strict = await s.cluster(  # :57
         "strict",
         planc.nodes(1, secured_etcd.secured_etcd),

@@ -10,7 +10,7 @@ PLAN = planc.plan(  # :1
     owner="test tools",
     tags=["tour"],
     severity="low",
-    about="A tour of the faults that the simulator can install, on a store that survives them.",
+    about="A tour of the faults that the simulator can inject, on a store that tolerates them.",
     seed=11,
     version=3,
 )
@@ -50,12 +50,12 @@ desks = planc.cluster("desks", planc.nodes(2, directory.directory, name="desk"))
 
 @planc.scenario(  # :38
     PLAN,
-    "nodes come and go",
+    "node faults",
     clusters=[store],
     timeout=90.0,
     needs=["crash", "pause", "restart", "resume", "start", "stop"],
 )
-async def test_nodes_come_and_go(s: planc.Scenario) -> None:
+async def test_node_faults(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :41
     async with s.run(registers, seconds=20.0) as run:  # :42
         run.at(1.0, planc.crash(planc.any_of(1, store), seconds=1.0))  # :43
@@ -86,7 +86,7 @@ async def test_nodes_come_and_go(s: planc.Scenario) -> None:
 
 @planc.scenario(  # :61
     PLAN,
-    "links suffer",
+    "network faults",
     clusters=[store],
     timeout=120.0,
     needs=[
@@ -105,7 +105,7 @@ async def test_nodes_come_and_go(s: planc.Scenario) -> None:
         "slow",
     ],
 )
-async def test_links_suffer(s: planc.Scenario) -> None:
+async def test_network_faults(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :64
     async with s.run(registers, seconds=34.0) as run:  # :65
         run.at(  # :66
@@ -213,7 +213,7 @@ async def test_links_suffer(s: planc.Scenario) -> None:
 
 @planc.scenario(  # :94
     PLAN,
-    "clocks and disks suffer",
+    "clock and disk faults",
     clusters=[store],
     timeout=120.0,
     needs=[
@@ -229,7 +229,7 @@ async def test_links_suffer(s: planc.Scenario) -> None:
         "throttle_cpu",
     ],
 )
-async def test_clocks_and_disks_suffer(s: planc.Scenario) -> None:
+async def test_clock_and_disk_faults(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :97
     async with s.run(registers, seconds=24.0) as run:  # :98
         run.at(1.0, planc.skew(planc.node(store, "n1"), -5.0, seconds=1.0))  # :99
@@ -271,11 +271,11 @@ async def test_clocks_and_disks_suffer(s: planc.Scenario) -> None:
 
 @planc.scenario(  # :118
     PLAN,
-    "names are not found",
+    "name resolution fails",
     clusters=[desks],
     needs=["fail_names"],
 )
-async def test_names_are_not_found(s: planc.Scenario) -> None:
+async def test_name_resolution_fails(s: planc.Scenario) -> None:
     before = await s.call(  # :119
         directory.caller,
         "find",
@@ -309,15 +309,13 @@ async def test_names_are_not_found(s: planc.Scenario) -> None:
 
 @planc.scenario(  # :131
     PLAN,
-    "a flipped bit in the log is noticed, not believed",
+    "a flipped bit in the log is detected",
     clusters=[store],
     timeout=60.0,
     skip_on={"local": "a node's disk is the machine's own there"},
     needs=["crash", "flip_bits"],
 )
-async def test_a_flipped_bit_in_the_log_is_noticed_not_believed(
-    s: planc.Scenario,
-) -> None:
+async def test_a_flipped_bit_in_the_log_is_detected(s: planc.Scenario) -> None:
     async with s.run(registers, seconds=4.0):  # :135
         pass
     await s.do(planc.crash(planc.node(store, "n1")))  # :136

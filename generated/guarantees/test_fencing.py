@@ -39,13 +39,15 @@ writers = planc.workload(  # :21
 
 @planc.scenario(  # :28
     PLAN,
-    "tokens grow, and a file refuses the stale ones",
+    "fencing tokens increase, and a file rejects stale ones",
     clusters=[house],
-    catches=["counts_anew", "takes_old_tokens"],
+    catches=["resets_tokens", "takes_old_tokens"],
     timeout=60.0,
     needs=["pause"],
 )
-async def test_tokens_grow_and_a_file_refuses_the_stale_ones(s: planc.Scenario) -> None:
+async def test_fencing_tokens_increase_and_a_file_rejects_stale_ones(
+    s: planc.Scenario,
+) -> None:
     async with s.run(doors, writers, seconds=3.0) as run:  # :32
         run.at(1.0, planc.pause(planc.all_of(house), seconds=1.0))  # :33
     await s.expect(planc.history().is_("fenced"))  # :36

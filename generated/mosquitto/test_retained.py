@@ -10,7 +10,7 @@ PLAN = planc.plan(  # :1
     owner="messaging team",
     tags=["queue", "disk"],
     severity="high",
-    about="It saves after it has answered: what it keeps through a crash is what it had a moment for.",
+    about="Mosquitto saves after it responds, so a message survives a crash only if there was time to save it.",
     version=3,
 )
 
@@ -30,14 +30,14 @@ sensors = planc.workload(  # :14
 
 @planc.scenario(  # :21
     PLAN,
-    "retained messages outlive a reload and a crash",
+    "retained messages survive a reload and a crash",
     clusters=[broker],
     catches=["saves_seldom"],
     timeout=40.0,
     only_on=["local"],
     needs=["crash", "signal"],
 )
-async def test_retained_messages_outlive_a_reload_and_a_crash(
+async def test_retained_messages_survive_a_reload_and_a_crash(
     s: planc.Scenario,
 ) -> None:
     async with s.run(sensors, seconds=4.0) as run:  # :26

@@ -10,7 +10,7 @@ PLAN = planc.plan(  # :1
     owner="p2p team",
     tags=["p2p", "messages"],
     severity="high",
-    about="Small peers that send straight to each other: on long links, narrow links, and links that come and go.",
+    about="Small peers send directly to each other over high-latency, low-bandwidth and flapping links.",
     version=3,
 )
 
@@ -105,7 +105,7 @@ async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
     planc.text(
         "a message of ",
         planc.amount(planc.var("size"), "bytes"),
-        " arrives whole",
+        " arrives intact",
     ),
     clusters=[friends],
     covers=["p2p-large"],
@@ -123,7 +123,7 @@ async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
         planc.quantity("16MiB"),
     ],
 )
-async def test_a_message_of_arrives_whole(s: planc.Scenario, size: planc.Expr) -> None:
+async def test_a_message_of_arrives_intact(s: planc.Scenario, size: planc.Expr) -> None:
     sent = await s.python("payloads:letters", size)  # :71
     await s.call(peers.letters, "send", sent, on=planc.node(friends, "n1"))  # :72
     await s.wait_until(  # :73
@@ -160,14 +160,14 @@ async def test_messages_arrive_over_links_of_200_ms(s: planc.Scenario) -> None:
 
 @planc.scenario(  # :92
     PLAN,
-    "a link of 1 Mbit/s is used as far as it goes",
+    "a link of 1 Mbit/s is fully used",
     clusters=[friends],
     covers=["p2p-bandwidth"],
     catches=["spells_out"],
     timeout=60.0,
     needs=["limit"],
 )
-async def test_a_link_of_1_mbit_s_is_used_as_far_as_it_goes(s: planc.Scenario) -> None:
+async def test_a_link_of_1_mbit_s_is_fully_used(s: planc.Scenario) -> None:
     await s.do(  # :97
         planc.limit(
             planc.links_between(planc.node(friends, "n1"), planc.node(friends, "n2")),
@@ -194,14 +194,14 @@ async def test_a_link_of_1_mbit_s_is_used_as_far_as_it_goes(s: planc.Scenario) -
 
 @planc.scenario(  # :106
     PLAN,
-    "messages arrive over links that come and go every second",
+    "messages arrive over links that flap every second",
     clusters=[friends],
     covers=["p2p-flapping"],
     catches=["to_the_end"],
     timeout=60.0,
     needs=["flap"],
 )
-async def test_messages_arrive_over_links_that_come_and_go_every_second(
+async def test_messages_arrive_over_links_that_flap_every_second(
     s: planc.Scenario,
 ) -> None:
     async with s.run(writers, reader, seconds=15.0) as run:  # :111

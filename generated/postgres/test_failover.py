@@ -76,14 +76,16 @@ async def test_a_synchronous_standby_has_every_acknowledged_write(
 
 @planc.scenario(  # :48
     PLAN,
-    "an asynchronous one has not",
+    "an asynchronous standby loses acknowledged writes",
     clusters=[asynchronous],
     covers=["con-failover"],
     timeout=90.0,
     needs=["crash", "partition"],
     user_code=[postgres.admin, postgres.counters, postgres.lists, postgres.registers],
 )
-async def test_an_asynchronous_one_has_not(s: planc.Scenario) -> None:
+async def test_an_asynchronous_standby_loses_acknowledged_writes(
+    s: planc.Scenario,
+) -> None:
     async with s.run(hasty_traffic, seconds=8.0) as run:  # :52
         run.at(  # :53
             2.0,

@@ -10,7 +10,7 @@ PLAN = planc.plan(  # :1
     owner="storage team",
     tags=["redis", "failover", "partitions"],
     severity="critical",
-    about="Split brain: what the old primary acknowledges is thrown away when it meets the new one. Counted, and bounded.",
+    about="Split brain: the old primary's acknowledged writes are discarded when it rejoins. The plan counts and bounds the loss.",
     version=3,
 )
 
@@ -52,7 +52,7 @@ careful_visits = planc.workload(  # :29
 
 @planc.scenario(  # :37
     PLAN,
-    "with the defaults, it goes on acknowledging for as long as it is cut off",
+    "with the defaults, it keeps acknowledging writes throughout the partition",
     clusters=[store],
     covers=["ft-split-brain"],
     catches=["slow_to_believe"],
@@ -61,7 +61,7 @@ careful_visits = planc.workload(  # :29
     needs=["partition"],
     user_code=["losses:lost"],
 )
-async def test_with_the_defaults_it_goes_on_acknowledging_for_as_long_as(
+async def test_with_the_defaults_it_keeps_acknowledging_writes_throughout(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(  # :43
@@ -92,7 +92,7 @@ async def test_with_the_defaults_it_goes_on_acknowledging_for_as_long_as(
 
 @planc.scenario(  # :56
     PLAN,
-    "a primary that wants to see a replica loses no more than the lag it allows",
+    "a primary that requires a replica loses no more than the allowed lag",
     clusters=[careful],
     covers=["ft-split-brain"],
     catches=["careless"],
@@ -101,7 +101,7 @@ async def test_with_the_defaults_it_goes_on_acknowledging_for_as_long_as(
     needs=["partition"],
     user_code=["losses:lost"],
 )
-async def test_a_primary_that_wants_to_see_a_replica_loses_no_more_than(
+async def test_a_primary_that_requires_a_replica_loses_no_more_than_the(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(  # :62

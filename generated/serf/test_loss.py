@@ -10,7 +10,7 @@ PLAN = planc.plan(  # :1
     owner="p2p team",
     tags=["p2p", "gossip"],
     severity="high",
-    about="Loss must make no agent believe that another one is dead, and keep nobody from hearing of one that is.",
+    about="Packet loss must neither cause a false failure detection nor hide a real failure.",
     version=3,
 )
 
@@ -21,7 +21,7 @@ town = planc.cluster("town", planc.nodes(20, serf.serf))  # :10
 
 @planc.scenario(  # :14
     PLAN,
-    "under loss who died is noticed by all, and no live agent is declared dead",
+    "under loss all agents detect a dead agent, and no live agent is declared dead",
     clusters=[town],
     covers=["p2p-failure"],
     catches=["wrong_door", "far_away"],
@@ -30,7 +30,7 @@ town = planc.cluster("town", planc.nodes(20, serf.serf))  # :10
     needs=["crash", "drop"],
     user_code=["agents:declared_dead"],
 )
-async def test_under_loss_who_died_is_noticed_by_all_and_no_live_agent_is(
+async def test_under_loss_all_agents_detect_a_dead_agent_and_no_live_agent(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(  # :20
@@ -53,7 +53,7 @@ async def test_under_loss_who_died_is_noticed_by_all_and_no_live_agent_is(
 
 @planc.scenario(  # :30
     PLAN,
-    "under loss an event reaches all",
+    "under loss an event reaches all agents",
     clusters=[town],
     covers=["p2p-broadcast"],
     catches=["hermit"],
@@ -61,7 +61,7 @@ async def test_under_loss_who_died_is_noticed_by_all_and_no_live_agent_is(
     only_on=["local", "docker"],
     needs=["drop"],
 )
-async def test_under_loss_an_event_reaches_all(s: planc.Scenario) -> None:
+async def test_under_loss_an_event_reaches_all_agents(s: planc.Scenario) -> None:
     await s.wait_until(  # :36
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
         within=40.0,

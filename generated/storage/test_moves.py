@@ -10,7 +10,7 @@ PLAN = planc.plan(  # :1
     owner="storage team",
     tags=["storage", "tiers"],
     severity="critical",
-    about="Moves meet load, crashes, loss of power, a damaged index, and a tier that is away.",
+    about="Moves objects under load, crashes, power loss, index corruption and a tier outage.",
     version=3,
 )
 
@@ -124,7 +124,7 @@ async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -
         planc.var("machine"),
         " ",
         planc.var("ends"),
-        " during a move, nothing is lost and nothing left over",
+        " during a move, nothing is lost or orphaned",
     ),
     clusters=[store],
     covers=["st-move-crash"],
@@ -143,7 +143,7 @@ async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -
         ("the new tier", 2, "loses its power"),
     ],
 )
-async def test_whenever_during_a_move_nothing_is_lost_and_nothing_left_over(
+async def test_whenever_during_a_move_nothing_is_lost_or_orphaned(
     s: planc.Scenario,
     machine: planc.Expr,
     place: planc.Expr,
@@ -175,14 +175,14 @@ async def test_whenever_during_a_move_nothing_is_lost_and_nothing_left_over(
 
 @planc.scenario(  # :85
     PLAN,
-    "an index that is damaged or gone is made anew from what the tiers have",
+    "a corrupt or missing index is rebuilt from the tiers",
     clusters=[store],
     covers=["st-metadata"],
-    catches=["begins_anew"],
+    catches=["starts_empty"],
     timeout=60.0,
     needs=["delete", "flip_bits", "restart", "truncate"],
 )
-async def test_an_index_that_is_damaged_or_gone_is_made_anew_from_what_the(
+async def test_a_corrupt_or_missing_index_is_rebuilt_from_the_tiers(
     s: planc.Scenario,
 ) -> None:
     async with s.run(traffic, seconds=2.0):  # :90
@@ -204,14 +204,14 @@ async def test_an_index_that_is_damaged_or_gone_is_made_anew_from_what_the(
 
 @planc.scenario(  # :105
     PLAN,
-    "while a tier is away the others serve, and what it has comes back with it",
+    "during a tier outage the other tiers serve, and its objects return with it",
     clusters=[store],
     covers=["st-tier-lost"],
     catches=["silence_is_no"],
     timeout=60.0,
     needs=["crash"],
 )
-async def test_while_a_tier_is_away_the_others_serve_and_what_it_has_comes(
+async def test_during_a_tier_outage_the_other_tiers_serve_and_its_objects(
     s: planc.Scenario,
 ) -> None:
     async with s.run(traffic, seconds=6.0) as run:  # :110

@@ -10,7 +10,7 @@ PLAN = planc.plan(  # :1
     owner="storage team",
     tags=["storage", "speed", "exclusive"],
     severity="medium",
-    about="The replicated store on real processes: what it does in a second, and what is left of that while machines fail.",
+    about="Measures the throughput of the replicated store on real processes, with and without node failures.",
     version=3,
 )
 
@@ -43,7 +43,7 @@ large = planc.workload(  # :23
 
 @planc.scenario(  # :32
     PLAN,
-    "more than 50 MB in a second, and while machines fail more than 10 MB",
+    "throughput exceeds 50 MB a second, and 10 MB a second while nodes fail",
     clusters=[store],
     covers=["st-throughput"],
     catches=["reads_all"],
@@ -51,7 +51,7 @@ large = planc.workload(  # :23
     only_on=["local", "docker"],
     needs=["crash", "pause"],
 )
-async def test_more_than_50_mb_in_a_second_and_while_machines_fail_more(
+async def test_throughput_exceeds_50_mb_a_second_and_10_mb_a_second_while(
     s: planc.Scenario,
 ) -> None:
     async with s.run(first_blocks):  # :38

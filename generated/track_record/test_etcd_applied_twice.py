@@ -10,7 +10,7 @@ PLAN = planc.plan(  # :1
     owner="storage team",
     tags=["track-record", "etcd", "replicas"],
     severity="high",
-    about="https://github.com/etcd-io/etcd/pull/14685, 3.5.0 to 3.5.5: what is committed before a defragmentation leaves its index behind.",
+    about="https://github.com/etcd-io/etcd/pull/14685, 3.5.0 to 3.5.5: the commit before a defragmentation does not update the stored index.",
     version=3,
 )
 
@@ -20,7 +20,7 @@ wheel = planc.cluster("wheel", planc.nodes(3, etcd_members.member_3_5_1))  # :12
 
 debian = planc.cluster("debian", planc.nodes(3, etcd_members.member_3_4_23))  # :16
 
-mended = planc.cluster("mended", planc.nodes(3, etcd_members.member_3_5_21))  # :20
+fixed = planc.cluster("fixed", planc.nodes(3, etcd_members.member_3_5_21))  # :20
 
 puts_wheel = planc.workload(  # :24
     "puts_wheel",
@@ -58,9 +58,9 @@ upkeep_debian = planc.workload(  # :46
     mix={"defragment": 1.0},
 )
 
-puts_mended = planc.workload(  # :52
-    "puts_mended",
-    on=mended,
+puts_fixed = planc.workload(  # :52
+    "puts_fixed",
+    on=fixed,
     client=etcd_members.puts,
     clients=8,
     think=planc.quantity("10ms"),
@@ -68,9 +68,9 @@ puts_mended = planc.workload(  # :52
     keys=planc.keys(100, "uniform"),
 )
 
-upkeep_mended = planc.workload(  # :60
-    "upkeep_mended",
-    on=mended,
+upkeep_fixed = planc.workload(  # :60
+    "upkeep_fixed",
+    on=fixed,
     client=etcd_members.operator,
     clients=3,
     mix={"defragment": 1.0},
@@ -79,13 +79,13 @@ upkeep_mended = planc.workload(  # :60
 
 @planc.scenario(  # :66
     PLAN,
-    "etcd 3.5.1 has applied as much as the others, and counts more",
+    "etcd 3.5.1 has the same applied index as the others but a higher revision",
     clusters=[wheel],
     timeout=90.0,
     only_on=["local", "docker"],
     needs=["crash", "slow_disk"],
 )
-async def test_etcd_3_5_1_has_applied_as_much_as_the_others_and_counts_more(
+async def test_etcd_3_5_1_has_the_same_applied_index_as_the_others_but_a(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(wheel)) == 1, within=10.0)  # :70
@@ -117,13 +117,13 @@ async def test_etcd_3_5_1_has_applied_as_much_as_the_others_and_counts_more(
 
 @planc.scenario(  # :83
     PLAN,
-    "control: etcd 3.4.23 counts as much",
+    "control: etcd 3.4.23 has the same revision",
     clusters=[debian],
     timeout=90.0,
     only_on=["local", "docker"],
     needs=["crash", "slow_disk"],
 )
-async def test_control_etcd_3_4_23_counts_as_much(s: planc.Scenario) -> None:
+async def test_control_etcd_3_4_23_has_the_same_revision(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(debian)) == 1, within=10.0)  # :87
     victim = s.let("victim", planc.any_of(1, planc.followers(debian)))  # :88
     async with s.run(puts_debian, upkeep_debian, seconds=25.0) as run:  # :89
@@ -150,16 +150,16 @@ async def test_control_etcd_3_4_23_counts_as_much(s: planc.Scenario) -> None:
 
 @planc.scenario(  # :100
     PLAN,
-    "control: etcd 3.5.21, too",
-    clusters=[mended],
+    "control: etcd 3.5.21 has the same revision",
+    clusters=[fixed],
     timeout=90.0,
     only_on=["local", "docker"],
     needs=["crash", "slow_disk"],
 )
-async def test_control_etcd_3_5_21_too(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(mended)) == 1, within=10.0)  # :104
-    victim = s.let("victim", planc.any_of(1, planc.followers(mended)))  # :105
-    async with s.run(puts_mended, upkeep_mended, seconds=25.0) as run:  # :106
+async def test_control_etcd_3_5_21_has_the_same_revision(s: planc.Scenario) -> None:
+    await s.wait_until(planc.count(planc.leaders(fixed)) == 1, within=10.0)  # :104
+    victim = s.let("victim", planc.any_of(1, planc.followers(fixed)))  # :105
+    async with s.run(puts_fixed, upkeep_fixed, seconds=25.0) as run:  # :106
         run.at(  # :107
             planc.quantity("500ms"),
             planc.slow_disk(victim, planc.quantity("100ms"), seconds=24.0),
@@ -171,11 +171,11 @@ async def test_control_etcd_3_5_21_too(s: planc.Scenario) -> None:
                 planc.crash(victim, seconds=planc.quantity("300ms")),  # :109
             ),
         )
-    await s.wait_until(planc.count(planc.leaders(mended)) == 1, within=10.0)  # :112
+    await s.wait_until(planc.count(planc.leaders(fixed)) == 1, within=10.0)  # :112
     await s.eventually(  # :113
-        planc.same(planc.status_of(planc.nodes_of(mended))["applied"]),
+        planc.same(planc.status_of(planc.nodes_of(fixed))["applied"]),
         within=20.0,
     )
     await s.expect(  # :114
-        planc.same(planc.status_of(planc.nodes_of(mended))["revision"]),
+        planc.same(planc.status_of(planc.nodes_of(fixed))["revision"]),
     )

@@ -10,7 +10,7 @@ PLAN = planc.plan(  # :1
     owner="storage team",
     tags=["track-record", "etcd", "reads"],
     severity="high",
-    about="https://etcd.io/docs/v3.5/learning/api_guarantees/: serializable reads answer from a member's own state, without asking the others.",
+    about="https://etcd.io/docs/v3.5/learning/api_guarantees/: a member serves serializable reads from its local state, without a quorum.",
     version=3,
 )
 
@@ -41,16 +41,14 @@ linearizable = planc.workload(  # :22
 
 @planc.scenario(  # :30
     PLAN,
-    "a member that is cut off answers with what it last heard",
+    "an isolated member serves stale reads",
     clusters=[store],
     covers=["con-stale"],
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["partition"],
 )
-async def test_a_member_that_is_cut_off_answers_with_what_it_last_heard(
-    s: planc.Scenario,
-) -> None:
+async def test_an_isolated_member_serves_stale_reads(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :35
     async with s.run(serializable, seconds=8.0) as run:  # :36
         run.at(  # :37

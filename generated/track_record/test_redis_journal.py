@@ -47,13 +47,13 @@ strict_visits = planc.workload(  # :29
 
 @planc.scenario(  # :37
     PLAN,
-    "what was written since the last sync is gone with the power",
+    "writes since the last sync are lost in a power loss",
     clusters=[relaxed],
     timeout=40.0,
     only_on=["local"],
     needs=["lose_unsynced", "start"],
 )
-async def test_what_was_written_since_the_last_sync_is_gone_with_the_power(
+async def test_writes_since_the_last_sync_are_lost_in_a_power_loss(
     s: planc.Scenario,
 ) -> None:
     async with s.run(relaxed_visits, seconds=4.0) as run:  # :41
@@ -67,13 +67,13 @@ async def test_what_was_written_since_the_last_sync_is_gone_with_the_power(
 
 @planc.scenario(  # :49
     PLAN,
-    "control: appendfsync always keeps what was acknowledged",
+    "control: appendfsync always keeps acknowledged writes",
     clusters=[strict],
     timeout=40.0,
     only_on=["local"],
     needs=["lose_unsynced", "start"],
 )
-async def test_control_appendfsync_always_keeps_what_was_acknowledged(
+async def test_control_appendfsync_always_keeps_acknowledged_writes(
     s: planc.Scenario,
 ) -> None:
     async with s.run(strict_visits, seconds=4.0) as run:  # :53

@@ -45,7 +45,7 @@ counted = planc.workload(  # :23
 
 @planc.scenario(  # :31
     PLAN,
-    "a primary that was paused past down-after-milliseconds acknowledges, and forgets",
+    "a primary that was paused past down-after-milliseconds loses acknowledged writes",
     clusters=[store],
     covers=["ft-split-brain"],
     timeout=55.0,
@@ -76,7 +76,7 @@ async def test_a_primary_that_was_paused_past_down_after_milliseconds(
 
 @planc.scenario(  # :45
     PLAN,
-    "control: of what WAIT saw on a replica, nothing is lost",
+    "control: no write that WAIT confirmed on a replica is lost",
     clusters=[store],
     covers=["ft-split-brain"],
     timeout=55.0,
@@ -84,7 +84,7 @@ async def test_a_primary_that_was_paused_past_down_after_milliseconds(
     needs=["pause"],
     user_code=[redis.counted_sets],
 )
-async def test_control_of_what_wait_saw_on_a_replica_nothing_is_lost(
+async def test_control_no_write_that_wait_confirmed_on_a_replica_is_lost(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(  # :50

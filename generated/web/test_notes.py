@@ -10,7 +10,7 @@ PLAN = planc.plan(  # :1
     owner="web team",
     tags=["web", "quickstart"],
     severity="high",
-    about="A Starlette application behind uvicorn, simulated as it is.",
+    about="Runs an unmodified Starlette application behind uvicorn on the simulator.",
     version=3,
 )
 

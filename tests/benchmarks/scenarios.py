@@ -35,7 +35,7 @@ SCENARIOS = {
     ),
     "Raft store: five nodes, 40 operations/s, a fault a second": (
         "consensus/test_elections.py",
-        "test_no_term_has_two_leaders_whatever_happens",
+        "test_no_term_has_two_leaders_under_random_faults",
     ),
     "Starlette, uvicorn, httpx: three nodes, six clients": (
         "web/test_notes.py",
@@ -43,7 +43,7 @@ SCENARIOS = {
     ),
     "Kademlia: twenty nodes, six of them die": (
         "kademlia/test_kademlia.py",
-        "test_what_was_stored_is_found_when_30_of_the_nodes_are_dead",
+        "test_stored_values_are_found_when_30_of_the_nodes_are_dead",
     ),
 }
 EVERY = 0.002

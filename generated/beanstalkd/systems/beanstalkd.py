@@ -26,7 +26,7 @@ beanstalkd = planc.service(  # :4
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
         "once_a_minute": planc.plant(
-            "syncs its log once a minute, and not before it answers",
+            "syncs its log once a minute instead of before each response",
             params={"sync_ms": 60000},
         ),
     },

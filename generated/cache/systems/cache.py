@@ -11,7 +11,7 @@ cache = planc.service(  # :3
     ports={"redis": 6379},
     ready=planc.ready(planc.log_line("cache \\w+ serves"), within=5.0),
     stop=planc.stop("SIGTERM", kill_after=1.0),
-    plants={"forgets_the_sum": planc.plant("an increment that begins at zero")},
+    plants={"forgets_the_sum": planc.plant("starts every increment from zero")},
 )
 
 cached = planc.client(  # :12

@@ -86,7 +86,7 @@ etcd = planc.service(  # :4
             params={"election_ms": 8000, "heartbeat_ms": 800},
         ),
         "forgetful": planc.plant(
-            "acknowledges what it has written and not synced",
+            "acknowledges writes before it syncs them",
             args="--unsafe-no-fsync",
         ),
         "loners": planc.plant(
@@ -101,13 +101,13 @@ etcd = planc.service(  # :4
             ),
         ),
         "boundless": planc.plant(
-            "knows no quota for its database",
+            "enforces no database quota",
             params={"quota_bytes": 0},
         ),
     },
 )
 
-kv = planc.client(  # :44
+kv = planc.client(  # :45
     "kv",
     over="http",
     port="client",
@@ -180,7 +180,7 @@ kv = planc.client(  # :44
     route="any",
 )
 
-weak_kv = planc.client(  # :58
+weak_kv = planc.client(  # :59
     "weak_kv",
     over="http",
     port="client",
@@ -217,7 +217,7 @@ weak_kv = planc.client(  # :58
     route="any",
 )
 
-operator = planc.client(  # :67
+operator = planc.client(  # :68
     "operator",
     over="http",
     port="client",

@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-member = planc.service(  # :5
+member = planc.service(  # :6
     "member",
     folder="plans/etcd/systems",
     command=planc.text(
@@ -100,13 +100,13 @@ member = planc.service(  # :5
     stop=planc.stop("SIGTERM", kill_after=5.0),
     plants={
         "commits_each_write": planc.plant(
-            "writes its database, and syncs it, after every single change",
+            "writes and syncs its database after every change",
             args="--backend-batch-limit 1",
         ),
     },
 )
 
-membership = planc.client(  # :29
+membership = planc.client(  # :30
     "membership",
     over="http",
     port="client",

@@ -77,7 +77,7 @@ secured_etcd = planc.service(  # :4
     stop=planc.stop("SIGTERM", kill_after=5.0),
     plants={
         "trusting": planc.plant(
-            "wants to see nobody's certificate",
+            "does not require client certificates",
             params={"knows_clients": False},
         ),
         "loners": planc.plant(

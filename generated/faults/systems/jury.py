@@ -19,7 +19,7 @@ juror = planc.service(  # :3
         returns=planc.var("json"),
     ),
     roles={"honest": planc.len_(planc.var("status")["dishonest"]) == 0},
-    plants={"believes_the_last": planc.plant("believes the juror it asked last")},
+    plants={"believes_the_last": planc.plant("trusts the last juror that it queried")},
     hooks={
         "lie": planc.http("POST", "/hooks/lie", port="http"),
         "equivocate": planc.http("POST", "/hooks/equivocate", port="http"),

@@ -41,60 +41,54 @@ gateway = planc.service(  # :3
     stop=planc.stop("SIGTERM", kill_after=3.0),
     plants={
         "believes_the_header": planc.plant(
-            "lets a token say that it needs no signature",
+            "accepts a token that declares that it needs no signature",
         ),
-        "nobody_is_a_guest": planc.plant("lets who has no token look around"),
-        "never_expires": planc.plant("does not look at when a token ends"),
-        "cache_without_tenant": planc.plant("remembers a document without whose it is"),
-        "writers_delete": planc.plant("lets everybody delete who may write"),
+        "nobody_is_a_guest": planc.plant("allows reads without a token"),
+        "never_expires": planc.plant("does not check token expiry"),
+        "cache_without_tenant": planc.plant("caches documents without their tenant"),
+        "writers_delete": planc.plant("lets every user with write permission delete"),
         "nights_end_at_midnight": planc.plant(
-            "knows no hours that begin in the evening and end in the morning",
+            "mishandles time windows that span midnight",
         ),
         "believes_forwarded": planc.plant(
-            "takes an address from a header that anybody can write",
+            "trusts a client-supplied header for the source address",
         ),
         "folders_as_text": planc.plant(
-            "takes every path that begins like a folder for one inside it",
+            "treats every path with a folder's prefix as inside that folder",
         ),
         "drops_old_key": planc.plant(
-            "forgets the old key at once, and who still uses it",
+            "drops the old key at once, which rejects tokens that are still valid",
         ),
-        "keeps_old_keys": planc.plant("accepts old keys for ever"),
-        "plain_drafts": planc.plant("leaves drafts on the disk that are not sealed"),
-        "unchecked_seal": planc.plant("opens a file without a look at its seal"),
-        "audit_not_synced": planc.plant(
-            "answers before the disk has the line of the audit log",
-        ),
-        "refusals_unnoted": planc.plant("writes down only what it allowed"),
-        "one_limit_for_all": planc.plant("counts the requests of all people together"),
-        "limit_per_connection": planc.plant(
-            "counts the requests of each connection by themselves",
-        ),
-        "titles_have_words": planc.plant("breaks on a title without a word"),
+        "keeps_old_keys": planc.plant("accepts old keys forever"),
+        "plain_drafts": planc.plant("leaves unencrypted drafts on disk"),
+        "unchecked_seal": planc.plant("reads a file without verifying its integrity"),
+        "audit_not_synced": planc.plant("responds before the audit record is synced"),
+        "refusals_unnoted": planc.plant("audits only allowed requests"),
+        "one_limit_for_all": planc.plant("shares one rate limit among all users"),
+        "limit_per_connection": planc.plant("applies the rate limit per connection"),
+        "titles_have_words": planc.plant("crashes on a blank title"),
         "tells_too_much": planc.plant(
-            "answers malformed input with how it is made inside",
+            "leaks internals in responses to malformed input",
         ),
-        "endless_queue": planc.plant("lets everybody wait, however long that takes"),
+        "endless_queue": planc.plant("queues requests without a limit"),
         "half_open_to_all": planc.plant(
-            "sends everybody to a service that may not be back yet",
+            "sends all requests to a service that may not have recovered",
         ),
         "all_at_once": planc.plant(
-            "gives a service that has just come back all requests at once",
+            "sends full load to a service that has just recovered",
         ),
         "tries_with_requests": planc.plant(
-            "lets people wait to find out whether a service is back",
+            "uses client requests instead of health checks to probe a service",
         ),
-        "impatient": planc.plant(
-            "asks a service that is down again and again at the same pace",
-        ),
+        "impatient": planc.plant("retries a failed service without backoff"),
         "counts_refused_lines": planc.plant(
-            "gives a number of the audit log to a line that a full disk refused",
+            "consumes an audit sequence number when a full disk rejects the record",
         ),
         "unopened_is_missing": planc.plant(
-            "takes a document that it cannot open for one that is not there",
+            "reports a document that it cannot open as missing",
         ),
         "keeps_places": planc.plant(
-            "does not give back the place of a report for which there was no memory",
+            "leaks the slot of a report that ran out of memory",
         ),
     },
 )
@@ -119,10 +113,10 @@ secure_gateway = planc.service(  # :52
     ),
     stop=planc.stop("SIGTERM", kill_after=3.0),
     plants={
-        "old_versions": planc.plant("speaks versions of TLS that are out of use"),
-        "certificate_optional": planc.plant("hears who shows no certificate, too"),
+        "old_versions": planc.plant("accepts obsolete TLS versions"),
+        "certificate_optional": planc.plant("accepts clients without a certificate"),
         "keeps_certificate": planc.plant(
-            "goes on with its old certificate until it is started anew",
+            "keeps its old certificate until it is restarted",
         ),
     },
 )

@@ -21,9 +21,9 @@ bank = planc.service(  # :3
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
         "books_lie_open": planc.plant(
-            "looks into the books while another transfer writes them",
+            "reads balances while another transfer writes them",
         ),
-        "reads_between": planc.plant("shows balances in the middle of a transfer"),
+        "reads_between": planc.plant("exposes balances in the middle of a transfer"),
     },
 )
 

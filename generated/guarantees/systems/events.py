@@ -21,10 +21,10 @@ events = planc.service(  # :3
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
         "forgets_events": planc.plant(
-            "keeps the last five events and says nothing of the others",
+            "keeps the last five events and silently drops the others",
         ),
-        "tells_twice": planc.plant("tells a watcher the last event again"),
-        "newest_first": planc.plant("tells the newest event first"),
+        "tells_twice": planc.plant("delivers the last event to a watcher again"),
+        "newest_first": planc.plant("delivers the newest event first"),
     },
 )
 

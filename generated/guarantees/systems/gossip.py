@@ -21,12 +21,12 @@ gossip = planc.service(  # :3
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
         "last_one_is_right": planc.plant(
-            "forgets what it knew when it hears of something else",
+            "overwrites its state with incoming gossip instead of merging",
         ),
         "adds_what_it_hears": planc.plant(
-            "counts what it hears of as often as it hears it",
+            "counts an update each time that it receives it",
         ),
-        "gives_up": planc.plant("never talks again to a node that once did not answer"),
+        "gives_up": planc.plant("never contacts a node again after one failed request"),
     },
 )
 

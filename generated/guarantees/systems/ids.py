@@ -20,9 +20,9 @@ ids = planc.service(  # :3
     ),
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
-        "all_are_one": planc.plant("has the same number on every node"),
+        "all_are_one": planc.plant("uses the same node number on every node"),
         "follows_the_clock": planc.plant(
-            "gives old moments out again when the clock is set back",
+            "reuses timestamps when the clock is set back",
         ),
     },
 )

@@ -20,7 +20,7 @@ leaks = planc.service(  # :3
     ),
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
-        "keeps_every_visit": planc.plant("remembers every visit for ever"),
+        "keeps_every_visit": planc.plant("keeps every visit in memory forever"),
         "leaves_files_open": planc.plant("closes a file only every other time"),
     },
 )

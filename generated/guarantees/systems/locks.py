@@ -20,11 +20,11 @@ locks = planc.service(  # :3
     ),
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
-        "looks_then_grants": planc.plant("grants a lock to two who ask at once"),
-        "anyone_releases": planc.plant("lets anybody give a lock back"),
-        "asks_the_wall_clock": planc.plant("ends leases by a clock that can be set"),
-        "counts_anew": planc.plant("begins its tokens anew with every release"),
-        "takes_old_tokens": planc.plant("takes writes of leases that are over"),
+        "looks_then_grants": planc.plant("grants a lock to two concurrent clients"),
+        "anyone_releases": planc.plant("lets any client release a lock"),
+        "asks_the_wall_clock": planc.plant("expires leases by the wall clock"),
+        "resets_tokens": planc.plant("resets its fencing tokens on every release"),
+        "takes_old_tokens": planc.plant("accepts writes under expired leases"),
     },
 )
 

@@ -21,9 +21,11 @@ permits = planc.service(  # :3
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
         "looks_then_takes": planc.plant(
-            "hands out a permit too many when two ask at once",
+            "grants one permit too many under concurrent requests",
         ),
-        "takes_anything_back": planc.plant("takes back more than it handed out"),
+        "takes_anything_back": planc.plant(
+            "accepts more releases than it granted permits",
+        ),
     },
 )
 

@@ -23,9 +23,7 @@ replicas = planc.service(  # :3
         "answers_early": planc.plant(
             "acknowledges a write that it has not applied itself",
         ),
-        "applies_in_any_order": planc.plant(
-            "applies what it fetched the wrong way round",
-        ),
+        "applies_in_any_order": planc.plant("applies fetched writes in reverse order"),
     },
 )
 

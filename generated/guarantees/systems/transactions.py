@@ -21,13 +21,9 @@ transactions = planc.service(  # :3
     ),
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
-        "checks_nothing": planc.plant("commits whatever others have changed meanwhile"),
-        "checks_only_writes": planc.plant(
-            "does not look whether what it read has changed",
-        ),
-        "shows_unfinished_work": planc.plant(
-            "reads what is not committed and may never be",
-        ),
+        "checks_nothing": planc.plant("commits without checking for conflicts"),
+        "checks_only_writes": planc.plant("does not validate its read set at commit"),
+        "shows_unfinished_work": planc.plant("reads uncommitted data"),
     },
 )
 

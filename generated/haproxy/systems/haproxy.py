@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-balancer = planc.service(  # :4
+balancer = planc.service(  # :5
     "balancer",
     folder="plans/haproxy/systems",
     command=planc.text("haproxy -db -f ", planc.var("node")["data"], "/haproxy.cfg"),
@@ -75,49 +75,46 @@ balancer = planc.service(  # :4
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
         "takes_turns": planc.plant(
-            "gives each backend its turn, whatever it was told",
+            "uses round robin, regardless of the configuration",
             params={"balance": "roundrobin"},
         ),
         "favourite": planc.plant(
-            "sends everybody to the first backend that is free",
+            "sends every request to the first available backend",
             params={"balance": "first"},
         ),
         "deaf_to_weights": planc.plant(
-            "takes all backends for equally strong",
+            "ignores backend weights",
             params={"weights": [1, 1, 1]},
         ),
         "forgetful": planc.plant(
-            "forgets what was said of a server: its limit, its agent, its slow start",
+            "ignores the options of a server: its limit, its agent and its slow start",
             params={"server": ""},
         ),
-        "blindfolded": planc.plant(
-            "does not look how its backends are",
-            params={"check": ""},
-        ),
+        "blindfolded": planc.plant("runs no health checks", params={"check": ""}),
         "stubborn": planc.plant(
-            "believes that a backend is ill after a hundred checks",
+            "marks a backend as down only after a hundred failed checks",
             params={"check": "check inter 500ms fall 100"},
         ),
         "gives_up": planc.plant(
-            "does not try another backend",
+            "does not retry on another backend",
             params={"retry": "retries 0"},
         ),
         "narrow": planc.plant(
-            "lets four connections in at a time, and the others wait outside",
+            "accepts only four connections at a time",
             params={"maxconn": 4},
         ),
         "remembers_all": planc.plant(
-            "counts how often each page is asked for, and keeps the count for an hour",
+            "keeps a request counter for each page for an hour",
             params={"track": "http-request track-sc0 path table asked_for"},
         ),
         "forgets_all": planc.plant(
-            "divides keys by the number of backends that are left",
+            "hashes keys modulo the number of live backends",
             params={"hash": "map-based"},
         ),
     },
 )
 
-backend = planc.service(  # :80
+backend = planc.service(  # :81
     "backend",
     folder="plans/haproxy/systems",
     python="backend:main",
@@ -128,12 +125,14 @@ backend = planc.service(  # :80
     ready=planc.ready(planc.http("GET", "/health", port="http"), within=5.0),
     stop=planc.stop("SIGTERM", kill_after=1.0),
     plants={
-        "boasts": planc.plant("tells the balancer that it is free and fast, always"),
-        "never_ill": planc.plant("says that it is well, whatever it is"),
+        "boasts": planc.plant(
+            "always reports to the balancer that it is idle and fast",
+        ),
+        "never_ill": planc.plant("always reports that it is healthy"),
     },
 )
 
-web = planc.client(  # :92
+web = planc.client(  # :93
     "web",
     over="http",
     port="front",
@@ -159,7 +158,7 @@ web = planc.client(  # :92
     timeout=4.0,
 )
 
-nurse = planc.client(  # :100
+nurse = planc.client(  # :101
     "nurse",
     over="http",
     port="http",

@@ -15,12 +15,12 @@ dht = planc.service(  # :4
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
         "no_replicas": planc.plant("keeps each value on one node"),
-        "forgetful": planc.plant("acknowledges a value that nobody keeps"),
-        "hasty": planc.plant("takes a node for gone that does not answer within 50 ms"),
-        "queues": planc.plant(
-            "looks for one value at a time, and lets the others wait",
+        "forgetful": planc.plant("acknowledges a value that no node stores"),
+        "hasty": planc.plant(
+            "treats a node as dead if it does not respond within 50 ms",
         ),
-        "joins_once": planc.plant("looks for the others once, and never again"),
+        "queues": planc.plant("runs only one lookup at a time"),
+        "joins_once": planc.plant("discovers its peers once and never again"),
     },
 )
 

@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-hypervisor = planc.service(  # :4
+hypervisor = planc.service(  # :5
     "hypervisor",
     folder="plans/machines/systems",
     python="agent:main",
@@ -23,27 +23,27 @@ hypervisor = planc.service(  # :4
     stop=planc.stop("SIGTERM", kill_after=5.0),
     plants={
         "resumes_the_stopped": planc.plant("resumes a machine that was stopped"),
-        "hurries": planc.plant(
-            "changes a machine by the state that it was in before the last change",
-        ),
+        "hurries": planc.plant("validates a transition against a stale state"),
         "old_disk": planc.plant(
-            "moves a stopped machine with its disk as it was at first",
+            "migrates a stopped machine with its original disk image",
         ),
-        "starts_anew": planc.plant(
-            "starts a machine from its disk that arrives from another host running",
+        "reboots_on_arrival": planc.plant(
+            "reboots a running machine that migrates from another host",
         ),
-        "stops_to_move": planc.plant("stops a machine for as long as it moves"),
-        "burns_bridges": planc.plant("ends a machine here before it runs there"),
-        "looks_away": planc.plant("does not notice that a machine has ended"),
-        "overbooks": planc.plant("promises more memory than the host has"),
-        "half_made": planc.plant("keeps a machine for whose disk there was no room"),
-        "dozes": planc.plant("looks every ten seconds whether a guest is up"),
-        "lets_run": planc.plant("lets the QEMU of a machine run that is removed"),
-        "shares_disks": planc.plant("gives a clone the same disk"),
+        "stops_to_move": planc.plant("pauses a machine for the whole migration"),
+        "burns_bridges": planc.plant(
+            "stops the source machine before the destination runs",
+        ),
+        "looks_away": planc.plant("does not detect that a machine has exited"),
+        "overbooks": planc.plant("overcommits the memory of the host"),
+        "half_made": planc.plant("keeps a machine whose disk could not be allocated"),
+        "dozes": planc.plant("polls only every ten seconds for a guest to boot"),
+        "lets_run": planc.plant("leaves QEMU running after its machine is removed"),
+        "shares_disks": planc.plant("shares one disk between a machine and its clone"),
     },
 )
 
-control = planc.client(  # :29
+control = planc.client(  # :30
     "control",
     over="http",
     port="http",

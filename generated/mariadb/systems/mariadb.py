@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-mariadb = planc.service(  # :4
+mariadb = planc.service(  # :5
     "mariadb",
     folder="plans/mariadb/systems",
     command=planc.text(
@@ -38,13 +38,13 @@ mariadb = planc.service(  # :4
     ready=planc.ready(planc.tcp_open("sql"), within=60.0),
     plants={
         "early_answer": planc.plant(
-            "answers before its log is on the disk",
+            "responds before its log is synced",
             params={"flush": 0},
         ),
     },
 )
 
-registers = planc.client(  # :22
+registers = planc.client(  # :23
     "registers",
     over="sql",
     python="pymysql:connect",
@@ -86,7 +86,7 @@ registers = planc.client(  # :22
     },
 )
 
-sessions = planc.client(  # :30
+sessions = planc.client(  # :31
     "sessions",
     over="sql",
     python="pymysql:connect",

@@ -37,7 +37,7 @@ store = planc.service(  # :5
     plants={
         "forgets": planc.plant("keeps tasks in memory only", params={"journal": "no"}),
         "evicts": planc.plant(
-            "makes room by throwing away what it has",
+            "evicts data when memory is full",
             params={"when_full": "allkeys-random"},
         ),
     },
@@ -65,25 +65,19 @@ api = planc.service(  # :26
     ),
     stop=planc.stop("SIGTERM", kill_after=3.0),
     plants={
-        "cuts_by_length": planc.plant(
-            "keeps the stream short by cutting off its oldest tasks",
-        ),
-        "takes_everything": planc.plant("takes in more than can be done"),
-        "sends_again": planc.plant(
-            "sends a command again that Redis did not answer in time",
-        ),
+        "cuts_by_length": planc.plant("trims the oldest tasks from the stream"),
+        "takes_everything": planc.plant("accepts more tasks than it can process"),
+        "sends_again": planc.plant("retries a Redis command that timed out"),
         "counts_alone": planc.plant(
-            "each process of the API counts a client's requests by itself",
+            "each API process enforces the rate limit separately",
         ),
         "repeats_the_last": planc.plant(
-            "begins each page with the last result of the page before",
+            "begins each page with the last result of the previous page",
         ),
-        "always_200": planc.plant(
-            "says 200 whatever happened, and what happened in the text",
-        ),
-        "tells_too_much": planc.plant("shows its callers what went wrong inside"),
-        "clips": planc.plant("cuts texts off after 64 KiB"),
-        "numbers_by_clock": planc.plant("numbers tasks by the millisecond"),
+        "always_200": planc.plant("always returns 200 and puts the error in the body"),
+        "tells_too_much": planc.plant("leaks internal errors to its callers"),
+        "clips": planc.plant("truncates payloads at 64 KiB"),
+        "numbers_by_clock": planc.plant("uses the millisecond as the task id"),
     },
 )
 
@@ -97,23 +91,23 @@ agent = planc.service(  # :49
     stop=planc.stop("SIGTERM", kill_after=3.0),
     plants={
         "begins_with_the_next": planc.plant(
-            "does not see tasks that were there before the first agent",
+            "misses tasks that were submitted before the first agent started",
         ),
         "each_for_itself": planc.plant(
-            "every agent has a group of its own, and does everything",
+            "every agent has its own consumer group and processes every task",
         ),
         "leaves_the_dead_alone": planc.plant(
-            "leaves the tasks of a dead agent in its hands",
+            "never reclaims the tasks of a dead agent",
         ),
-        "strikes_first": planc.plant("strikes a task off the list when it takes it"),
+        "acks_first": planc.plant("acknowledges a task before it processes it"),
         "does_it_again": planc.plant(
-            "gives a second result for what another agent has done meanwhile",
+            "writes a second result for a task that another agent completed",
         ),
-        "never_gives_up": planc.plant("tries for ever what cannot be done"),
-        "drops_its_work": planc.plant("leaves at once when it is told to"),
-        "keeps_everything": planc.plant("remembers every task that it has done"),
-        "stays_listed": planc.plant("says once that it is there, for ever"),
-        "naps": planc.plant("sleeps for a moment after every task"),
+        "never_gives_up": planc.plant("retries a failing task forever"),
+        "drops_its_work": planc.plant("exits on shutdown without finishing its task"),
+        "keeps_everything": planc.plant("keeps every completed task in memory"),
+        "stays_listed": planc.plant("registers once, without an expiry"),
+        "naps": planc.plant("sleeps briefly after every task"),
     },
 )
 

@@ -28,9 +28,7 @@ worker = planc.service(  # :3
         within=20.0,
     ),
     stop=planc.stop("SIGTERM", kill_after=3.0),
-    plants={
-        "does_steps_again": planc.plant("does a step again for whoever asks again"),
-    },
+    plants={"does_steps_again": planc.plant("runs a step again when it is retried")},
 )
 
 coordinator = planc.service(  # :16
@@ -55,25 +53,27 @@ coordinator = planc.service(  # :16
     stop=planc.stop("SIGTERM", kill_after=3.0),
     plants={
         "starts_over": planc.plant(
-            "sends a model from its beginning again after an interruption",
+            "restarts an interrupted transfer from the beginning",
         ),
         "trusts_its_memory": planc.plant(
-            "goes on behind what it sent, whatever arrived",
+            "resumes a transfer after the bytes sent instead of the bytes received",
         ),
-        "blind": planc.plant("gives a worker models that it has no room for"),
-        "counts_the_dead": planc.plant("counts copies on workers that are gone"),
-        "hash_modulo": planc.plant("divides a hash by the number of workers"),
-        "ranges_anew": planc.plant("draws all ranges anew for every worker that joins"),
-        "forgets_jobs": planc.plant("keeps new jobs in its memory alone"),
-        "asks_once": planc.plant("gives up when the first worker does not answer"),
-        "counts_attempts": planc.plant("counts each attempt as an answer"),
-        "takes_any_settings": planc.plant("takes all settings that it can read"),
-        "begins_anew": planc.plant(
-            "forgets with old settings what it knew of its workers",
+        "blind": planc.plant("assigns models beyond the capacity of a worker"),
+        "counts_the_dead": planc.plant("counts replicas on dead workers"),
+        "hash_modulo": planc.plant("shards by hash modulo the number of workers"),
+        "redraws_ranges": planc.plant("recomputes all ranges when a worker joins"),
+        "forgets_jobs": planc.plant("keeps new jobs in memory only"),
+        "asks_once": planc.plant(
+            "does not retry when the first worker fails to respond",
+        ),
+        "counts_attempts": planc.plant("counts each attempt as a response"),
+        "takes_any_settings": planc.plant("accepts any settings that it can parse"),
+        "starts_empty": planc.plant(
+            "discards its worker state when settings are reloaded",
         ),
         "stale_page": planc.plant("has a page that reads a field under its old name"),
-        "renames_for_all": planc.plant("shows old clients a field under its new name"),
-        "forgets_who_came": planc.plant("does not know its own tokens after a restart"),
+        "renames_for_all": planc.plant("returns a renamed field to old clients"),
+        "forgets_who_came": planc.plant("rejects its own tokens after a restart"),
     },
 )
 

@@ -75,11 +75,11 @@ nats = planc.service(  # :4
     stop=planc.stop("SIGTERM", kill_after=5.0),
     plants={
         "lazy_sync": planc.plant(
-            "acknowledges what is not on its disk yet, and syncs every two minutes",
+            "acknowledges unsynced messages and syncs every two minutes",
             params={"sync": "2m"},
         ),
         "loner": planc.plant(
-            "knows of no other server than itself",
+            "runs each server without its peers",
             params={"routes": False},
         ),
     },

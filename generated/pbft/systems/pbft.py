@@ -28,27 +28,25 @@ replica = planc.service(  # :4
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
         "small_quorum": planc.plant(
-            "takes f+1 votes for a quorum, one of which may be honest",
+            "uses f+1 votes as a quorum, of which only one may be honest",
         ),
         "waits_for_all": planc.plant(
-            "decides when all have voted, and a single silent replica stops it",
+            "waits for all votes, so a single silent replica blocks it",
         ),
         "believes_the_primary": planc.plant(
-            "does not check that clients have signed what the primary proposes",
+            "does not verify client signatures on proposed requests",
         ),
-        "repeats": planc.plant("does a request again when it is proposed again"),
-        "loyal": planc.plant("never complains of a primary"),
-        "easily_led": planc.plant("joins the complaint of a single replica"),
+        "repeats": planc.plant("executes a request again when it is proposed again"),
+        "loyal": planc.plant("never requests a view change"),
+        "easily_led": planc.plant("joins a view change that a single replica requests"),
         "starts_afresh": planc.plant(
-            "does not tell the next primary what a quorum has prepared",
+            "does not send prepared requests to the next primary",
         ),
-        "believes_anybody": planc.plant(
-            "takes decisions that it missed without their proof",
-        ),
+        "believes_anybody": planc.plant("accepts missed decisions without their proof"),
         "believes_accusers": planc.plant(
-            "convicts whoever is accused, without checking who signed the votes",
+            "convicts an accused replica without verifying the signatures on the votes",
         ),
-        "forgives": planc.plant("goes on listening to a replica that is convicted"),
+        "forgives": planc.plant("keeps accepting messages from a convicted replica"),
     },
     hooks={
         "lie": planc.http("POST", "/hooks/lie", port="http"),

@@ -20,12 +20,12 @@ peer = planc.service(  # :4
     ),
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
-        "forgets_numbers": planc.plant("hands out a message again that was sent again"),
-        "to_the_end": planc.plant(
-            "puts a message that did not get through behind those that wait",
+        "forgets_numbers": planc.plant("delivers a retransmitted message twice"),
+        "to_the_end": planc.plant("requeues a failed message behind newer ones"),
+        "one_gulp": planc.plant(
+            "treats the first chunk of a message as the whole message",
         ),
-        "one_gulp": planc.plant("takes the first piece of a message for all of it"),
-        "spells_out": planc.plant("sends two letters for each byte"),
+        "spells_out": planc.plant("sends two characters for each byte"),
         "hasty": planc.plant("gives up on a peer that is silent for 0.3 s"),
     },
 )

@@ -6,7 +6,7 @@ import planc_runtime.api as planc
 
 programs = planc.let("programs", "/usr/lib/postgresql/15/bin")  # :4
 
-registers = planc.client(  # :39
+registers = planc.client(  # :40
     "registers",
     over="sql",
     python="psycopg:connect",
@@ -52,7 +52,7 @@ registers = planc.client(  # :39
     },
 )
 
-lists = planc.client(  # :48
+lists = planc.client(  # :49
     "lists",
     over="sql",
     python="psycopg:connect",
@@ -92,7 +92,7 @@ lists = planc.client(  # :48
     },
 )
 
-counters = planc.client(  # :63
+counters = planc.client(  # :64
     "counters",
     over="sql",
     python="psycopg:connect",
@@ -209,11 +209,11 @@ postgres = planc.service(  # :6
     stop=planc.stop("SIGINT", kill_after=5.0),
     plants={
         "lax_isolation": planc.plant(
-            "keeps to read committed, whatever it is told",
+            "uses read committed, regardless of the configuration",
             params={"isolation": "read committed"},
         ),
         "early_answer": planc.plant(
-            "answers before its log is on the disk",
+            "responds before its log is synced",
             params={"commit": "off"},
         ),
         "hasty_commit": planc.plant(
@@ -228,7 +228,7 @@ postgres = planc.service(  # :6
     ),
 )
 
-hasty_lists = planc.client(  # :57
+hasty_lists = planc.client(  # :58
     "hasty_lists",
     over="sql",
     python="psycopg:connect",
@@ -257,7 +257,7 @@ hasty_lists = planc.client(  # :57
     },
 )
 
-sessions = planc.client(  # :72
+sessions = planc.client(  # :73
     "sessions",
     over="sql",
     python="psycopg:connect",
@@ -270,7 +270,7 @@ sessions = planc.client(  # :72
     },
 )
 
-admin = planc.client(  # :76
+admin = planc.client(  # :77
     "admin",
     over="sql",
     python="psycopg:connect",

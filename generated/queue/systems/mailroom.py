@@ -12,9 +12,9 @@ mailroom = planc.service(  # :3
     ready=planc.ready(planc.tcp_open("lines"), within=5.0),
     stop=planc.stop("SIGTERM", kill_after=1.0),
     plants={
-        "delivers_twice": planc.plant("hands out a message and keeps it"),
-        "forgets_elements": planc.plant("keeps ten elements of a set"),
-        "repeats_ids": planc.plant("gives a number to two callers"),
+        "delivers_twice": planc.plant("delivers a message without removing it"),
+        "forgets_elements": planc.plant("keeps only ten elements of a set"),
+        "repeats_ids": planc.plant("issues the same number to two callers"),
     },
 )
 

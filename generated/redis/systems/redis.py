@@ -51,7 +51,7 @@ redis = planc.service(  # :4
     stop=planc.stop("SIGTERM", kill_after=3.0),
     plants={
         "careless": planc.plant(
-            "acknowledges writes although no replica is there, whatever it was told",
+            "acknowledges writes without a replica, regardless of the configuration",
             params={"min_replicas": 0},
         ),
         "unpromotable": planc.plant(
@@ -81,13 +81,13 @@ journal = planc.service(  # :30
     stop=planc.stop("SIGTERM", kill_after=3.0),
     plants={
         "once_a_second": planc.plant(
-            "syncs its journal once a second, whoever waits for it",
+            "syncs its journal once a second, regardless of the configuration",
             params={"sync": "everysec"},
         ),
     },
 )
 
-sentinel = planc.service(  # :45
+sentinel = planc.service(  # :46
     "sentinel",
     folder="plans/redis/systems",
     command=planc.text(
@@ -146,7 +146,7 @@ sentinel = planc.service(  # :45
             params={"down_after_ms": 30000},
         ),
         "each_for_itself": planc.plant(
-            "sentinels do not know of each other, and each decides alone",
+            "sentinels do not discover each other, and each decides alone",
             params={
                 "quorum": 1,
                 "more": "sentinel rename-command store PUBLISH NOT-PUBLISHED",
@@ -155,7 +155,7 @@ sentinel = planc.service(  # :45
     },
 )
 
-kv = planc.client(  # :72
+kv = planc.client(  # :73
     "kv",
     over="redis",
     port="redis",
@@ -177,7 +177,7 @@ kv = planc.client(  # :72
     route="leader",
 )
 
-sets = planc.client(  # :81
+sets = planc.client(  # :82
     "sets",
     over="redis",
     port="redis",
@@ -199,7 +199,7 @@ sets = planc.client(  # :81
     route="any",
 )
 
-counted_sets = planc.client(  # :90
+counted_sets = planc.client(  # :91
     "counted_sets",
     over="python",
     folder="plans/redis/systems",
@@ -213,7 +213,7 @@ counted_sets = planc.client(  # :90
     route="any",
 )
 
-twice_counted_sets = planc.client(  # :98
+twice_counted_sets = planc.client(  # :99
     "twice_counted_sets",
     over="python",
     folder="plans/redis/systems",
@@ -227,7 +227,7 @@ twice_counted_sets = planc.client(  # :98
     route="any",
 )
 
-operator = planc.client(  # :106
+operator = planc.client(  # :107
     "operator",
     over="redis",
     port="sentinel",

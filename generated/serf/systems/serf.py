@@ -47,19 +47,16 @@ serf = planc.service(  # :4
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
         "hermit": planc.plant(
-            "listens where nobody sends, so that nobody hears of it",
+            "listens on an address that no other agent sends to",
             args="-bind=127.0.0.1:7947",
         ),
         "wrong_door": planc.plant(
-            "tells the others a port at which it does not listen",
+            "advertises a port on which it does not listen",
             args=planc.text("-advertise=", planc.var("node")["ip"], ":7947"),
         ),
-        "far_away": planc.plant(
-            "thinks of every link as one over the ocean",
-            args="-profile=wan",
-        ),
+        "far_away": planc.plant("uses WAN timing for every link", args="-profile=wan"),
         "resentful": planc.plant(
-            "does not look again for who was gone",
+            "does not reconnect to failed agents",
             params={"reconnect": "1h"},
         ),
     },

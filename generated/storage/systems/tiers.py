@@ -42,21 +42,21 @@ tiered = planc.service(  # :14
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
         "any_thresholds": planc.plant(
-            "takes thresholds between which nothing can rest",
+            "accepts thresholds that leave no gap between promotion and demotion",
         ),
-        "counts_late": planc.plant("counts a read from what the count was before it"),
-        "one_threshold": planc.plant("moves down whatever is not hot"),
-        "floating_money": planc.plant("counts money in floating point"),
-        "moves_unlocked": planc.plant("lets an object be written while it moves"),
+        "counts_late": planc.plant(
+            "loses updates to the read counter under concurrency",
+        ),
+        "one_threshold": planc.plant("demotes every object that is not hot"),
+        "floating_money": planc.plant("computes costs in floating point"),
+        "moves_unlocked": planc.plant("allows writes to an object while it moves"),
         "deletes_first": planc.plant(
             "deletes the old blob of an object before it has the new one",
         ),
-        "never_sweeps": planc.plant("leaves lying what a crash has interrupted"),
-        "begins_anew": planc.plant(
-            "takes an index that it cannot read for an empty one",
-        ),
+        "never_sweeps": planc.plant("does not clean up moves that a crash interrupted"),
+        "starts_empty": planc.plant("treats an unreadable index as empty"),
         "silence_is_no": planc.plant(
-            "takes an object for empty whose tier does not answer",
+            "returns an empty object when its tier does not respond",
         ),
     },
 )

@@ -21,15 +21,13 @@ volume = planc.service(  # :4
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
         "asks_one": planc.plant(
-            "believes the first machine that says which version is the newest",
+            "trusts the first node that reports a version as the newest",
         ),
-        "two_will_do": planc.plant("is content with two copies of each block"),
-        "trusts_disks": planc.plant(
-            "hands out what is on the disk without a look at its checksum",
-        ),
-        "never_mends": planc.plant("does not copy again what was lost with a machine"),
-        "reads_all": planc.plant("fetches every copy of a block to read it once"),
-        "hoards": planc.plant("keeps copies that others have in its place"),
+        "two_will_do": planc.plant("stores only two copies of each block"),
+        "trusts_disks": planc.plant("serves blocks without verifying their checksums"),
+        "never_repairs": planc.plant("does not re-replicate the blocks of a lost node"),
+        "reads_all": planc.plant("fetches every copy of a block for each read"),
+        "hoards": planc.plant("keeps copies that have moved to other nodes"),
     },
 )
 

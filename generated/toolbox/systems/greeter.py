@@ -39,11 +39,8 @@ greeter = planc.service(  # :3
     ready=planc.ready(planc.log_line("ready to \\w+"), within=10.0),
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
-        "rude": planc.plant("greets nobody by name", args="--rude"),
-        "grumpy": planc.plant(
-            "has forgotten how to greet",
-            env={"GREETING": "go away"},
-        ),
+        "rude": planc.plant("omits the name from the greeting", args="--rude"),
+        "grumpy": planc.plant("uses the wrong greeting", env={"GREETING": "go away"}),
     },
 )
 

@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-locker = planc.service(  # :4
+locker = planc.service(  # :5
     "locker",
     folder="plans/track_record/systems",
     python="locker:main",
@@ -27,7 +27,7 @@ locker = planc.service(  # :4
     stop=planc.stop("SIGTERM", kill_after=2.0),
 )
 
-numbers = planc.client(  # :17
+numbers = planc.client(  # :18
     "numbers",
     over="http",
     port="http",

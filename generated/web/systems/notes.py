@@ -24,10 +24,8 @@ notes = planc.service(  # :3
     ),
     stop=planc.stop("SIGTERM", kill_after=3.0),
     plants={
-        "alone_is_enough": planc.plant("counts itself as a majority"),
-        "no_write_back": planc.plant(
-            "shows a reader what the next reader may not find",
-        ),
+        "alone_is_enough": planc.plant("counts itself alone as a majority"),
+        "no_write_back": planc.plant("returns a value that a later read may not see"),
     },
 )
 
