@@ -57,7 +57,7 @@ def test_a_cluster_has_the_links_that_its_plan_gives_it(
 
 
 @pytest.mark.parametrize(
-    ("trouble", "reached"),
+    ("fault", "reached"),
     [
         ('planc.isolate(planc.node(store, "n1"))', False),
         ('planc.refuse(planc.node(store, "n1"))', False),
