@@ -35,16 +35,17 @@ def modules() -> list[ast.Module]:
 
 def strings(node: ast.AST) -> Iterator[str]:
     """Yield the string literals below a node, except docstrings."""
-    match node:
-        case ast.Expr(value=ast.Constant()):
-            return
-        case ast.Constant(value=str(text)):
-            yield text
-        case ast.JoinedStr(values=parts):
-            yield "".join(str(p.value) if isinstance(p, ast.Constant) else GAP for p in parts)
-        case _:
-            for child in ast.iter_child_nodes(node):
-                yield from strings(child)
+    pending = [node]
+    while pending:
+        match each := pending.pop():
+            case ast.Expr(value=ast.Constant()):
+                pass
+            case ast.Constant(value=str(text)):
+                yield text
+            case ast.JoinedStr(values=parts):
+                yield "".join(str(p.value) if isinstance(p, ast.Constant) else GAP for p in parts)
+            case _:
+                pending += ast.iter_child_nodes(each)
 
 
 def quoted_messages() -> list[str]:
