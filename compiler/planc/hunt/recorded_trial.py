@@ -32,7 +32,8 @@ def trial_from_run(
         return None
     load_start, load_end = loads[-1]
     load_duration = int((load_end - load_start) * 1000)
-    sources, schedule = dict(base.sources), []
+    sources = dict(base.sources)
+    schedule: list[ScheduledFault] = []
     for fault in (each for each in faults if each.start < load_end):
         path = f"<fault {len(schedule)}>"
         sources[path] = f'plan "recorded"\nscenario "recorded" {{\n  {fault.name}\n}}\n'
