@@ -20,7 +20,7 @@ class Jobs:
             raise Refused(answer[0])
 
     async def dequeue(self) -> str | None:
-        """Take a job and delete it: it is done, and never to come again."""
+        """Reserve a job and delete it, so that it is never delivered again."""
         answer = await self._ask(b"reserve-with-timeout 0")
         if answer[0] == "TIMED_OUT":
             return None

@@ -1,4 +1,4 @@
-"""What the cache's plan says in Python: a check of a history, a step, a client."""
+"""Python extensions of the cache plan: a history checker, a step and a client."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Any
 
 
 def every_read_was_written(history: list[Any]) -> bool | str:
-    """Return True, or what is wrong: a value that was read and that nobody wrote."""
+    """Return True, or a description of a value that was read but never written."""
     written = {op.args[1] for op in history if op.f == "write"}
     for op in history:
         found = op.f == "read" and op.outcome == "ok" and op.value is not None
@@ -17,12 +17,12 @@ def every_read_was_written(history: list[Any]) -> bool | str:
 
 
 def twice(number: int) -> int:
-    """Double a number: a step that a plan can take."""
+    """Double a number. This is an example of a custom step."""
     return 2 * number
 
 
 class Pinger:
-    """A client by hand: one line there, one line back."""
+    """A hand-written client that sends one line and reads one line."""
 
     def __init__(self, endpoint: Any) -> None:
         self.endpoint = endpoint

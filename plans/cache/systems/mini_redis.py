@@ -1,6 +1,6 @@
-"""A cache that speaks Redis' protocol (RESP2), with as many commands as a test needs.
+"""An in-memory cache that implements the part of the Redis protocol (RESP2) that the tests need.
 
-It keeps everything in memory, and forgets it when it ends.
+It loses all data when it exits.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ class Cache:
             case [b"DEL", key]:
                 return b":%d\r\n" % (self.data.pop(key, None) is not None)
             case [b"INCRBY", key, amount]:
-                # Right: adds to what is there.
+                # Correct: add to the current value.
                 before = b"0" if "forgets_the_sum" in self.planted else self.data.get(key, b"0")
                 self.data[key] = b"%d" % (int(before) + int(amount))
                 return b":%b\r\n" % self.data[key]

@@ -1,4 +1,4 @@
-"""Nodes that say where others are, by looking up their names each time they are asked."""
+"""A directory service that resolves the names of other nodes on every request."""
 
 from __future__ import annotations
 

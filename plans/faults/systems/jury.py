@@ -1,8 +1,9 @@
-"""Jurors who answer a question and count each other's answers; some can be made dishonest.
+"""A voting service whose jurors can be made Byzantine.
 
-POST /hooks/lie makes a juror give the wrong answer, /hooks/equivocate another one to everybody,
-/hooks/replay an old answer, /hooks/silence none, /hooks/corrupt_messages one that cannot be read;
-DELETE makes it honest again. GET /verdict asks all jurors and returns what more than half say.
+A POST to a hook changes a juror's votes: /hooks/lie gives the wrong vote, /hooks/equivocate a
+different vote to each peer, /hooks/replay an old vote, /hooks/silence no vote, and
+/hooks/corrupt_messages an unparsable vote. DELETE makes the juror honest again. GET /verdict
+queries all jurors and returns the majority vote.
 """
 
 from __future__ import annotations
@@ -20,7 +21,7 @@ from starlette.routing import Route
 
 TRUTH = 42
 PATIENCE = 0.4
-"""Seconds that another juror is waited for."""
+"""Seconds to wait for another juror."""
 
 
 class Juror:
@@ -55,7 +56,7 @@ class Juror:
     async def verdict(self, request: Request) -> Response:
         said = [answer for peer in self.node.peers if (answer := await self.ask(peer)) is not None]
         needed = len(self.node.peers) // 2 + 1
-        # Right: what more than half say, or nothing.
+        # Correct: return the majority vote, or nothing.
         if "believes_the_last" in self.node.planted:
             return JSONResponse({"verdict": said[-1], "heard": len(said)})
         agreed = [value for value in set(said) if said.count(value) >= needed]

@@ -1,4 +1,4 @@
-"""Which certificate a server shows."""
+"""A probe for the certificate that a server presents."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ async def shown_by(endpoint: str) -> str:
     """Return the fingerprint of a server's certificate."""
     context = ssl.create_default_context()
     context.check_hostname = False
-    context.verify_mode = ssl.CERT_NONE  # to look at it, not to trust it
+    context.verify_mode = ssl.CERT_NONE  # The certificate is only inspected, not trusted.
     host, _, port = endpoint.rpartition(":")
     _, writer = await asyncio.open_connection(host, int(port), ssl=context)
     shown = writer.get_extra_info("ssl_object").getpeercert(binary_form=True)

@@ -1,4 +1,4 @@
-"""How far away an hour of the day is."""
+"""A helper that computes the time until a given hour of the day."""
 
 from __future__ import annotations
 
@@ -6,5 +6,5 @@ import time
 
 
 def seconds_until(hour: int) -> float:
-    """Return how many seconds it takes until the middle of an hour, in UTC."""
+    """Return the seconds until the middle of an hour, in UTC."""
     return (hour * 3600 + 1800 - time.time()) % 86400

@@ -1,4 +1,4 @@
-"""A stock exchange that tells a price: a service of somebody else, which may not be there."""
+"""A stock price service, which is the gateway's unreliable external dependency."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Tokens that look good and are not."""
+"""Generators of forged tokens."""
 
 from __future__ import annotations
 
@@ -6,7 +6,9 @@ import jwt
 
 
 def token(good: dict[str, str], flaw: str) -> str:
-    """Make a token with a flaw out of a good one; they name the administrator, who may do all."""
+    """Derive a flawed token from a valid one. It names the administrator, who has all
+    permissions.
+    """
     header = {"kid": jwt.get_unverified_header(good["token"])["kid"]}
     claims = {**jwt.decode(good["token"], options={"verify_signature": False}), "sub": "admin"}
     head, _, signature = good["token"].split(".")

@@ -1,4 +1,4 @@
-"""An office's forward proxy: its requests come from the office's address."""
+"""A forward proxy whose requests come from the office's address."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from starlette.routing import Route
 
 
 async def main(node: Any) -> None:
-    """Pass requests on until it is stopped."""
+    """Forward requests until stopped."""
     http = httpx.AsyncClient()
 
     async def passed_on(request: Request) -> Response:

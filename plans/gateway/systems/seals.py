@@ -1,4 +1,4 @@
-"""What can be read in a folder by whoever gets hold of it."""
+"""A scan for readable plaintext in a data directory."""
 
 from __future__ import annotations
 

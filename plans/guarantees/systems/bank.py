@@ -1,4 +1,4 @@
-"""A bank: money goes from the vault to accounts and back, and none is ever made or lost."""
+"""A bank that transfers money between a vault and accounts while preserving the total."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Any
 from serving import Refused, serve
 
 BOOKING = 0.005
-"""Seconds between taking money here and putting it there: a disk, another table."""
+"""Seconds between the debit and the credit, which simulate a disk write."""
 
 
 class Bank:
@@ -24,7 +24,7 @@ class Bank:
         return await self.transfer(account, "vault", amount)
 
     async def transfer(self, source: str, target: str, amount: int) -> bool:
-        # Right: one transfer at a time looks into the books and changes them.
+        # Correct: only one transfer at a time reads and updates the balances.
         if "books_lie_open" in self.planted:
             return await self.book(source, target, amount)
         async with self.books:
@@ -40,7 +40,7 @@ class Bank:
         return True
 
     async def read_all(self) -> dict[str, int]:
-        # Right: who reads waits for the transfer that is under way.
+        # Correct: a read waits for the transfer in progress.
         if "reads_between" in self.planted:
             return self.balances
         async with self.books:

@@ -1,4 +1,4 @@
-"""Keys that can be watched: every write is an event with a revision, delivered in that order."""
+"""A watchable key-value store that delivers each write as an event, in revision order."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import httpx
 from serving import serve
 
 KEPT = 5
-"""Events that a forgetful server keeps."""
+"""The number of events that are kept when the bug is planted."""
 
 
 class Events:
@@ -21,22 +21,22 @@ class Events:
     async def write(self, k: str, v: str) -> int:
         revision = self.first + len(self.log)
         self.log.append({"key": k, "value": v, "revision": revision})
-        # Right: what a watcher may still ask for is kept.
+        # Correct: keep every event that a watcher may still request.
         if "forgets_events" in self.planted and len(self.log) > KEPT:
             self.log.pop(0)
             self.first += 1
         return revision
 
     async def since(self, revision: int) -> list[dict[str, Any]]:
-        """Return the events after a revision, waiting a moment for the first of them."""
+        """Return the events after a revision, waiting briefly for the first one."""
         for _ in range(20):
             if self.first + len(self.log) > revision + 1:
                 break
             await asyncio.sleep(0.01)
-        # Right: from the one after `revision` on, which was already delivered.
+        # Correct: start after `revision`, which was already delivered.
         first_new = revision if "tells_twice" in self.planted else revision + 1
         found = self.log[max(first_new - self.first, 0) :]
-        # Right: in the order of their revisions.
+        # Correct: in the order of their revisions.
         return found[::-1] if "newest_first" in self.planted else found
 
 

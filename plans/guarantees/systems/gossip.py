@@ -1,8 +1,8 @@
-"""Sets that grow and counters that count on every node, and agree by gossip (CRDTs).
+"""Grow-only sets and counters (CRDTs) that converge by gossip.
 
-A node takes every change at once, alone if it has to. What it knows it tells the others again and
-again; sets are united, and of a counter's parts, one of each node, the greater is kept.
-Shapiro et al., "Conflict-free replicated data types", 2011.
+A node accepts every update locally, even when it is isolated, and periodically sends its state to
+the others. Sets merge by union. A counter has one component per node, and each component merges by
+maximum. See Shapiro et al., "Conflict-free replicated data types", 2011.
 """
 
 from __future__ import annotations
@@ -45,14 +45,14 @@ class Gossip:
 
     async def hear(self, sets: dict[str, list[str]], counts: dict[str, dict[str, int]]) -> bool:
         for k, found in sets.items():
-            # Right: both sides' elements.
+            # Correct: take the union of both sets.
             if "last_one_is_right" in self.planted:
                 self.sets[k] = set(found)
             self.sets[k] |= set(found)
         for k, parts in counts.items():
             for name, count in parts.items():
                 mine = self.counts[k].get(name, 0)
-                # Right: a part is heard of many times, and counted once.
+                # Correct: a component counts once, however often it is received.
                 self.counts[k][name] = (
                     mine + count if "adds_what_it_hears" in self.planted else max(mine, count)
                 )
@@ -66,13 +66,13 @@ class Gossip:
                 try:
                     await self.http.post(f"{other}/hear", json=state)
                 except httpx.HTTPError:
-                    # Right: who was not there may be there the next time.
+                    # Correct: retry an unreachable node in the next round.
                     if "gives_up" in self.planted:
                         self.others.remove(other)
 
 
 async def main(node: Any) -> None:
-    """Keep sets and counters until stopped."""
+    """Serve sets and counters until stopped."""
     gossip = Gossip(node)
     rounds = asyncio.create_task(gossip.gossip())
     try:

@@ -1,4 +1,4 @@
-"""Ids given out by nodes that never ask each other: time, node, number within a millisecond."""
+"""An id generator without coordination. An id is a time, a node and a sequence number."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ PER_MILLISECOND = 64
 class Ids:
     def __init__(self, node: Any) -> None:
         self.planted: frozenset[str] = node.planted
-        # Right: each node has a number of its own.
+        # Correct: each node has a unique number.
         self.number = 0 if "all_are_one" in self.planted else node.index
         self.moment = 0
         self.within = 0
 
     async def issue(self) -> int:
         now = int(time.time() * 1000)
-        # Right: a clock that was set back does not bring old moments back.
+        # Correct: never reuse a timestamp when the clock is set back.
         if now > self.moment or (now < self.moment and "follows_the_clock" in self.planted):
             self.moment, self.within = now, 0
         else:
@@ -32,5 +32,5 @@ class Ids:
 
 
 async def main(node: Any) -> None:
-    """Give out ids until stopped."""
+    """Issue ids until stopped."""
     await serve(node, Ids(node))

@@ -1,4 +1,4 @@
-"""A desk that looks into a file for every visitor, and remembers the last hundred of them."""
+"""A server that opens a file for every visit and remembers the last hundred visits."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ class Desk:
         self.planted: frozenset[str] = node.planted
         self.path = Path(node.data, "book")
         self.path.write_text("welcome")
-        # Right: only so many are remembered.
+        # Correct: the list of visits is bounded.
         bounded = "keeps_every_visit" not in self.planted
         self.visits: deque[str] = deque(maxlen=REMEMBERED if bounded else None)
         self.count = 0
@@ -29,7 +29,7 @@ class Desk:
         try:
             return book.read()
         finally:
-            # Right: what was opened is closed, every time.
+            # Correct: always close the file.
             if "leaves_files_open" in self.planted and self.count % 2:
                 self.left_open.append(book)
             else:
@@ -37,5 +37,5 @@ class Desk:
 
 
 async def main(node: Any) -> None:
-    """Receive visitors until stopped."""
+    """Serve visits until stopped."""
     await serve(node, Desk(node))

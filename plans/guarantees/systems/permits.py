@@ -1,4 +1,4 @@
-"""Three permits for whoever comes."""
+"""A semaphore service with three permits."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ class Permits:
     async def take(self) -> bool:
         if self.taken == PERMITS:
             raise Refused("all are out")
-        # Right: nothing comes between the look and the taking.
+        # Correct: the check and the acquisition are atomic.
         if "looks_then_takes" in self.planted:
             await asyncio.sleep(0.01)
         self.taken += 1
         return True
 
     async def give(self) -> bool:
-        # Right: only what is out can come back.
+        # Correct: only a granted permit can be released.
         if self.taken == 0 and "takes_anything_back" not in self.planted:
             raise Refused("none is out")
         self.taken -= 1
@@ -32,5 +32,5 @@ class Permits:
 
 
 async def main(node: Any) -> None:
-    """Hand out permits until stopped."""
+    """Grant permits until stopped."""
     await serve(node, Permits(node.planted))

@@ -1,9 +1,9 @@
-"""Replicas that apply one log in one order, each at its own pace: sequential, not linearizable.
+"""A replicated store that is sequentially consistent but not linearizable.
 
-The first node puts all writes in order. Every replica fetches that order and applies it; it answers
-reads from what it has, and a write when it has applied it itself. So who stays with one replica
-sees its own writes and never goes back in time, and still may see an old value.
-Attiya and Welch, "Sequential consistency versus linearizability", 1994.
+The first node orders all writes in a log. Every replica fetches and applies that log at its own
+pace. It serves reads from its local state, and acknowledges a write once it has applied it. A
+client that stays with one replica therefore reads its own writes and never sees older state, but
+may read stale values. See Attiya and Welch, "Sequential consistency versus linearizability", 1994.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ import httpx
 from serving import serve
 
 PERIOD = 0.05
-"""Seconds between two looks at the log."""
+"""Seconds between polls of the log."""
 
 
 class Replica:
@@ -33,7 +33,7 @@ class Replica:
 
     async def write(self, k: str, v: str) -> bool:
         place: int = await self.ask("order", k=k, v=v)
-        # Right: whoever wrote finds what it wrote.
+        # Correct: a client reads its own writes.
         if "answers_early" not in self.planted:
             async with self.news:
                 await self.news.wait_for(lambda: self.applied >= place)
@@ -55,7 +55,7 @@ class Replica:
                 news = await self.ask("after", place=self.applied)
             except httpx.HTTPError:
                 continue
-            # Right: in the order of the log.
+            # Correct: in the order of the log.
             for k, v in reversed(news) if "applies_in_any_order" in self.planted else news:
                 self.values[k] = v
             async with self.news:

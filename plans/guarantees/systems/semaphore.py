@@ -1,4 +1,4 @@
-"""A model of one's own: what permits are to a checker."""
+"""A custom model of a semaphore for the linearizability checker."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ PERMITS = 3
 
 
 def semaphore(taken: int | None, operation: Any) -> Any:
-    """Return how many permits are out after an operation; NotImplemented where it cannot be."""
+    """Return the permits held after an operation, or NotImplemented if it is illegal."""
     taken = taken or 0
     if operation.f == "take":
         return taken + 1 if taken < PERMITS else NotImplemented

@@ -1,7 +1,7 @@
-"""What the systems of this folder share: an object's methods, served as JSON over HTTP.
+"""A shared helper that serves the methods of an object as JSON over HTTP.
 
-POST /NAME with a JSON object calls the method NAME with these arguments. What it returns is the
-answer; `Refused` is sent as 409: it certainly did not happen.
+POST /NAME calls the method NAME with the fields of a JSON object as arguments, and responds with
+its result. `Refused` becomes status 409, which means that the request definitely had no effect.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from starlette.routing import Route
 
 
 class Refused(Exception):
-    """The system does not do what it was asked to, and says so."""
+    """The system rejected the request."""
 
 
 async def serve(node: Any, system: Any) -> None:

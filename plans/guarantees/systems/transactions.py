@@ -1,8 +1,8 @@
-"""Transactions over lists: each works on a snapshot, and is checked when it commits.
+"""A list store with optimistic transactions, which read a snapshot and validate at commit.
 
-It may commit if nothing that it read or wrote has been changed since its snapshot. Where only what
-it wrote is looked at, that is snapshot isolation, and two transactions may each miss what the other
-one did (write skew). Kung and Robinson 1981; Berenson et al. 1995.
+A transaction commits if nothing that it read or wrote has changed since its snapshot. Validating
+only the writes gives snapshot isolation, in which two transactions can miss each other's writes
+(write skew). See Kung and Robinson 1981, and Berenson et al. 1995.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from typing import Any
 from serving import Refused, serve
 
 STEP = 0.004
-"""Seconds that a step takes, in which others take theirs."""
+"""Seconds per step, which lets transactions interleave."""
 Step = list[Any]
 
 
@@ -27,12 +27,14 @@ class Database:
         self.unfinished: dict[str, list[int]] = {}
 
     async def txn(self, steps: list[Step]) -> list[Step]:
-        """Do steps [f, key, value], f being "append" or "r"; return them with what was read."""
+        """Run steps [f, key, value], where f is "append" or "r", and return them with the values
+        read.
+        """
         started, view = self.commits, dict(self.lists)
         answer, written = [], set()
         for f, key, value in steps:
             await asyncio.sleep(STEP)
-            # Right: what is not committed is nobody else's to see.
+            # Correct: uncommitted writes are invisible to other transactions.
             if "shows_unfinished_work" in self.planted:
                 view[key] = self.unfinished.get(key, view.get(key, []))
             if f == "append":
@@ -46,9 +48,9 @@ class Database:
     def commit(
         self, started: int, used: set[str], written: set[str], view: dict[str, list[int]]
     ) -> None:
-        # Right: what was read must still be so, unless only snapshots are promised.
+        # Correct: validate the read set, except under snapshot isolation.
         checked = written if self.snapshots or "checks_only_writes" in self.planted else used
-        # Right: what was written must not have been written by another one meanwhile.
+        # Correct: abort on a write-write conflict.
         checked = set() if "checks_nothing" in self.planted else checked
         if any(self.changed.get(key, 0) > started for key in checked):
             raise Refused("somebody else was quicker")

@@ -1,9 +1,8 @@
-"""A backend behind the balancer: responds with its name after a configured delay.
+"""A backend for the load balancer, which responds with its name after a configured delay.
 
-It can be made unhealthy (PUT /health/503), which its health check then says; requests are
-answered all the same, so that one which still comes here is seen. On a port of its own an agent
-tells the balancer what share of its work this backend can take: the scarcest of its resources,
-and how fast it has been of late.
+PUT /health/503 makes its health check fail. It still serves requests, so that a misrouted one is
+visible. On a separate port, an agent reports the share of its weight that the backend can take,
+based on its scarcest resource and its recent latency.
 """
 
 from __future__ import annotations
@@ -13,9 +12,9 @@ import json
 from typing import Any
 
 FAST = 0.05
-"""Seconds: who answers within them can take all that it is meant to."""
+"""The latency in seconds up to which a backend reports its full weight."""
 NEWEST = 0.2
-"""What the newest answer weighs in the mean of how long answers take."""
+"""The weight of the latest response in the moving average of the latency."""
 
 
 class Backend:
@@ -69,12 +68,14 @@ class Backend:
         self.pace += NEWEST * (took - self.pace)
 
     async def report(self, _: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        """Answer HAProxy's agent check: the share of its weight that this server can bear."""
+        """Respond to HAProxy's agent check with the share of its weight that this server can
+        take.
+        """
         writer.write(f"{self.capacity()}\n".encode())
         writer.close()
 
     def capacity(self) -> str:
-        # Right: the scarcest resource decides, and a slow backend bears less than a fast one.
+        # Correct: the scarcest resource limits the share, and high latency reduces it.
         share = min(*self.free.values(), round(100 * FAST / max(self.pace, FAST)))
         if "boasts" in self.planted:
             share = 100
@@ -82,7 +83,7 @@ class Backend:
 
 
 async def main(node: Any) -> None:
-    """Answer until cancelled."""
+    """Serve until cancelled."""
     backend = Backend(node)
     server = await asyncio.start_server(backend.serve, node.address, node.ports["http"])
     agent = await asyncio.start_server(backend.report, node.address, node.ports["agent"])

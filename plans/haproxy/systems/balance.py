@@ -1,4 +1,4 @@
-"""What the balancer thinks of its backends, and what the answers tell about its decisions."""
+"""Probes of HAProxy's backend states, and statistics about its routing decisions."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ BACKENDS = ("n1", "n2", "n3")
 
 
 async def servers(node: Any) -> dict[str, dict[str, Any]]:
-    """Return what HAProxy says of each backend: its state, and its weight at this moment.
+    """Return the state and current weight that HAProxy reports for each backend.
 
-    The state is UP, DOWN, DRAIN or something between. HAProxy takes a backend for well until its
-    first check is done: such a one is NEW here.
+    The state is UP, DOWN, DRAIN or a transitional state. HAProxy treats a backend as healthy until
+    its first check completes, so this function reports such a backend as NEW.
     """
     port = node.placement.ports["stats"]
     url = httpcore.URL(scheme="http", host=node.placement.address, port=port, target="/stats;csv")
@@ -35,19 +35,19 @@ async def servers(node: Any) -> dict[str, dict[str, Any]]:
 
 
 async def checked(node: Any) -> bool:
-    """Say whether the balancer knows how each of its backends is."""
+    """Return whether the balancer has checked every backend."""
     states = [server["state"] for server in (await servers(node)).values()]
     return all(state in ("UP", "no check") for state in states)
 
 
 def shares(history: Iterable[Any], workload: str | None = None) -> dict[str, float]:
-    """Return the share of the answered requests, of one workload or all, by backend."""
+    """Return each backend's share of the completed requests, for one workload or all."""
     answers = Counter(o.value for o in _answered(history) if workload in (None, o.workload))
     return {name: answers[name] / max(1, answers.total()) for name in BACKENDS}
 
 
 def homes(history: Iterable[Any], of: str = "key") -> dict[Any, list[str]]:
-    """Return for each key (or process) the backends that answered, each at its first answer."""
+    """Return the backends that served each key (or process), in order of first response."""
     found: dict[Any, dict[str, None]] = {}
     for operation in _answered(history):
         found.setdefault(getattr(operation, of), {})[operation.value] = None
@@ -55,12 +55,12 @@ def homes(history: Iterable[Any], of: str = "key") -> dict[Any, list[str]]:
 
 
 def most_homes(history: Iterable[Any], of: str = "key") -> int:
-    """Return the number of backends of the key (or process) that has been at most of them."""
+    """Return the largest number of backends that served any one key (or process)."""
     return max(len(names) for names in homes(history, of).values())
 
 
 def moved(history: Iterable[Any], gone: str) -> dict[str, float]:
-    """Return the share of keys that moved: of all, and of those whose backend is not gone."""
+    """Return the share of keys that moved, among all keys and among those of live backends."""
     found = list(homes(history).values())
     stayed = [names for names in found if names[0] != gone]
     return {"of_all": _moved(found), "of_the_others": _moved(stayed)}
@@ -75,7 +75,7 @@ def _answered(history: Iterable[Any]) -> list[Any]:
 
 
 def each_once(history: Iterable[Any], taken: list[list[str]]) -> bool:
-    """Say whether the backends have taken each acknowledged order, and none of them twice."""
+    """Return whether the backends processed each acknowledged order exactly once."""
     orders = [number for of_one in taken for number in of_one]
     acknowledged = {str(o.args[0]) for o in history if o.f == "order" and o.outcome.value == "ok"}
     return len(orders) == len(set(orders)) and acknowledged <= set(orders)

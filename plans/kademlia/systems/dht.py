@@ -1,11 +1,11 @@
-"""One node of a Kademlia network: the library from PyPI, with a line protocol to ask it.
+"""A Kademlia node that wraps the library from PyPI in a line protocol.
 
-SET key value   -> OK, or NO when no other node is known that could keep it
-GET key         -> the value, or NONE
-KNOWN           -> how many nodes of its own zone its routing table holds, and how many others
+    SET key value   -> OK, or NO if no other node is known that could store it
+    GET key         -> the value, or NONE
+    KNOWN           -> the routing table's node counts for its own zone and for other zones
 
-A node joins through its bootstrap peers, and does so again and again: the library forgets who
-did not answer once, and by itself looks for lost neighbours once in an hour.
+A node rejoins through its bootstrap peers periodically. The library drops a peer after one failed
+request, and would otherwise search for lost peers only once an hour.
 """
 
 from __future__ import annotations
@@ -19,25 +19,25 @@ from kademlia.network import Server
 from kademlia.utils import digest
 
 RPC_TIMEOUT = 0.5
-"""Seconds until a node that does not answer counts as gone; the library waits for five."""
+"""Seconds until an unresponsive node counts as dead. The library's default is five."""
 HASTE = 0.05
-"""The same of a planted bug: enough for this network while nothing slows it."""
+"""The timeout of the planted bug, which suffices only on a fast network."""
 REPLICAS = 8
-"""Nodes that keep a value: Kademlia's k. The library's twenty would be all of this network."""
+"""The replication factor, Kademlia's k. The default of twenty would be the whole network."""
 AT_ONCE = 100
-"""Questions that a node answers at the same time."""
+"""The number of requests that a node serves concurrently."""
 REJOIN = 2.0
-"""Seconds between two visits to one of this node's bootstrap peers."""
+"""Seconds between attempts to rejoin through a bootstrap peer."""
 
 
 class Lines:
     def __init__(self, server: Server, node: Any) -> None:
         self.server = server
         self.storing = copy.copy(server)
-        # Right: a value is kept by the nodes nearest to it, several of them.
+        # Correct: store a value on several of the nodes nearest to its key.
         self.storing.ksize = 1 if "no_replicas" in node.planted else REPLICAS
         self.forgetful = "forgetful" in node.planted
-        # Right: who looks for one value, and waits for others to answer, can look for more.
+        # Correct: run other lookups while one waits for responses.
         self.turn = asyncio.Semaphore(1 if "queues" in node.planted else AT_ONCE)
         own = {p.zone for p in node.peers if p.name == node.name}
         self.near = {p.address for p in node.peers if p.zone in own}
@@ -68,15 +68,15 @@ class Lines:
         return "WHAT"
 
     async def _store(self, key: str, value: str) -> bool:
-        # Right: what is acknowledged lies where it will be looked for.
+        # Correct: acknowledge only a value that is stored where lookups will find it.
         if self.forgetful:
             return True
         return bool(await self.storing.set(key, value))
 
 
 async def main(node: Any) -> None:
-    """Join the network and answer until cancelled."""
-    # The name decides where a node stands among the keys, so that a seed always kills the same.
+    """Join the network and serve until cancelled."""
+    # The node id derives from the name, so that a seed always kills the same part of the key space.
     server = Server(ksize=REPLICAS, node_id=digest(node.name))
     await server.listen(node.ports["udp"], interface=node.address)
     server.protocol._wait_timeout = HASTE if "hasty" in node.planted else RPC_TIMEOUT
@@ -94,7 +94,7 @@ async def _keep_joining(server: Server, node: Any) -> None:
     through = others[:1]
     while True:
         await server.bootstrap(through)
-        # Right: whom it has lost it finds again. Before it knows anybody it cannot stop, either.
+        # Correct: rediscover lost peers. Even with the bug, a node retries until it has a peer.
         if "joins_once" in node.planted and server.bootstrappable_neighbors():
             await asyncio.get_running_loop().create_future()
         await asyncio.sleep(REJOIN * draw.uniform(0.5, 1))

@@ -1,4 +1,4 @@
-"""How many others a node knows, asked over its line protocol."""
+"""A probe for the size of a node's routing table, over its line protocol."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Any
 
 
 async def known(node: Any) -> dict[str, int]:
-    """Return how many nodes are in its routing table: of its own zone, of others, and together."""
+    """Return the routing table's node counts: in its own zone, in other zones, and in total."""
     async with asyncio.timeout(1.0):
         address, port = node.placement.address, node.placement.ports["lines"]
         reader, writer = await asyncio.open_connection(address, port)

@@ -1,15 +1,15 @@
-"""The smallest guest that shows whether a machine runs: a boot sector that counts.
+"""A minimal guest that shows whether a machine is running: a boot sector with two counters.
 
-It counts its starts on its disk, and hundredths of a second in its memory. That counter stands
-still whenever the machine does, so it tells from inside for how long that was.
+It counts boots on its disk and hundredths of a second in memory. The second counter stops whenever
+the machine does, so it measures downtime from inside the guest.
 """
 
 from __future__ import annotations
 
 STARTS = 0x7E04
-"""Where in its memory the number of starts is, as soon as it is on the disk, too."""
+"""The memory address of the boot count, which is set once the count is on disk."""
 HUNDREDTHS = 0x46C
-"""Where the BIOS counts the interrupts of the timer."""
+"""The address at which the BIOS counts timer interrupts."""
 SECTOR = 512
 SIZE = 1 << 20
 

@@ -1,4 +1,4 @@
-"""The agent of a host with virtual machines: it starts them, watches them, and moves them away."""
+"""A host agent that starts, supervises and migrates virtual machines."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ CHANGES = {
 
 
 class Refused(Exception):
-    """It cannot be done, and nothing was done."""
+    """The request was refused and had no effect."""
 
 
 class Host:
@@ -56,10 +56,10 @@ class Host:
         if name in self.machines:
             raise Refused(f"there is a machine {name} already")
         used = sum(machine.memory for machine in self.machines.values())
-        # Right: what was promised to one machine is not promised to another.
+        # Correct: memory that is reserved for one machine is not available to another.
         if used + memory > self.memory and "overbooks" not in self.planted:
             raise Refused(f"no memory left: {used} of {self.memory} MiB are taken")
-        # Right: whoever waits for a guest is notified as soon as it is up.
+        # Correct: notify waiters as soon as the guest is up.
         glance = 10.0 if "dozes" in self.planted else 0.02
         machine = Machine(name, memory, self.folder / name, glance)
         self.machines[name] = machine
@@ -67,7 +67,7 @@ class Host:
             machine.folder.mkdir()
             machine.disk.write_bytes(disk)
         except OSError as error:
-            # Right: nothing is left of a machine that could not be made.
+            # Correct: clean up after a machine that could not be created.
             if "half_made" not in self.planted:
                 del self.machines[name]
                 shutil.rmtree(machine.folder, ignore_errors=True)
@@ -77,7 +77,7 @@ class Host:
     async def remove(self, name: str) -> None:
         machine = self.find(name)
         async with machine.turn:
-            # Right: nobody would know of a QEMU that went on.
+            # Correct: stop QEMU, or it would be orphaned.
             if "lets_run" not in self.planted:
                 await self.end(machine)
             shutil.rmtree(machine.folder)
@@ -89,10 +89,10 @@ class Host:
         machine = self.find(name)
         seen_before = machine.state
         async with machine.turn:
-            # Right: what was seen before its turn came may be over.
+            # Correct: the state may have changed while this request waited for the lock.
             state = seen_before if "hurries" in self.planted else machine.state
             after = CHANGES.get((state, event))
-            # Right: a machine that was stopped has nothing to resume.
+            # Correct: a stopped machine cannot be resumed.
             if "resumes_the_stopped" in self.planted and machine.state == "stopped":
                 after, event = "running", "start"
             if after is None:
@@ -113,7 +113,7 @@ class Host:
         await machine.end()
 
     def watch(self, machine: Machine) -> None:
-        # Right: a machine that ends by itself is started again.
+        # Correct: restart a machine that exits unexpectedly.
         if "looks_away" not in self.planted:
             self.watchers[machine.name] = asyncio.create_task(self.restart_when_dead(machine))
 
@@ -127,7 +127,7 @@ class Host:
                 machine.state = "running"
 
     async def look(self, name: str) -> dict[str, Any]:
-        """Return what is known of a machine, from outside and from inside."""
+        """Return the status of a machine, as seen by the host and by the guest."""
         machine = self.find(name)
         seen = {
             "state": machine.state,
@@ -147,15 +147,15 @@ class Host:
             if machine.state not in ("created", "stopped"):
                 raise Refused(f"cannot clone {name}: it is {machine.state}")
             twin = self.add(copy, machine.memory, machine.disk.read_bytes())
-            # Right: a disk of its own.
+            # Correct: a clone gets its own disk.
             if "shares_disks" in self.planted:
                 twin.disk.unlink()
                 os.link(machine.disk, twin.disk)
 
-    # --- to another host ----------------------------------------------------------------------
+    # --- migration ----------------------------------------------------------------------------
 
     async def migrate(self, name: str, to: str, how: str) -> None:
-        """Move a machine: `cold` stops it, `warm` pauses it, `live` lets it run meanwhile."""
+        """Migrate a machine: `cold` stops it, `warm` pauses it, and `live` keeps it running."""
         machine = self.find(name)
         async with machine.turn:
             state, peer = machine.state, self.hosts[to]
@@ -166,14 +166,14 @@ class Host:
                 await machine.monitor.ask("stop")
             arrived = False
             with contextlib.suppress(httpx.HTTPError, QmpError):
-                # Right: what it has written goes along.
+                # Correct: migrate the current contents of the disk.
                 written = guest.disk() if "old_disk" in self.planted else machine.disk.read_bytes()
                 disk = written if how == "cold" else b""
                 answer = await self.http.post(
                     arrival, params={"memory": machine.memory}, content=disk
                 )
                 port = answer.raise_for_status().json()["port"]
-                # Right: it ends here when it runs there.
+                # Correct: stop the source only when the destination is running.
                 if "burns_bridges" in self.planted:
                     await self.end(machine)
                 arrived = port is None or await machine.send(peer.address, port)
@@ -186,9 +186,10 @@ class Host:
             del self.machines[name]
 
     async def hand_over(self, arrival: str, state: str) -> bool:
-        """Let the other host go on with a machine: from now on it must not run here.
+        """Hand a machine over to the destination, after which it must not run here.
 
-        Where no answer comes, it may run there already, so that only a certain no is one.
+        Without a response, the machine may already be running there, so only an explicit refusal
+        counts as a failure.
         """
         while True:
             try:
@@ -199,7 +200,7 @@ class Host:
                 await asyncio.sleep(0.1)
 
     async def expect(self, name: str, memory: int, disk: bytes) -> int | None:
-        """Make room for a machine that comes; return the port at which its memory is awaited."""
+        """Prepare for an incoming machine, and return the port that receives its memory."""
         machine = self.add(name, memory, disk or bytes(guest.SIZE))
         machine.state = "arriving"
         if disk:
@@ -214,7 +215,7 @@ class Host:
             if machine.state == "arriving":
                 if machine.monitor:
                     await machine.arrived()
-                    # Right: it goes on where it was.
+                    # Correct: resume from the migrated state.
                     if "reboots_on_arrival" in self.planted:
                         await machine.end()
                         await machine.boot()

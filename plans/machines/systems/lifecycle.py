@@ -1,4 +1,4 @@
-"""What a virtual machine is to a checker: its changes, each made in a state that allows it."""
+"""A model of the legal state transitions of a virtual machine, for the checker."""
 
 from __future__ import annotations
 
@@ -15,5 +15,5 @@ CHANGES = {
 
 
 def lifecycle(state: str | None, operation: Any) -> Any:
-    """Return the state after a change; NotImplemented where it cannot have been made."""
+    """Return the state after a transition, or NotImplemented if it is illegal."""
     return CHANGES.get((state or "created", operation.f), NotImplemented)

@@ -1,4 +1,4 @@
-"""A virtual machine: a process of QEMU without hardware acceleration, and its disk."""
+"""A virtual machine: a QEMU process without hardware acceleration, and its disk."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ import guest
 from qmp import Monitor, QmpError
 
 BOOTING = 20.0
-"""Seconds that a guest may need until it counts."""
+"""Seconds that a guest may take to boot."""
 MOVING = 30.0
-"""Seconds that a machine may need to reach another host; after that it stays."""
+"""Seconds that a migration may take before the machine stays on the source."""
 
 
 class Machine:
@@ -22,7 +22,7 @@ class Machine:
         self.state = "created"
         self.crashes = 0
         self.turn = asyncio.Lock()
-        """Whoever changes the state waits for it."""
+        """The lock that serializes state transitions."""
         self.process: asyncio.subprocess.Process | None = None
         self.monitor: Monitor | None = None
         self.open_monitors: list[Monitor] = []
@@ -32,7 +32,7 @@ class Machine:
         return self.folder / "disk"
 
     def fresh_socket(self) -> Path:
-        """Return where QEMU will listen: a short path, for an address has a hundred letters."""
+        """Return QEMU's socket path, which must be short because the limit is about 100 bytes."""
         socket = Path(os.path.relpath(self.folder / "qmp"))
         socket.unlink(missing_ok=True)
         return socket
@@ -53,14 +53,14 @@ class Machine:
         raise QmpError(f"QEMU ended with {self.process.returncode}")
 
     async def boot(self) -> None:
-        """Start from the disk; return when the guest counts."""
+        """Boot from the disk, and return when the guest is counting."""
         monitor = await self.launch()
         async with asyncio.timeout(BOOTING):
             while not await monitor.word(guest.STARTS):  # noqa: ASYNC110
                 await asyncio.sleep(self.glance)
 
     async def send(self, host: str, port: int) -> bool:
-        """Copy memory, disk and processor to a waiting QEMU; say whether all of it arrived."""
+        """Copy memory, disk and CPU state to a waiting QEMU, and return whether that completed."""
         assert self.monitor is not None
         await self.monitor.ask("migrate", uri=f"tcp:{host}:{port}", blk=True)
         with contextlib.suppress(TimeoutError):
@@ -74,13 +74,13 @@ class Machine:
         return False
 
     async def arrived(self) -> None:
-        """Wait until this QEMU has read what the other one had sent already."""
+        """Wait until this QEMU has read everything that the source sent."""
         assert self.monitor is not None
         while (await self.monitor.ask("query-status"))["status"] == "inmigrate":  # noqa: ASYNC110
             await asyncio.sleep(0.01)
 
     async def end(self) -> None:
-        """End QEMU, whatever it does."""
+        """Terminate QEMU in any state."""
         if self.process and self.process.returncode is None:
             self.process.kill()
             await self.process.wait()

@@ -1,4 +1,4 @@
-"""QEMU's Machine Protocol: https://www.qemu.org/docs/master/interop/qmp-spec.html"""
+"""A client of the QEMU Machine Protocol: https://www.qemu.org/docs/master/interop/qmp-spec.html"""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Any
 
 
 class QmpError(Exception):
-    """QEMU refuses, or has gone."""
+    """QEMU refused the command or has exited."""
 
 
 class Monitor:
@@ -42,7 +42,7 @@ class Monitor:
         raise QmpError("QEMU has ended")
 
     async def word(self, address: int) -> int:
-        """Return a number of four bytes from the guest's memory."""
+        """Read a four-byte integer from the guest's memory."""
         shown = await self.ask("human-monitor-command", **{"command-line": f"xp /1wx {address}"})
         return int(shown.split(":")[1], 16)
 

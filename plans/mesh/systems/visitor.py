@@ -1,4 +1,4 @@
-"""A client as its users write it: gives tasks to the API, and reads all results page by page."""
+"""A typical API client, which submits tasks and reads all results page by page."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ class Visitor:
         self.http = httpx.AsyncClient(base_url=url, timeout=5, verify=False)
 
     async def add(self, element: str) -> str:
-        """Have something echoed; returns the task's number."""
+        """Submit an echo task and return its id."""
         task = {"do": "echo", "value": element}
         answer = await self.http.post("/enqueue", json={"topic": "work", "task": task})
         if "retry-after" in answer.headers:
@@ -24,7 +24,7 @@ class Visitor:
         return number
 
     async def read(self) -> list[Any]:
-        """Return the values of all results, in the order in which they were found."""
+        """Return the values of all results, in the order in which they were read."""
         found: list[Any] = []
         after = "0"
         while True:

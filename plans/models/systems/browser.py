@@ -1,4 +1,4 @@
-"""Somebody with a browser."""
+"""A step that drives the web page in a browser."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from unittest import SkipTest
 
 
 async def asks(url: str, word: str) -> str:
-    """Type a word, click on Ask, and return what the page says then; keep a picture of it."""
+    """Type a word, click Ask, save a screenshot, and return the result that the page shows."""
     chromium = shutil.which("chromium") or shutil.which("google-chrome")
     if chromium is None:
         raise SkipTest("a browser is needed: apt-get install chromium")

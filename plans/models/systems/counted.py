@@ -1,4 +1,4 @@
-"""How often operations ended in each way."""
+"""Counts of operations by outcome."""
 
 from __future__ import annotations
 

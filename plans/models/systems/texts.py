@@ -1,4 +1,4 @@
-"""Texts of any length, to have models of any size."""
+"""A text generator for models of any size."""
 
 from __future__ import annotations
 

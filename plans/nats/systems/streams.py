@@ -1,6 +1,6 @@
-"""A client of a JetStream stream that is kept by three servers: what is added must be found again.
+"""Clients of a JetStream stream that is replicated on three servers.
 
-One class per connection, over nats-py. The stream is made by whoever comes first.
+Each instance has one nats-py connection. The first client to connect creates the stream.
 """
 
 from __future__ import annotations
@@ -15,11 +15,11 @@ from nats.js.api import StorageType, StreamConfig
 from nats.js.errors import APIError, NotFoundError, ServerError, ServiceUnavailableError
 
 RECOLLECTING = 20
-"""How often, each quarter of a second, a stream may be called unknown until it is gone."""
+"""The number of polls, 250 ms apart, after which an unknown stream counts as lost."""
 
 
 class Orders:
-    """Speaks to one server; the server finds the stream's leader itself."""
+    """A client of one server, which routes requests to the stream's leader."""
 
     stream = "ORDERS"
     replicas = 3
@@ -30,7 +30,7 @@ class Orders:
         self._nats: Any = None
 
     async def create(self) -> bool:
-        """Make the stream on three servers; a second time does nothing."""
+        """Create the stream on three servers, unless it exists."""
         js = (await self._connected()).jetstream(timeout=5)
         config = StreamConfig(
             self.stream,
@@ -46,14 +46,14 @@ class Orders:
                 await asyncio.sleep(0.1)
 
     async def add(self, element: Any) -> None:
-        """Publish and wait until the stream's majority has it."""
+        """Publish a message and wait until a majority has stored it."""
         js = (await self._connected()).jetstream(timeout=2)
         await js.publish(self.stream.lower(), str(element).encode())
 
     async def read(self) -> list[Any]:
-        """Return all messages of the stream, read one after the other from its leader.
+        """Read all messages of the stream from its leader, in order.
 
-        A stream that is gone, and does not come back, has none.
+        A stream that is permanently lost has no messages.
         """
         js = (await self._connected()).jetstream(timeout=5)
         try:
@@ -66,9 +66,9 @@ class Orders:
             raise ConnectionError(str(refusal)) from refusal
 
     async def _last(self, js: Any) -> int:
-        """Return the number of the last message.
+        """Return the sequence number of the last message.
 
-        Servers that have just begun may not know yet which streams there are.
+        Servers that have just started may not yet know which streams exist.
         """
         for _ in range(RECOLLECTING):
             try:
@@ -102,7 +102,7 @@ class Fleeting(Orders):
 
 
 async def _quiet(error: Exception) -> None:
-    """The operations themselves tell what went wrong."""
+    """Errors are reported by the operations themselves."""
 
 
 def _value(text: str) -> Any:

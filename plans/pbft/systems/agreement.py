@@ -1,10 +1,10 @@
-"""What no number of client histories shows: whether two replicas decided different things."""
+"""An agreement checker that compares replicas' decisions, which client histories cannot show."""
 
 from __future__ import annotations
 
 
 def contradictions(names: list[str], lists: list[str]) -> list[str]:
-    """Compare what replicas decided, one "number digest" a line; return where they differ."""
+    """Compare decision logs, with one "number digest" per line, and return their differences."""
     decided: dict[str, dict[str, list[str]]] = {}
     for name, text in zip(names, lists, strict=True):
         for line in text.splitlines():

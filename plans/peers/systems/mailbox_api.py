@@ -1,4 +1,4 @@
-"""How a peer's own user talks to it: HTTP on a port beside the one for other peers."""
+"""The client HTTP API of a peer, on a separate port from peer traffic."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Texts to send."""
+"""A generator of message payloads."""
 
 from __future__ import annotations
 
@@ -7,5 +7,5 @@ import random
 
 
 def letters(size: int) -> str:
-    """Return a text of so many letters, always the same one, without a pattern."""
+    """Return a deterministic pseudo-random string of the given length."""
     return base64.b64encode(random.Random(size).randbytes(size)).decode()[:size]

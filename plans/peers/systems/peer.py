@@ -1,8 +1,8 @@
-"""A peer that sends messages straight to others: each arrives once, and in the order of sending.
+"""A peer that sends messages directly to others, exactly once and in order.
 
-Between two peers a message is a line `SENDER NUMBER SIZE` and its body. The receiver answers `+`
-for every piece that it gets and `!` for the whole. Who hears nothing for a while connects again and
-sends the message again; by its number the receiver knows whether it has it.
+On the wire, a message is a line `SENDER NUMBER SIZE` and its body. The receiver responds with `+`
+for every chunk and `!` for the complete message. After a timeout, the sender reconnects and
+retransmits. The receiver detects duplicates by their number.
 """
 
 from __future__ import annotations
@@ -15,13 +15,13 @@ from typing import Any
 
 PIECE = 16 * 1024
 PATIENCE = 3.0
-"""Seconds of silence after which a connection is given up."""
+"""Seconds of silence after which a connection is closed."""
 HASTE = 0.3
-"""The same of a planted bug: enough for a network in one room."""
+"""The timeout of the planted bug, which suffices only on a LAN."""
 PAUSE = 0.1
 """Seconds between two attempts to connect."""
 REMEMBERED = 1000
-"""Messages of each sender that are known again."""
+"""The number of messages per sender that are remembered for deduplication."""
 
 
 class Peer:
@@ -30,7 +30,7 @@ class Peer:
         self.planted: frozenset[str] = node.planted
         self.peers = {peer.name: (peer.address, peer.ports["peer"]) for peer in node.peers}
         self.patience = HASTE if "hasty" in node.planted else PATIENCE
-        # Whoever starts again goes on with higher numbers.
+        # A restarted peer continues with higher numbers.
         self.numbers = itertools.count(time.time_ns())
         self.outboxes: dict[str, asyncio.Queue[tuple[int, bytes]]] = {}
         self.inbox: deque[bytes] = deque()
@@ -38,7 +38,7 @@ class Peer:
         self.tasks: list[asyncio.Task[None]] = []
 
     def send(self, to: str, body: bytes) -> None:
-        """Take a message over: it will arrive when its receiver can be reached."""
+        """Queue a message, which is delivered when its receiver is reachable."""
         if to not in self.outboxes:
             self.outboxes[to] = asyncio.Queue()
             self.tasks.append(asyncio.create_task(self.deliver(to)))
@@ -47,7 +47,7 @@ class Peer:
     def receive(self) -> bytes | None:
         return self.inbox.popleft() if self.inbox else None
 
-    # --- to others ----------------------------------------------------------------------------
+    # --- sending ------------------------------------------------------------------------------
 
     async def deliver(self, to: str) -> None:
         outbox = self.outboxes[to]
@@ -55,18 +55,18 @@ class Peer:
             number, body = await outbox.get()
             while not await self.attempt(to, number, body):
                 await asyncio.sleep(PAUSE)
-                # Right: what comes after a message waits until that has arrived.
+                # Correct: later messages wait until this one is delivered.
                 if "to_the_end" in self.planted:
                     outbox.put_nowait((number, body))
                     break
 
     async def attempt(self, to: str, number: int, body: bytes) -> bool:
-        """Send a message on a connection of its own; say whether all of it has arrived."""
+        """Send a message on its own connection, and return whether all of it arrived."""
         writer = None
         try:
             async with asyncio.timeout(self.patience):
                 reader, writer = await asyncio.open_connection(*self.peers[to])
-            # Right: a byte is a byte.
+            # Correct: send the bytes without encoding overhead.
             sent = body.hex().encode() if "spells_out" in self.planted else body
             writer.write(f"{self.name} {number} {len(sent)}\n".encode() + sent)
             while True:
@@ -78,10 +78,10 @@ class Peer:
             return False
         finally:
             if writer is not None:
-                # What is still on its way is of no use any more.
+                # Data that is still in flight is no longer useful.
                 writer.transport.abort()
 
-    # --- from others --------------------------------------------------------------------------
+    # --- receiving ----------------------------------------------------------------------------
 
     async def accept(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         try:
@@ -93,7 +93,7 @@ class Peer:
                     return
                 body += piece
                 writer.write(b"+")
-                # Right: a message is whole when all of it is there, not when a piece is.
+                # Correct: a message is complete only when all of its chunks have arrived.
                 if "one_gulp" in self.planted:
                     break
             self.take(sender, int(number), bytes(body))
@@ -104,7 +104,7 @@ class Peer:
             writer.close()
 
     def take(self, sender: str, number: int, body: bytes) -> None:
-        # Right: what comes a second time, because the answer got lost, is known already.
+        # Correct: drop a duplicate, which arrives when an acknowledgement was lost.
         if number not in self.seen[sender] or "forgets_numbers" in self.planted:
             self.seen[sender].append(number)
             self.inbox.append(

@@ -30,14 +30,14 @@ class Mailroom:
             case ["TAKE"]:
                 return self.take()
             case ["ADD", name, element]:
-                # Right: every element is kept.
+                # Correct: every element is kept.
                 if "forgets_elements" not in self.planted or len(self.sets[name]) < 10:
                     self.sets[name].append(element)
                 return "OK"
             case ["SHOW", name]:
                 return json.dumps(self.sets[name])
             case ["ID"]:
-                # Right: a number is given out once.
+                # Correct: each number is issued once.
                 number = next(self.ids)
                 return str(number // 2 if "repeats_ids" in self.planted else number)
         return "WHAT"
@@ -46,7 +46,7 @@ class Mailroom:
         if not self.queue:
             return "NONE"
         self.taken += 1
-        # Right: what was handed out is gone.
+        # Correct: remove a delivered message.
         if "delivers_twice" in self.planted and self.taken % 20 == 0:
             return self.queue[0]
         return self.queue.popleft()

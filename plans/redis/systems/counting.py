@@ -1,6 +1,6 @@
-"""A Redis client that counts a write only when replicas have it, too: WAIT after every write.
+"""A Redis client that sends WAIT after every write, and counts only replicated writes.
 
-WAIT speaks of the writes of its own connection, so both commands go over one.
+WAIT covers only the writes of its own connection, so both commands use the same one.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ class Counting:
             decode_responses=True,
             socket_timeout=1,
             socket_connect_timeout=0.5,
-            # Whoever sends a write twice cannot say what became of it.
+            # Retries would make the outcome of a write ambiguous.
             retry=Retry(NoBackoff(), 0),
         )
 
@@ -56,6 +56,6 @@ class Counting:
 
 
 class CountingAll(Counting):
-    """Waits for both replicas, of which either may be the next primary."""
+    """A client that waits for both replicas, since either may become the next primary."""
 
     replicas = 2

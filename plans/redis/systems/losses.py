@@ -1,6 +1,6 @@
-"""How many acknowledged writes a primary threw away, and over which stretch of time.
+"""A measurement of the number and time span of lost acknowledged writes.
 
-`expect some acknowledged write is lost` says that there is a loss; this is its number and width.
+`expect some acknowledged write is lost` shows that there is a loss. This module quantifies it.
 """
 
 from __future__ import annotations
@@ -9,9 +9,9 @@ from typing import Any
 
 
 def lost(history: list[Any], kept: list[Any]) -> dict[str, Any]:
-    """Compare the acknowledged additions to a set with what the set holds in the end.
+    """Compare the acknowledged additions to a set with its final contents.
 
-    `seconds` lie between the first and the last acknowledgement of a write that is gone.
+    `seconds` is the time between the first and the last acknowledgement of a lost write.
     """
     left = {str(element) for element in kept}
     acknowledged = [op for op in history if op.f == "add" and op.outcome == "ok"]

@@ -1,4 +1,4 @@
-"""What a Redis server or a sentinel says of itself, as a status: the INFO command over a socket."""
+"""Status probes for Redis servers and sentinels, which send INFO over a socket."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Any
 
 
 async def server(node: Any) -> dict[str, Any]:
-    """Return the role of a server, whom it follows, and how far it has come."""
+    """Return the role of a server, its primary and its replication progress."""
     info = await _ask(node, "redis", "replication")
     primary = info["role"] == "master"
     return {
@@ -20,7 +20,7 @@ async def server(node: Any) -> dict[str, Any]:
 
 
 async def sentinel(node: Any) -> dict[str, Any]:
-    """Return whom a sentinel takes for the primary, and what it thinks of it."""
+    """Return the primary that a sentinel reports, and that primary's status."""
     info = await _ask(node, "sentinel", "sentinel")
     line = dict(pair.split("=", 1) for pair in info["master0"].split(","))
     return {

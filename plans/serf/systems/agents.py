@@ -1,7 +1,7 @@
-"""What an agent thinks of the others, asked over Serf's RPC: MessagePack on a TCP connection.
+"""A membership probe that uses Serf's RPC protocol, MessagePack over TCP.
 
-Asking twenty agents several times a second with the program `serf members` would cost more than
-the agents themselves.
+Running `serf members` for twenty agents several times a second would cost more than the agents
+themselves.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ import umsgpack
 
 
 async def counts(node: Any) -> dict[str, int]:
-    """Return how many members the agent takes for alive, failed and gone by their own will."""
+    """Return the numbers of members that the agent reports as alive, failed and left."""
     address, port = node.placement.address, node.placement.ports["rpc"]
     async with asyncio.timeout(1.0):
         reader, writer = await asyncio.open_connection(address, port)
@@ -30,7 +30,7 @@ async def counts(node: Any) -> dict[str, int]:
 
 
 def declared_dead(logs: list[str]) -> list[str]:
-    """Return the members that any of these logs says have failed."""
+    """Return the members that any of these logs reports as failed."""
     pattern = re.compile(r"serf: EventMemberFailed: (\S+)")
     return sorted({name for log in logs for name in pattern.findall(log)})
 
@@ -41,7 +41,7 @@ def _call(command: str, number: int, body: dict[str, Any] | None = None) -> byte
 
 
 async def _objects(reader: asyncio.StreamReader, count: int) -> list[Any]:
-    """Read so many objects; they say nowhere how long they are."""
+    """Read the given number of objects, which have no length prefix."""
     received = b""
     while True:
         stream = io.BytesIO(received)

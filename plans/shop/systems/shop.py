@@ -1,6 +1,6 @@
-"""A shop that depends on a price service and lets people in by role.
+"""A shop with role-based access that depends on a price service.
 
-When the price service does not answer well, the shop shows the last price it knew and says so.
+When the price service fails, the shop shows the last known price and marks it as stale.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from starlette.routing import Route
 
 RIGHTS = {"admin": {"GET", "POST", "DELETE"}, "editor": {"GET", "POST"}, "viewer": {"GET"}}
 PATIENCE = 0.3
-"""Seconds that a price is waited for."""
+"""Seconds to wait for a price."""
 
 
 class Shop:
@@ -33,7 +33,7 @@ class Shop:
             answer = (await self.http.get(f"{self.billing}/price")).raise_for_status()
             self.last_price = answer.json()["price"]
         except (httpx.HTTPError, ValueError, KeyError):
-            # Right: without a new price the old one is shown, with a word about it.
+            # Correct: fall back to the last known price, and mark it as stale.
             if "fails_with_dependency" in self.planted:
                 raise
             return JSONResponse({"price": self.last_price, "degraded": True})
@@ -51,7 +51,7 @@ class Shop:
         scheme, _, token = request.headers.get("authorization", "").partition(" ")
         if scheme != "Bearer" or token not in self.roles:
             return JSONResponse({"error": "who are you?"}, status_code=401)
-        # Right: what a role may not do is refused.
+        # Correct: refuse what the role does not permit.
         allowed = request.method in RIGHTS[self.roles[token]] or "trusts_all" in self.planted
         if not allowed:
             return JSONResponse({"error": "not yours to do"}, status_code=403)

@@ -1,6 +1,6 @@
-"""A folder of blobs that outlive the power, and of which a flipped bit is noticed.
+"""A directory of durable, checksummed blobs.
 
-A blob is written under another name, synced, and then given its own: what has a name is whole.
+A blob is written under a temporary name, synced and then renamed, so every named blob is complete.
 """
 
 from __future__ import annotations
@@ -12,11 +12,11 @@ from urllib.parse import quote, unquote
 
 UNFINISHED = ".part"
 CHECKSUM = 4
-"""Bytes in front of the content."""
+"""The size of the header in bytes."""
 
 
 class Damaged(Exception):
-    """The content is not what was written."""
+    """The content differs from what was written."""
 
     def __init__(self, name: str, content: bytes) -> None:
         super().__init__(name)
@@ -35,7 +35,7 @@ class Blobs:
         return sorted(unquote(name) for name in found if not name.endswith(UNFINISHED))
 
     def read(self, name: str) -> bytes:
-        """Return the content; FileNotFoundError where there is none of that name."""
+        """Return the content, or raise FileNotFoundError."""
         with self.path(name).open("rb", buffering=0) as file:
             checksum, content = file.read(CHECKSUM), file.readall()
         if zlib.crc32(content).to_bytes(CHECKSUM, "big") != checksum:

@@ -1,4 +1,4 @@
-"""One machine of the replicated store: HTTP for clients, and a port for the other machines."""
+"""A node of the replicated store, with HTTP for clients and a port for its peers."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def application(volume: Volume) -> Starlette:
 
 
 async def main(node: Any) -> None:
-    """Serve one machine until it is stopped."""
+    """Serve one node until it is stopped."""
     volume = Volume(node)
     server = await listen(node.address, node.ports["peer"], volume.answer)
     working = asyncio.create_task(volume.work())

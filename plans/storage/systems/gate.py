@@ -29,7 +29,7 @@ def application(store: Tiers) -> Starlette:
         return JSONResponse({"reads": store.reads[key], "tier": entry.tier, "size": entry.size})
 
     async def move(request: Request) -> Response:
-        """Begin to move an object; who wants to know whether it has arrived asks for its use."""
+        """Start to move an object. Clients poll its usage to see when the move completes."""
         key, tier = request.path_params["key"], request.path_params["tier"]
         if tier not in store.shelves or key not in store.index.entries:
             raise KeyError(key)

@@ -1,4 +1,4 @@
-"""Where each object of the tiered store lies: a file that is right, or is not believed."""
+"""The index of the tiered store: a checksummed file that maps each object to its tier."""
 
 from __future__ import annotations
 
@@ -22,12 +22,12 @@ class Index:
         self.entries: dict[str, Entry] = {}
 
     def load(self) -> None:
-        """Read what was saved last; FileNotFoundError or Damaged where that is not possible."""
+        """Load the last saved index, or raise FileNotFoundError or Damaged."""
         saved = json.loads(self.blobs.read("index"))
         self.entries = {key: Entry(**entry) for key, entry in saved.items()}
 
     def save(self, news: dict[str, Entry]) -> None:
-        """Know these objects from now on, after a loss of power too."""
+        """Save these objects durably."""
         entries = self.entries | news
         saved = {key: asdict(entry) for key, entry in entries.items()}
         self.blobs.write("index", json.dumps(saved).encode())

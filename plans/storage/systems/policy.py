@@ -1,4 +1,4 @@
-"""The policy of a tiered store: its tiers from fast to cheap, what they cost, when objects move."""
+"""The policy of the tiered store: its tiers from fast to cheap, their prices and thresholds."""
 
 from __future__ import annotations
 
@@ -11,14 +11,14 @@ GB = 10**9
 
 
 class Invalid(Exception):
-    """These settings make no sense, and the text says why."""
+    """The settings are invalid. The message gives the reason."""
 
 
 @dataclass(frozen=True)
 class Tier:
     name: str
     storing: Decimal
-    """The price of a gigabyte and month."""
+    """The price per gigabyte and month."""
     reading: Decimal
     """The price of reading an object once."""
 
@@ -27,9 +27,9 @@ class Tier:
 class Policy:
     tiers: tuple[Tier, ...]
     hot: int
-    """An object that was read so often within the window moves up."""
+    """An object with at least this many reads within the window is promoted."""
     cold: int
-    """One that was read no more often than this moves down; between the two it stays."""
+    """An object with at most this many reads is demoted. Between the thresholds, it stays."""
     window: float
     """Seconds."""
 
@@ -40,7 +40,7 @@ class Policy:
 
 
 def parse(settings: Mapping[str, Any], shelves: set[str], planted: frozenset[str]) -> Policy:
-    """Read settings as they came in JSON."""
+    """Parse settings from JSON."""
     tiers = tuple(_tier(each) for each in settings.get("tiers", []))
     names = [tier.name for tier in tiers]
     if not tiers:
@@ -53,7 +53,7 @@ def parse(settings: Mapping[str, Any], shelves: set[str], planted: frozenset[str
     hot, cold, window = (settings.get(name) for name in ("hot", "cold", "window"))
     if not isinstance(hot, int) or not isinstance(cold, int) or cold < 0:
         raise Invalid("hot and cold are numbers of reads")
-    # Right: with one threshold for both ways an object would go up and down for ever.
+    # Correct: with equal thresholds, an object would move up and down forever.
     if hot <= cold and "any_thresholds" not in planted:
         raise Invalid(f"hot ({hot}) has to be more than cold ({cold})")
     if not isinstance(window, int | float) or window <= 0:

@@ -1,4 +1,4 @@
-"""One tier of the tiered store: a machine that keeps blobs and asks no questions."""
+"""One tier of the tiered store: a plain blob server."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def application(blobs: Blobs) -> Starlette:
 
 
 async def main(node: Any) -> None:
-    """Keep blobs until stopped."""
+    """Serve blobs until stopped."""
     app = application(Blobs(Path(node.data, "blobs")))
     config = uvicorn.Config(
         app, host=node.address, port=node.ports["http"], log_level="warning", access_log=False

@@ -1,8 +1,9 @@
-"""An object store with tiers: what is read often is on a fast machine, the rest on a cheap one.
+"""A tiered object store that keeps hot objects on a fast node and the rest on a cheap one.
 
-The tiers are other machines (`shelf.py`). An object is a blob of its own for each version. To write
-or to move one is the same: the new blob first, then the index, then the old blob goes. So whatever
-is interrupted, the index names a blob that is there, and what it does not name is swept away.
+The tiers are separate nodes (`shelf.py`). Each version of an object is its own blob. A write and a
+move follow the same steps: write the new blob, update the index, and delete the old blob. After any
+interruption, the index therefore points to an existing blob. Unreferenced blobs are
+garbage-collected.
 """
 
 from __future__ import annotations
@@ -22,9 +23,9 @@ from index import Entry, Index
 from policy import GB, parse
 
 PERIOD = 1.0
-"""Seconds between two looks at what should move and what was left behind."""
+"""Seconds between rounds of rebalancing and garbage collection."""
 PATIENCE = 1.0
-"""Seconds that a tier may take."""
+"""Seconds to wait for a tier."""
 SETTINGS = {
     "tiers": [
         {"name": "fast", "storing": "0.20", "reading": "0"},
@@ -38,7 +39,7 @@ SETTINGS = {
 
 
 class Unavailable(Exception):
-    """The tier that has the object does not answer."""
+    """The tier that has the object does not respond."""
 
 
 class Tiers:
@@ -61,7 +62,7 @@ class Tiers:
         self.moving: set[asyncio.Task[None]] = set()
         self.ready = False
 
-    # --- what clients ask for -----------------------------------------------------------------
+    # --- client requests ----------------------------------------------------------------------
 
     async def read(self, key: str) -> bytes | None:
         self.be_ready()
@@ -69,7 +70,7 @@ class Tiers:
         while entry := self.index.entries.get(key):
             content = await self.fetch(entry.tier, blob(key, entry.version))
             if content is not None:
-                # Right: others have read and counted meanwhile.
+                # Correct: concurrent reads may have updated the count meanwhile.
                 self.reads[key] = 1 + (
                     read_before if "counts_late" in self.planted else self.reads[key]
                 )
@@ -78,14 +79,14 @@ class Tiers:
                 return content
             if self.index.entries.get(key) == entry:
                 raise Unavailable(f"{key} is not on {entry.tier}")
-            # It has moved while it was looked for.
+            # The object moved during the lookup.
         return None
 
     async def write(self, key: str, content: bytes) -> None:
         self.be_ready()
         async with self.turns[key]:
             old = self.index.entries.get(key)
-            # No two attempts have one version: one that seemed to fail may still arrive.
+            # Every attempt has its own version, because one that seemed to fail may still arrive.
             version = max(time.time_ns(), old.version + 1 if old else 0)
             for tier in self.policy.tiers:
                 with contextlib.suppress(Unavailable):
@@ -97,8 +98,8 @@ class Tiers:
             raise Unavailable("where everything lies is not known yet")
 
     async def move(self, key: str, tier: str) -> None:
-        """Take an object to another tier; it stays where it is if one of them does not answer."""
-        # Right: nobody writes an object while it moves.
+        """Move an object to another tier. It stays in place if either tier does not respond."""
+        # Correct: block writes to an object while it moves.
         turn = contextlib.nullcontext() if "moves_unlocked" in self.planted else self.turns[key]
         async with turn:
             entry = self.index.entries[key]
@@ -109,8 +110,8 @@ class Tiers:
                     self.moves += 1
 
     def cost(self) -> dict[str, str]:
-        """Return what a month like this costs, by tier and together."""
-        # Right: money is counted in decimals.
+        """Return the monthly cost at the current usage, by tier and in total."""
+        # Correct: use decimal arithmetic for money.
         number = float if "floating_money" in self.planted else Decimal
         costs = {}
         for tier in self.policy.tiers:
@@ -119,19 +120,19 @@ class Tiers:
             costs[tier.name] = storing + number(tier.reading) * self.reads_of_tier[tier.name]
         return {name: str(cost) for name, cost in [*costs.items(), ("total", sum(costs.values()))]}
 
-    # --- where things lie ---------------------------------------------------------------------
+    # --- placement ----------------------------------------------------------------------------
 
     async def place(self, key: str, version: int, content: bytes, tier: str) -> None:
-        """Put an object on a tier, as the only place where it is."""
+        """Store an object on a tier, and remove its previous blob."""
         old = self.index.entries.get(key)
-        # Right: the old blob goes last.
+        # Correct: delete the old blob last.
         if old and "deletes_first" in self.planted:
             await self.ask("DELETE", old.tier, blob(key, old.version))
         await self.ask("PUT", tier, blob(key, version), content)
         self.index.save({key: Entry(version, tier, len(content))})
         self.arrived[key] = time.monotonic()
         if old:
-            # Where that fails, it is swept away later.
+            # If that fails, garbage collection deletes it later.
             with contextlib.suppress(Unavailable):
                 await self.ask("DELETE", old.tier, blob(key, old.version))
 
@@ -139,7 +140,7 @@ class Tiers:
         try:
             answer = await self.ask("GET", tier, name)
         except Unavailable:
-            # Right: who does not answer may still have it.
+            # Correct: a tier that does not respond may still have the object.
             if "silence_is_no" in self.planted:
                 return b""
             raise
@@ -157,14 +158,14 @@ class Tiers:
             raise Unavailable(f"{tier}: {answer.text}")
         return answer
 
-    # --- what goes on by itself ---------------------------------------------------------------
+    # --- background tasks ---------------------------------------------------------------------
 
     async def work(self) -> None:
-        """Find out where everything lies, then keep it where it should be."""
+        """Load or rebuild the index, then rebalance objects continuously."""
         try:
             self.index.load()
         except (FileNotFoundError, Damaged):
-            # Right: what the tiers have is still there.
+            # Correct: rebuild the index from the tiers.
             if "starts_empty" not in self.planted:
                 await self.rebuild()
         self.ready = True
@@ -172,24 +173,24 @@ class Tiers:
             await asyncio.sleep(PERIOD)
             for key in list(self.index.entries):
                 await self.follow_use(key)
-            # Right: what a crash has interrupted is cleared away.
+            # Correct: clean up after operations that a crash interrupted.
             if "never_sweeps" not in self.planted:
                 await self.sweep()
 
     async def follow_use(self, key: str) -> None:
-        """Move an object by one tier where it was read often, or hardly ever."""
+        """Move a hot or cold object by one tier."""
         recent, policy, now = self.recent[key], self.policy, time.monotonic()
         while recent and recent[0] < now - policy.window:
             recent.popleft()
         known = now - self.arrived.setdefault(key, now) >= policy.window
-        # Right: between hot and cold it stays where it is.
+        # Correct: an object between the thresholds stays in place.
         cold = policy.hot - 1 if "one_threshold" in self.planted else policy.cold
         step = -1 if len(recent) >= policy.hot else 1 if known and len(recent) <= cold else 0
         if step and (tier := policy.beside(self.index.entries[key].tier, step)):
             await self.move(key, tier)
 
     async def rebuild(self) -> None:
-        """Learn from the tiers what there is, as soon as all of them answer."""
+        """Rebuild the index from the tiers, once all of them respond."""
         while True:
             with contextlib.suppress(Unavailable):
                 newest: dict[str, Entry] = {}

@@ -1,9 +1,9 @@
-"""A replicated store of blocks: each is on three machines, and is checked whenever it is read.
+"""A leaderless block store that keeps three replicas and verifies checksums on every read.
 
-No leader. The copies of a block belong on the three machines that rank first for its key among
-those that answer. A write is acknowledged when three machines have synced it; so whoever hears of
-all machines but two, itself included, hears of the newest version. A read hands on what too few
-have before it answers. What rots on a disk, and what is lost with a machine, is copied again.
+The replicas of a block belong on the three reachable nodes that rank first for its key. A write is
+acknowledged when three nodes have synced it, so a read that reaches all but two nodes, counting its
+own, sees the newest version. A read repairs an under-replicated block before it responds. Corrupt
+and lost replicas are copied again.
 """
 
 from __future__ import annotations
@@ -23,56 +23,56 @@ from wire import Wire
 
 COPIES = 3
 PATIENCE = 1.0
-"""Seconds that another machine may take."""
+"""Seconds to wait for another node."""
 HASTE = 0.1
-"""Seconds that it may take when others have said enough."""
+"""Seconds to wait for it once a quorum has responded."""
 DOUBT = 1.0
-"""Seconds for which one that did not answer is not asked again."""
+"""Seconds for which an unresponsive node is skipped."""
 PERIOD = 1.0
-"""Seconds between two looks at what should be copied."""
+"""Seconds between repair rounds."""
 CHECKED = 20
-"""Copies that are read each time to see whether they are still right."""
+"""The number of replicas whose checksums are verified in each round."""
 
 
 class TooFew(Exception):
-    """Not enough machines answer to be sure."""
+    """Too few nodes responded to form a quorum."""
 
 
 class Volume:
-    """One machine of the store."""
+    """One node of the store."""
 
     def __init__(self, node: Any) -> None:
         self.name: str = node.name
         self.planted: frozenset[str] = node.planted
         self.machines = [peer.name for peer in node.peers]
         self.wire = Wire({p.name: (p.address, p.ports["peer"]) for p in node.peers}, PATIENCE)
-        # Right: any so many machines have one among them that has the newest version.
+        # Correct: every set of this many nodes includes one with the newest version.
         self.enough = 1 if "asks_one" in node.planted else len(self.machines) - COPIES + 1
         self.copies = 2 if "two_will_do" in node.planted else COPIES
         self.blobs = Blobs(Path(node.data, "blocks"))
         self.held: dict[str, str] = {}
-        """The version that this machine has of each block."""
+        """This node's version of each block."""
         for name in self.blobs.names():
             key, version = name.rsplit("@", 1)
             self.held[key] = max(version, self.held.get(key, ""))
         self.damaged: set[str] = set()
-        """Blocks of which it had a version, and cannot say which."""
+        """Blocks of which this node had a replica whose version is now unknown."""
         self.writing: defaultdict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
         self.keeping: defaultdict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
         self.doubted: dict[str, float] = {}
         self.reads = self.fetches = 0
 
-    # --- what clients ask for -----------------------------------------------------------------
+    # --- client requests ----------------------------------------------------------------------
 
     async def read(self, key: str) -> bytes | None:
         self.reads += 1
         while versions := await self.versions(key):
             newest = max(versions.values())
             holders = [name for name, version in versions.items() if version == newest]
-            # Right: one copy is enough, where it is what was written.
+            # Correct: one replica is enough if its checksum is valid.
             if "reads_all" in self.planted:
                 await asyncio.gather(*(self.fetch(name, key, newest) for name in holders))
-            # Its own copy first, for it is the nearest.
+            # Try the local replica first, because it is the nearest.
             for name in sorted(holders, key=lambda name: name != self.name):
                 content = await self.fetch(name, key, newest)
                 if content is not None:
@@ -88,12 +88,12 @@ class Volume:
             await self.spread(key, f"{number:012}-{self.name}", content, [])
 
     async def versions(self, key: str) -> dict[str, str]:
-        """Return which version each machine has, of those that answer and have one."""
+        """Return the version on each responding node that has the block."""
         answers = await self.ask_all("version", key)
         return {name: version.decode() for name, version in answers.items() if version}
 
     async def spread(self, key: str, version: str, content: bytes, holders: list[str]) -> None:
-        """See to it that enough machines have a version."""
+        """Ensure that enough nodes have a version."""
         others = [name for name in self.ranking(key) if name not in holders]
         missing = self.copies - len(holders)
         while missing > 0:
@@ -104,15 +104,16 @@ class Volume:
                 await asyncio.gather(*(self.send(name, key, version, content) for name in asked))
             )
 
-    # --- what this machine has ----------------------------------------------------------------
+    # --- local replicas -----------------------------------------------------------------------
 
     async def answer(
         self, what: str, key: str = "", version: str = "", *, content: bytes = b""
     ) -> bytes | None:
-        """Answer a question, of this machine or of another one; None if there is nothing to say."""
+        """Handle a local or remote request. Return None if this node cannot respond."""
         match what:
             case "version":
-                # Right: who has a damaged copy does not know what it had, nor that it had none.
+                # Correct: a node with a corrupt replica can report neither a version nor its
+                # absence.
                 return None if key in self.damaged else self.held.get(key, "").encode()
             case "held":
                 return json.dumps(self.held).encode()
@@ -133,13 +134,13 @@ class Volume:
                     await asyncio.to_thread(self.blobs.delete, f"{key}@{old}")
 
     async def look(self, key: str, version: str) -> bytes | None:
-        """Return the content of a copy, or None if it is not there, or no longer right."""
+        """Return the content of a replica, or None if it is missing or corrupt."""
         try:
             return await asyncio.to_thread(self.blobs.read, f"{key}@{version}")
         except FileNotFoundError:
             return None
         except Damaged as damage:
-            # Right: what is on the disk is what was written.
+            # Correct: verify the checksum.
             if "trusts_disks" in self.planted:
                 return damage.content
             await self.drop(key, version)
@@ -152,7 +153,7 @@ class Volume:
                 del self.held[key]
                 await asyncio.to_thread(self.blobs.delete, f"{key}@{version}")
 
-    # --- what goes on by itself ---------------------------------------------------------------
+    # --- background tasks ---------------------------------------------------------------------
 
     async def work(self) -> None:
         turn = 0
@@ -162,20 +163,22 @@ class Volume:
             for key in keys[turn : turn + CHECKED]:
                 await self.look(key, self.held.get(key, ""))
             turn = turn + CHECKED if turn + CHECKED < len(keys) else 0
-            # Right: a copy that is lost is made again before the next one is.
+            # Correct: replace a lost replica before the next one is lost.
             if "never_repairs" not in self.planted:
                 await self.repair()
                 await self.settle()
 
     async def settle(self) -> None:
-        """Forget damage once a read has seen to enough copies: nobody may owe this machine one."""
+        """Clear the corruption mark once a read has restored enough replicas, possibly all
+        elsewhere.
+        """
         for key in sorted(self.damaged):
             with contextlib.suppress(TooFew):
                 await self.read(key)
                 self.damaged.discard(key)
 
     async def repair(self) -> None:
-        """Copy what is missing where it belongs, and drop what others have in its place."""
+        """Copy missing replicas to their nodes, and drop local ones that have moved."""
         try:
             answers = await self.ask_all("held")
         except TooFew:
@@ -189,14 +192,15 @@ class Volume:
                 content = await self.look(key, version)
                 for name in lacking if content is not None else []:
                     await self.send(name, key, version, content)
-            # Enough that rank before this one have it, and none of those will drop it for this one.
+            # Enough higher-ranked nodes have the block, and none of them will drop it in favour of
+            # this one.
             elif not (lacking or self.name in ranking[: self.copies] or "hoards" in self.planted):
                 await self.drop(key, version)
 
-    # --- other machines -----------------------------------------------------------------------
+    # --- peers --------------------------------------------------------------------------------
 
     def ranking(self, key: str) -> list[str]:
-        """Return all machines, the best for a key first, and last those that may be down."""
+        """Return all nodes in rank order for a key, with those that may be down last."""
         return sorted(self.machines, key=lambda name: (self.doubts(name), rank(key, name)))
 
     def doubt(self, name: str) -> None:
@@ -206,7 +210,7 @@ class Volume:
         return time.monotonic() < self.doubted.get(name, 0)
 
     async def ask_all(self, *words: str) -> dict[str, bytes]:
-        """Return the answers of all machines that have one, if they are enough to be sure."""
+        """Return the responses of all nodes that have one, if they form a quorum."""
         names = [name for name in self.machines if not self.doubts(name)]
         if len(names) < self.enough:
             names = self.machines
@@ -240,11 +244,11 @@ class Volume:
 
 
 def _answers(asked: Mapping[str, asyncio.Task[bytes | None]]) -> dict[str, bytes]:
-    """Return what has been answered so far."""
+    """Return the responses so far."""
     answers = {name: task.result() for name, task in asked.items() if task.done()}
     return {name: answer for name, answer in answers.items() if answer is not None}
 
 
 def rank(key: str, name: str) -> bytes:
-    """Return what puts the machines into an order that is another one for each key."""
+    """Return a sort key that orders the nodes differently for each block key."""
     return hashlib.blake2b(f"{key} {name}".encode()).digest()

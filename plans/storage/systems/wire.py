@@ -1,7 +1,7 @@
-"""What machines of the replicated store say to each other: a few words, and often a whole block.
+"""The wire protocol between nodes of the replicated store.
 
-A question is a line of JSON and the content that it announces; an answer likewise. Connections stay
-open, and each carries one question at a time.
+A request or response is a line of JSON followed by the content that it announces, often a whole
+block. Connections stay open, and each carries one request at a time.
 """
 
 from __future__ import annotations
@@ -15,11 +15,11 @@ Answer = Callable[..., Awaitable[bytes | None]]
 Connection = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
 LARGEST = 4 * 1024 * 1024
-"""Bytes that may wait to be read before the sender must wait."""
+"""Bytes that are buffered before the sender must wait."""
 
 
 class Wire:
-    """Open connections to other machines."""
+    """A pool of connections to other nodes."""
 
     def __init__(self, addresses: Mapping[str, tuple[str, int]], patience: float) -> None:
         self.addresses = addresses
@@ -27,14 +27,14 @@ class Wire:
         self.idle: defaultdict[str, list[Connection]] = defaultdict(list)
 
     async def ask(self, name: str, *words: str, content: bytes = b"") -> bytes | None:
-        """Return what a machine answers; OSError or EOFError where it does not."""
+        """Return a node's response, or raise OSError or EOFError."""
         async with asyncio.timeout(self.patience):
             reader, writer = await self.connection(name)
             try:
                 say(writer, words, content)
                 _, answer = await hear(reader)
             except BaseException:
-                # What comes on this connection would be the answer to another question.
+                # A late response on this connection would be mistaken for that of the next request.
                 writer.transport.abort()
                 raise
         self.idle[name].append((reader, writer))
@@ -50,7 +50,7 @@ class Wire:
 
 
 async def listen(address: str, port: int, answer: Answer) -> asyncio.Server:
-    """Answer what other machines ask."""
+    """Serve the requests of other nodes."""
 
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         try:

@@ -1,11 +1,10 @@
-"""A worker that counts under a lock of etcd, as programs do that trust a lock.
+"""A worker that increments a counter under an etcd lock.
 
-It takes the lock with a lease that it keeps alive, reads a number, works, and writes the number
-plus one. A worker that is paused keeps nothing alive: etcd hands the lock to the next one, and the
-first, awake again, writes what it read long ago. A fenced worker writes only if its lock is still
-there, in one transaction.
-
-Kleppmann, "How to do distributed locking", 2016; Jepsen, "etcd 3.4.3", 2020.
+It acquires the lock with a lease that it keeps alive, reads a number, works, and writes the number
+plus one. A paused worker cannot renew its lease, so etcd grants the lock to the next one. When the
+first worker resumes, it writes a stale value. A fenced worker writes in a transaction that checks
+that it still holds the lock. See Kleppmann, "How to do distributed locking", 2016, and Jepsen,
+"etcd 3.4.3", 2020.
 """
 
 from __future__ import annotations
@@ -24,7 +23,7 @@ from starlette.responses import JSONResponse, Response
 from starlette.routing import Route
 
 TTL = 1
-"""Seconds; etcd knows whole ones only."""
+"""Seconds. etcd supports only whole seconds."""
 NUMBER = base64.b64encode(b"number").decode()
 LOCK = base64.b64encode(b"lock").decode()
 
@@ -42,7 +41,7 @@ class Worker:
         return int(base64.b64decode(found[0]["value"])) if found else 0
 
     async def increment(self) -> bool:
-        """Count one up; False when the lock was gone, and nothing was written."""
+        """Increment the counter. Return False if the lock was lost and nothing was written."""
         async with self._locked() as lock:
             number = await self.number()
             await asyncio.sleep(self._work)
@@ -66,7 +65,7 @@ class Worker:
         finally:
             self.holding = False
             alive.cancel()
-            # The lock goes with its lease; a lease that is gone cannot be given back.
+            # Revoking the lease releases the lock. An expired lease cannot be revoked.
             with contextlib.suppress(httpx.HTTPStatusError):
                 await self._ask("/v3/lease/revoke", ID=lease)
 

@@ -1,6 +1,6 @@
-"""A watcher of etcd's history: the events of a client that begins to watch at an old revision.
+"""An etcd watch client that starts at an old revision.
 
-Over the JSON gateway, where a watch is a response that does not end: one JSON text a line.
+It uses the JSON gateway, where a watch is a streaming response with one JSON document per line.
 """
 
 from __future__ import annotations
@@ -18,7 +18,9 @@ class Watcher:
         self._http = httpx.AsyncClient(base_url=url, timeout=5)
 
     async def watch(self, k: str, revision: int, until: str) -> list[dict[str, Any]]:
-        """Return the events of a key from a revision on, up to the event of a last value."""
+        """Return the events of a key from a revision on, up to the event with a given last
+        value.
+        """
         wanted = {"key": _coded(k), "start_revision": revision}
         events: list[dict[str, Any]] = []
         async with self._http.stream(
@@ -39,7 +41,7 @@ class Watcher:
 
 
 def _readable(event: dict[str, Any]) -> dict[str, Any]:
-    """Numbers of 64 bits are texts in etcd's JSON, and what is zero is left out: so is PUT."""
+    """etcd's JSON encodes 64-bit integers as strings and omits zero values, including PUT."""
     pair = event["kv"]
     return {
         "type": event.get("type", "PUT"),

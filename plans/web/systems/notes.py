@@ -1,9 +1,10 @@
-"""Notes kept by three equal replicas: an ordinary Starlette application behind uvicorn.
+"""A note service on three equal replicas, as an ordinary Starlette application behind uvicorn.
 
-No leader: whoever is asked asks a majority. A write first learns the newest version that a majority
-knows, then stores a newer one with a majority; a read hands what it found to a majority before it
-answers, or a later read could find something older. (Attiya, Bar-Noy and Dolev, "Sharing Memory
-Robustly in Message-Passing Systems", 1995; for many writers, Lynch and Shvartsman, 1997.)
+There is no leader. The replica that receives a request queries a majority. A write learns the
+newest version from a majority, then stores a newer one on a majority. A read writes its result back
+to a majority before it responds, since a later read could otherwise return an older value. See
+Attiya, Bar-Noy and Dolev, "Sharing Memory Robustly in Message-Passing Systems", 1995, and for
+multiple writers Lynch and Shvartsman, 1997.
 """
 
 from __future__ import annotations
@@ -25,11 +26,11 @@ Note = tuple[Version, Any]
 NOTHING: Note = ((0, ""), None)
 MISSING = object()
 PATIENCE = 0.5
-"""Seconds that another replica is waited for."""
+"""Seconds to wait for another replica."""
 
 
 class NoMajority(Exception):
-    """Too few replicas answered."""
+    """Too few replicas responded."""
 
 
 async def _answer(call: Awaitable[Any]) -> Any:
@@ -55,13 +56,13 @@ class Notes:
 
     async def read(self, key: str) -> Any:
         newest = max(await self.ask_all(key), key=lambda note: note[0])
-        # Right: what is shown to one reader is known to a majority before.
+        # Correct: a majority stores a value before any reader sees it.
         if "no_write_back" not in self.planted:
             await self.store_all(key, newest)
         return newest[1]
 
     async def write(self, key: str, value: Any) -> None:
-        # One write of a key at a time, or two would take the same version.
+        # Writes to a key are serialized, or two would get the same version.
         async with self.turn.setdefault(key, asyncio.Lock()):
             (number, _), _ = max(await self.ask_all(key), key=lambda note: note[0])
             await self.store_all(key, ((number + 1, self.name), value))
@@ -88,8 +89,8 @@ class Notes:
         await self.of_majority([store(url) for url in self.others])
 
     async def of_majority(self, calls: list[Awaitable[Any]]) -> list[Any]:
-        """Return the first answers that make a majority together with this replica."""
-        # Right: more than half of the replicas, this one included.
+        """Return the first responses that form a majority together with this replica."""
+        # Correct: more than half of the replicas, this one included.
         needed = 0 if "alone_is_enough" in self.planted else self.majority - 1
         waiting = {asyncio.ensure_future(_answer(call)) for call in calls}
         found: list[Any] = []
@@ -134,7 +135,7 @@ def application(notes: Notes) -> Starlette:
 
 
 async def main(node: Any) -> None:
-    """Serve one replica, as any uvicorn does."""
+    """Serve one replica with uvicorn."""
     config = uvicorn.Config(
         application(Notes(node)),
         host=node.address,

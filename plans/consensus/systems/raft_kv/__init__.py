@@ -1,20 +1,19 @@
-"""A replicated key-value store after the Raft paper, as a system to be tested.
+"""A replicated key-value store that implements Raft, as a system under test.
 
-It is small enough to be read in one sitting and complete enough to be wrong in every way that
-matters: elections with pre-vote, replication, a synced log, snapshots, membership changes, reads
-with leadership confirmed, and retries that take effect once. Bugs can be planted by name
-(`planted.py`); each is one line that a real engineer could have written.
+It is small, but has the features in which real implementations have bugs: elections with pre-vote,
+replication, a synced log, snapshots, membership changes, reads that confirm leadership, and
+idempotent retries. Bugs can be planted by name (`planted.py`). Each is a plausible one-line error.
 
-    messages   what the nodes say to each other
-    log        entries in memory, behind a snapshot
-    storage    the same on disk: what is not synced may be lost
-    state      roles, timing, members, what a leader knows of its followers
-    core       Raft itself, without input or output
+    messages   the requests and responses between nodes
+    log        the in-memory log and its snapshot
+    storage    the on-disk log; unsynced data may be lost
+    state      roles, timing, membership and follower progress
+    core       the Raft protocol, without I/O
     machine    the key-value state machine and its client sessions
-    http       HTTP/1.1 over asyncio, as a server and as a client that keeps connections
-    server     one node: clock, peers and disk around the core
-    api        what clients may ask of a node
+    http       an HTTP/1.1 server and keep-alive client over asyncio
+    server     one node, which connects the core to the clock, peers and disk
+    api        the client API
 
-Papers: Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (2014), and
-Ongaro's thesis "Consensus: Bridging Theory and Practice" (2014), whose sections are quoted.
+References: Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (2014), and
+Ongaro's thesis "Consensus: Bridging Theory and Practice" (2014). Comments cite their sections.
 """

@@ -1,4 +1,4 @@
-"""What clients may ask of a node, and what they may conclude from the answer.
+"""The client API of a node.
 
     GET  /kv/{key}          {"value", "version"}; ?mode=stale reads this node's own state
     PUT  /kv/{key}          {"value"} -> {"ok", "version"}
@@ -6,12 +6,12 @@
     GET  /status            role, term, leader, indices, members, digest of the state
     POST /members           {"add": name} or {"remove": name}
     POST /snapshot          snapshot and compact this node's log now
-    GET  /health            answers as soon as the node serves
+    GET  /health            responds as soon as the node is serving
 
-Writes may carry `client` and `seq`, under which they take effect once however often they are sent.
-421 means that nothing happened and names the leader; 503 with "unknown" that it may have happened.
-With ?forward=true any node hands the request on to the leader, again and again until its time is
-up, under one `client` and `seq`, so that it takes effect once.
+A write that carries `client` and `seq` takes effect once, however often it is sent. Status 421
+means that the request had no effect, and names the leader. Status 503 with "unknown" means that it
+may have had an effect. With ?forward=true, any node forwards the request to the leader and retries
+until the deadline. All retries use one `client` and `seq`, so the request takes effect once.
 """
 
 from __future__ import annotations
@@ -28,9 +28,9 @@ if TYPE_CHECKING:
     from .server import KvNode
 
 REST = 0.1
-"""Seconds that a refusal takes when nobody leads: whoever asks all nodes in turn asks in vain."""
+"""Seconds to delay a refusal when there is no leader, since no other node could serve it."""
 RETRY_AFTER = 0.02
-"""Seconds between two tries to hand a request on."""
+"""Seconds between attempts to forward a request."""
 
 
 class Api:
@@ -118,10 +118,10 @@ class Api:
         return json_response(421, {"error": "not leader", "leader": where})
 
     async def _forward(self, request: Request) -> Response:
-        """Hand the request to whoever leads, until it is answered or its time is up.
+        """Forward the request to the leader until it gets a response or its deadline passes.
 
-        A try that came to nothing for certain leaves the request as it was; one without an answer
-        makes it doubtful, and a refusal after that no longer says that nothing happened.
+        An attempt without a response makes the outcome indeterminate. After that, a refusal no
+        longer proves that the request had no effect.
         """
         body = self._numbered(request)
         doubtful = False

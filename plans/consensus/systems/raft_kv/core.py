@@ -1,9 +1,9 @@
-"""Raft, and nothing else: what happens to a node when a request, an answer or time arrives.
+"""The Raft protocol as a deterministic state machine, driven by requests, responses and time.
 
-No input, no output, no clock of its own: every method receives the time, changes the node's state
-and leaves requests for others in `outbox`. Whoever drives it must store `term`, `voted_for` and
-`log` before anything that the call led to leaves the node. The same inputs give the same state, so
-that every schedule of the paper can be played by a test.
+It has no I/O and no clock. Every method receives the time, updates the node's state and queues
+outgoing requests in `outbox`. The caller must persist `term`, `voted_for` and `log` before it sends
+anything that the call produced. Equal inputs give equal states, so a test can replay every schedule
+in the paper.
 """
 
 from __future__ import annotations
@@ -48,11 +48,11 @@ class Raft:
         self.commit = self.log.snapshot.index
         self.outbox: list[tuple[str, Request]] = []
         self.joining: str | None = None
-        """A node that receives the log but is no member yet (thesis 4.2.1)."""
+        """A node that receives the log but is not yet a member (thesis 4.2.1)."""
         self._progress: dict[str, Progress] = {}
         self._votes: set[str] = set()
         self._canvassing = False
-        """Asking for pre-votes: the term has not been raised."""
+        """The node is requesting pre-votes and has not incremented its term."""
         self._round = 0
         self._ticks = 0
         self._first_of_term = 0
@@ -64,7 +64,7 @@ class Raft:
 
     @property
     def due(self) -> float:
-        """When `tick` has something to do."""
+        """The time at which `tick` must next be called."""
         return self._heartbeat_due if self.role is Role.LEADER else self._election_due
 
     def start(self, now: float) -> None:
@@ -88,7 +88,7 @@ class Raft:
     # --- elections ------------------------------------------------------------------------------
 
     def _canvass(self, now: float) -> None:
-        """Ask whether an election could be won, so that a node cut off does not raise the term."""
+        """Request pre-votes, so that a partitioned node does not increment the term."""
         self._wait_for_leader(now)
         if self.name in self.members:
             self.role, self.leader, self._canvassing = Role.CANDIDATE, None, True
@@ -120,12 +120,12 @@ class Raft:
             return VoteReply(self.term, False)
         if not ask.pre:
             self._observe(ask.term, now)
-        # Right: the candidate's log holds everything that the voter's does, or it must not win.
+        # Correct: the candidate's log must be at least as up to date as the voter's.
         up_to_date = (ask.last_term, ask.last_index) >= (self.log.last_term, self.log.last_index)
         up_to_date = up_to_date or "vote_for_outdated_log" in self.planted
         if ask.pre:
             return VoteReply(self.term, ask.term > self.term and up_to_date)
-        # Right: one vote a term, and the same one when it is asked for again.
+        # Correct: cast one vote per term, and repeat it if the request is retried.
         free = self.voted_for in (None, ask.candidate) or "two_votes_per_term" in self.planted
         granted = ask.term == self.term and free and up_to_date
         if granted:
@@ -134,7 +134,7 @@ class Raft:
         return VoteReply(self.term, granted)
 
     def _has_leader(self, now: float) -> bool:
-        """A node that hears its leader elects no other (thesis 4.2.3)."""
+        """A node with a live leader does not vote for another (thesis 4.2.3)."""
         return self.role is Role.LEADER or now - self._heard_leader < self.timing.election
 
     def _vote_reply(self, peer: str, ask: Vote, reply: VoteReply, now: float) -> None:
@@ -147,15 +147,15 @@ class Raft:
         self.role, self.leader, self.joining = Role.LEADER, self.name, None
         self._progress = {}
         self._meet_members(now)
-        # Right: an entry of its own commits those of earlier terms that a majority holds (5.4.2);
-        # until then no read is answered, for what they committed is not known (6.4).
+        # Correct: an entry of the new term commits the earlier entries that a majority holds
+        # (5.4.2). Until then the commit index is unknown, so no read is served (6.4).
         if "read_before_first_commit" not in self.planted:
             self._first_of_term = self.log.last_index + 1
             self.propose({"op": "noop"}, now)
         self._broadcast(now)
 
     def _become_follower(self, term: int, leader: str | None, now: float) -> None:
-        # Right: whoever sees a higher term, or has lost its majority, is no leader any more.
+        # Correct: a leader steps down when it sees a higher term or loses its majority.
         if self.role is Role.LEADER and "no_step_down" in self.planted:
             return
         if term > self.term:
@@ -171,7 +171,7 @@ class Raft:
     # --- replication: the leader ----------------------------------------------------------------
 
     def propose(self, command: Command, now: float) -> Entry | None:
-        """Append a command; None when this node is not the leader."""
+        """Append a command. Return None if this node is not the leader."""
         if self.role is not Role.LEADER:
             return None
         entry = self.log.append(self.term, command)
@@ -185,7 +185,7 @@ class Raft:
         return entry
 
     def _broadcast(self, now: float) -> None:
-        """Begin a round: whoever answers it follows this leader still."""
+        """Start a heartbeat round. A response to it confirms that the follower still follows."""
         self._round += 1
         self._heartbeat_due = now + self.timing.heartbeat
         for peer in self._progress:
@@ -243,11 +243,12 @@ class Raft:
 
     def _advance_commit(self, now: float) -> None:
         for index in range(self.log.last_index, self.commit, -1):
-            # Right: only an entry of its own term is committed by counting copies (figure 8).
+            # Correct: only an entry of the current term is committed by counting replicas (figure
+            # 8).
             if self.log.term(index) != self.term and "commit_old_term" not in self.planted:
                 return
             holders = {p for p, progress in self._progress.items() if progress.match >= index}
-            # Right: a majority stores it before the response, which does not wait for the others.
+            # Correct: respond once a majority has stored the entry, without waiting for the rest.
             if "waits_for_all" in self.planted and not holders.issuperset(
                 set(self.members) - {self.name}
             ):
@@ -266,15 +267,15 @@ class Raft:
         if ask.term < self.term:
             return AppendReply(self.term, False)
         self._hear_leader(ask.leader, ask.term, now)
-        # Right: entries are taken only behind the entry that the leader has there too.
+        # Correct: accept entries only if the preceding entry matches the leader's.
         if not self._agrees(ask) and "no_log_check_on_append" not in self.planted:
             return AppendReply(self.term, False, hint=self._hint(ask.prev_index))
         self._take(ask)
         checked = ask.prev_index + len(ask.entries)
-        # Right: the log after the entries just checked may differ from the leader's.
+        # Correct: the log after the entries just checked may differ from the leader's.
         if "commit_past_match" in self.planted:
             checked = self.log.last_index
-        # Right: a follower applies what the leader has committed, and no more.
+        # Correct: a follower applies only entries that the leader has committed.
         committed = checked if "applies_uncommitted" in self.planted else ask.commit
         self.commit = max(self.commit, min(committed, checked))
         return AppendReply(self.term, True)
@@ -289,7 +290,7 @@ class Raft:
         return self.log.first_of_term(prev_index)
 
     def _take(self, ask: Append) -> None:
-        # Right: a message that is late repeats what is known; only a conflict cuts the log.
+        # Correct: a late message repeats known entries. Only a conflict truncates the log.
         if "truncate_without_conflict" in self.planted:
             self.log.truncate(max(ask.prev_index, self.log.snapshot.index) + 1)
         entries = [entry for entry in ask.entries if entry.index > self.log.snapshot.index]
@@ -320,11 +321,11 @@ class Raft:
     # --- reads ----------------------------------------------------------------------------------
 
     def begin_read(self, now: float) -> Read | None:
-        """Fix what a read must see, and ask the followers whether they still follow."""
+        """Record the read index, and start a round that confirms leadership."""
         if self.role is not Role.LEADER:
             return None
         index = max(self.commit, self._first_of_term)
-        # Right: every read is confirmed by answers to what was sent after it arrived.
+        # Correct: only responses to messages sent after the read arrived confirm it.
         lease = {"stale_read", "clock_lease", "resume_serves_reads"} & self.planted
         if lease and self._followed_by_quorum(now):
             return Read(self.term, 0, index)
@@ -332,14 +333,16 @@ class Raft:
         return Read(self.term, self._round, index)
 
     def confirmed(self, read: Read) -> bool | None:
-        """True when leadership at the time of the read is proven, None when it is lost."""
+        """Return True if leadership at the time of the read is confirmed, and None if it is
+        lost.
+        """
         if self.role is not Role.LEADER or read.term != self.term:
             return None
         heard = {p for p, progress in self._progress.items() if progress.round >= read.round}
         return self._members.is_quorum({*heard, self.name})
 
     def _followed_by_quorum(self, now: float) -> bool:
-        # Right: a leader that no majority answers leads no more.
+        # Correct: a leader that cannot reach a majority steps down.
         if "stale_read" in self.planted:
             return True
         since = self._lease_clock(now) - self.timing.election
@@ -347,7 +350,7 @@ class Raft:
         return self._members.is_quorum({*heard, self.name})
 
     def _lease_clock(self, now: float) -> float:
-        # Right: the monotonic clock, which nobody can set, and which goes on while a node sleeps.
+        # Correct: use the monotonic clock, which cannot be set and advances during a pause.
         if "clock_lease" in self.planted:
             return time.time()
         if "resume_serves_reads" in self.planted:
@@ -357,7 +360,7 @@ class Raft:
     # --- members --------------------------------------------------------------------------------
 
     def change_members(self, add: str | None, remove: str | None, now: float) -> str | None:
-        """Begin to add or remove one node; return why not, None when it has begun."""
+        """Start to add or remove one node. Return the reason for a refusal, or None."""
         if self.role is not Role.LEADER:
             return "not leader"
         if self.log.term(self.commit) != self.term or not self.members_settled:
@@ -389,10 +392,10 @@ class Raft:
         if self.members_settled and self.name not in self.members:
             self._become_follower(self.term, None, now)
 
-    # --- what arrives ---------------------------------------------------------------------------
+    # --- incoming messages ----------------------------------------------------------------------
 
     def handle(self, ask: Request, now: float) -> Reply:
-        """Answer a request; the answer may leave once the state is stored."""
+        """Handle a request. The response may be sent once the state is persisted."""
         if isinstance(ask, Vote):
             return self._vote(ask, now)
         if isinstance(ask, Append):
@@ -407,7 +410,7 @@ class Raft:
             assert isinstance(reply, VoteReply)
             self._vote_reply(peer, ask, reply, now)
             return
-        # Right: an answer counts in the term of its question only.
+        # Correct: a response counts only in the term of its request.
         current = ask.term == self.term or "delayed_reply_accepted" in self.planted
         if self.role is not Role.LEADER or not current or peer not in self._progress:
             return
@@ -424,15 +427,15 @@ class Raft:
     # --- snapshots ------------------------------------------------------------------------------
 
     def take_snapshot(self, applied: int, state: object) -> None:
-        """Put `state`, which is what the entries up to `applied` led to, in their place."""
+        """Replace the entries up to `applied` with `state`, the result of applying them."""
         if applied <= self.log.snapshot.index:
             return
-        # Right: the snapshot names the last entry that it holds.
+        # Correct: the snapshot's index is that of the last entry that it includes.
         index = self.log.last_index if "snapshot_at_last_index" in self.planted else applied
         members = self.log.members(applied)[1]
-        # Right: a snapshot says who the members are, for the entries that said so are gone.
+        # Correct: a snapshot records the members, because it replaces the configuration entries.
         if "snapshot_without_members" in self.planted:
             members = None
         snapshot = Snapshot(index, self.log.term(index) or 0, members, state)
-        # Right: entries behind the snapshot stay, committed or not.
+        # Correct: keep the entries after the snapshot, whether or not they are committed.
         self.log.compact(snapshot, keep_tail="snapshot_drops_tail" not in self.planted)

@@ -1,8 +1,8 @@
-"""HTTP/1.1 over asyncio: just what the nodes need of it (RFC 9112), both ways.
+"""A minimal HTTP/1.1 (RFC 9112) server and client over asyncio.
 
-Bodies have a Content-Length, connections are kept, requests on one connection are answered in
-order. A client's connection whose answer did not come in time is thrown away: the answer may come
-later, and would be taken for the answer to the next request.
+Bodies have a Content-Length, connections are kept alive, and responses on a connection are in
+request order. The client discards a connection after a timeout, because a late response would be
+mistaken for the response to the next request.
 """
 
 from __future__ import annotations
@@ -23,14 +23,14 @@ REASONS |= {503: "Service Unavailable"}
 
 
 class BadMessage(Exception):
-    """The other side does not speak the HTTP that is spoken here."""
+    """The peer sent HTTP that this module does not support."""
 
 
 @dataclass
 class Request:
     method: str
     path: list[str]
-    """The decoded parts between the slashes."""
+    """The decoded path segments."""
     query: dict[str, str]
     body: bytes
     target: str
@@ -53,7 +53,7 @@ Handler = Callable[[Request], Response | Awaitable[Response]]
 
 
 class _Messages(asyncio.Protocol):
-    """Cut what arrives into messages: a first line, headers and a body."""
+    """A parser that splits a byte stream into messages: a start line, headers and a body."""
 
     transport: asyncio.Transport
 
@@ -162,7 +162,9 @@ class _Served(_Messages):
 
 
 class Server:
-    """A server that answers each request with what the handler returns, or will return."""
+    """A server that responds to each request with the result of a handler, which may be
+    deferred.
+    """
 
     def __init__(self, handler: Handler) -> None:
         self._handler = handler
@@ -183,7 +185,7 @@ class Server:
 
 
 class _Link(_Messages):
-    """One connection to a peer, with one request open at most."""
+    """One connection to a peer, with at most one request in flight."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -208,19 +210,19 @@ class _Link(_Messages):
 
 
 class Peer:
-    """The way to one other node: as many connections as there are requests open at a time."""
+    """A connection pool for one peer, with one connection per request in flight."""
 
     def __init__(self, host: str, port: int) -> None:
         self.host, self.port = host, port
         self._idle: list[_Link] = []
 
     async def call(self, method: str, target: str, body: bytes, within: float) -> Response:
-        """Send one request; raises OSError when no answer came `within` so many seconds."""
+        """Send one request. Raise OSError if no response arrives in `within` seconds."""
         first = f"{method} {target} HTTP/1.1"
         message = _message(first, {"host": f"{self.host}:{self.port}"}, body)
         async with asyncio.timeout(within):
             while self._idle:
-                # The peer may have ended a kept connection: what is sent may be sent twice.
+                # The peer may have closed an idle connection, so the request may be sent twice.
                 with contextlib.suppress(ConnectionError):
                     return await self._exchange(self._idle.pop(), message)
             loop = asyncio.get_running_loop()

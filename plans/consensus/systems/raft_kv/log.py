@@ -1,7 +1,8 @@
-"""The log in memory: a snapshot, and the entries behind it.
+"""The in-memory log: a snapshot and the entries after it.
 
-Indices count from 1 and never change: entry `index` lies at `index - snapshot.index - 1`. The log
-remembers the lowest index that changed since it was last stored, so that the disk can follow.
+Indices start at 1 and never change: entry `index` is at position `index - snapshot.index - 1`. The
+log tracks the lowest index that changed since it was last persisted, so that storage can write only
+the difference.
 """
 
 from __future__ import annotations
@@ -17,9 +18,9 @@ class Log:
         self.entries = list(entries)
         self._configs = [entry for entry in self.entries if _configures(entry)]
         self.changed_from: int | None = None
-        """Everything from this index on differs from what is stored; None when nothing does."""
+        """The first index that differs from the stored log, or None if none does."""
         self.rewritten = False
-        """The beginning changed too: the stored log has to be written again."""
+        """The start of the log changed too, so the stored log must be rewritten."""
 
     @property
     def last_index(self) -> int:
@@ -30,14 +31,14 @@ class Log:
         return self.entries[-1].term if self.entries else self.snapshot.term
 
     def term(self, index: int) -> int | None:
-        """The term of an entry, None when it is beyond the end or hidden in the snapshot."""
+        """Return the term of an entry, or None if it is past the end or compacted."""
         if index == self.snapshot.index:
             return self.snapshot.term
         at = index - self.snapshot.index - 1
         return self.entries[at].term if 0 <= at < len(self.entries) else None
 
     def slice(self, first: int, limit: int) -> list[Entry]:
-        """Entries from `first` on, `limit` at most; `first` must be behind the snapshot."""
+        """Return at most `limit` entries from `first` on. `first` must be after the snapshot."""
         at = first - self.snapshot.index - 1
         return self.entries[at : at + limit]
 
@@ -50,7 +51,7 @@ class Log:
         return entry
 
     def truncate(self, index: int) -> None:
-        """Forget `index` and everything after it."""
+        """Remove `index` and everything after it."""
         del self.entries[max(0, index - self.snapshot.index - 1) :]
         self._configs = [entry for entry in self._configs if entry.index < index]
         self._touch(index)
@@ -62,28 +63,28 @@ class Log:
             self._touch(entries[0].index)
 
     def first_of_term(self, index: int) -> int:
-        """The first index of the run of equal terms that ends at `index`."""
+        """Return the first index of the run of equal terms that ends at `index`."""
         term = self.term(index)
         while index > self.snapshot.index + 1 and self.term(index - 1) == term:
             index -= 1
         return index
 
     def members(self, upto: int | None = None) -> tuple[int, list[str] | None]:
-        """The newest configuration, of the entries up to `upto`, with its index."""
+        """Return the latest configuration up to `upto`, with its index."""
         for entry in reversed(self._configs):
             if upto is None or entry.index <= upto:
                 return entry.index, entry.command["members"]
         return self.snapshot.index, self.snapshot.members
 
     def compact(self, snapshot: Snapshot, *, keep_tail: bool = True) -> None:
-        """Replace all entries up to the snapshot's by the snapshot."""
+        """Replace the entries that the snapshot covers with the snapshot."""
         tail = self.entries[max(0, snapshot.index - self.snapshot.index) :] if keep_tail else []
         self.snapshot, self.entries = snapshot, tail
         self._configs = [entry for entry in tail if _configures(entry)]
         self.rewritten = True
 
     def install(self, snapshot: Snapshot) -> None:
-        """Take the leader's snapshot; what follows it stays only if it agrees with it."""
+        """Install the leader's snapshot. Keep later entries only if the log matches it."""
         agrees = self.term(snapshot.index) == snapshot.term
         self.compact(snapshot, keep_tail=agrees)
 

@@ -1,8 +1,8 @@
-"""The state machine: keys with versioned values, and the sessions of their clients.
+"""The replicated state machine: versioned values and client sessions.
 
-A client that heard nothing sends its request again, and another leader may have carried it out
-already. Each client therefore numbers its requests, and the last answer to each client is part of
-the replicated state (thesis 6.3): a repetition gets the old answer and changes nothing.
+A client that gets no response retries, but another leader may already have executed the request.
+Each client therefore numbers its requests, and its last response is part of the replicated state
+(thesis 6.3). A retry gets that response and changes nothing.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from typing import Any
 from .messages import Command
 
 SESSIONS = 1000
-"""Clients remembered; the one that was silent for longest is forgotten, on all nodes alike."""
+"""The maximum number of sessions. All nodes evict the least recently active one."""
 
 Answer = dict[str, Any]
 
@@ -31,7 +31,7 @@ class Machine:
         return {"value": value, "version": version}
 
     def apply(self, command: Command) -> Answer:
-        """Carry out a command once, however often it is in the log."""
+        """Execute a command once, however often it appears in the log."""
         client, number = command.get("client"), command.get("seq", 0)
         if client is None or "no_dedup" in self.planted:
             return self._carry_out(command)
@@ -48,7 +48,7 @@ class Machine:
         return answer
 
     def dump(self) -> dict[str, Any]:
-        # Right: the sessions belong to the state; without them a repetition counts again.
+        # Correct: sessions are part of the state. Without them, a retry is executed again.
         forget = "lost_snapshot_dedup" in self.planted
         sessions = {} if forget else {c: list(s) for c, s in self.sessions.items()}
         return {"data": {k: list(v) for k, v in self.data.items()}, "sessions": sessions}
@@ -58,7 +58,7 @@ class Machine:
         self.sessions = {c: (seq, answer) for c, (seq, answer) in state["sessions"].items()}
 
     def digest(self) -> str:
-        """Equal on two nodes that hold the same values; says nothing of sessions."""
+        """Return a digest of the values, which excludes the sessions."""
         text = json.dumps(self.data, sort_keys=True)
         return hashlib.sha256(text.encode()).hexdigest()[:16]
 
@@ -74,7 +74,7 @@ class Machine:
     def _compare_and_set(self, command: Command) -> Answer:
         key = command["key"]
         current, version = self.data.get(key, (None, 0))
-        # Right: nothing is set unless the current value is the one that the client expects.
+        # Correct: set the value only if the current one is what the client expects.
         if current != command["old"] and "cas_ignores_old" not in self.planted:
             return {"ok": False, "value": current, "version": version}
         return {"ok": True, "value": command["new"], "version": self._set(key, command["new"])}

@@ -1,6 +1,6 @@
-"""What the nodes say to each other: three requests, each with its answer.
+"""The messages between nodes: three requests and their responses.
 
-Everything is plain data that survives JSON. The names of the fields follow figure 2 of the paper.
+All messages are plain data that round-trips through JSON. Field names follow figure 2 of the paper.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 Command = dict[str, Any]
-"""What an entry asks of the state machine; `op` is one of put, cas, noop, config."""
+"""The state machine command of an entry. `op` is one of put, cas, noop and config."""
 
 
 class Entry(NamedTuple):
@@ -21,12 +21,12 @@ class Entry(NamedTuple):
 
 @dataclass(frozen=True)
 class Snapshot:
-    """The state machine after `index`, in the place of all entries up to there."""
+    """The state after `index`, which replaces all entries up to that index."""
 
     index: int = 0
     term: int = 0
     members: list[str] | None = None
-    """None before the first configuration entry: the members the node was started with."""
+    """None before the first configuration entry, when the node's initial members apply."""
     state: Any = None
 
 
@@ -54,9 +54,9 @@ class Append:
     prev_term: int
     commit: int
     round: int
-    """Counts what the leader sends: an answer to round n proves leadership after n began."""
+    """The round number. A response to round n confirms leadership after n began."""
     sent: float
-    """The leader's own clock; of no use to anybody else."""
+    """The leader's clock, which has no meaning on other nodes."""
     entries: list[Entry] = field(default_factory=list)
 
 
@@ -65,7 +65,7 @@ class AppendReply:
     term: int
     success: bool
     hint: int = 0
-    """After a refusal: the entry that the leader should try next."""
+    """After a rejection, the index that the leader should try next."""
 
 
 @dataclass(frozen=True)
@@ -97,7 +97,7 @@ def encode(message: Request | Reply) -> bytes:
 
 
 def decode_request(raw: bytes) -> Request:
-    """Read a request; raises KeyError, TypeError or ValueError for anything else."""
+    """Parse a request. Raise KeyError, TypeError or ValueError if it is malformed."""
     fields = json.loads(raw)
     kind = _KINDS[fields.pop("kind")]
     if kind is Append:

@@ -1,6 +1,7 @@
-"""The bugs that can be switched on from outside, and what each one gets wrong.
+"""The names and descriptions of the bugs that can be planted.
 
-The code asks for them by name where it deviates, beside a comment with the right behaviour.
+The code tests for each name where the bug applies, next to a comment that starts with "Correct:"
+and states the correct behaviour.
 """
 
 from __future__ import annotations

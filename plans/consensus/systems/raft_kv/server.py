@@ -1,7 +1,7 @@
-"""One node: clock, peers and disk around the core.
+"""A Raft node, which connects the core to the clock, the peers and the disk.
 
-Everything that happens to a node ends in `_settle`: what changed is stored, and only then do
-answers and requests leave. A node whose disk fails cannot say what it holds, so it ends itself.
+Every event ends in `_settle`, which persists changes before it sends responses and requests. A node
+whose disk fails cannot know what it has stored, so it exits.
 """
 
 from __future__ import annotations
@@ -96,10 +96,10 @@ class KvNode:
     def now(self) -> float:
         return self._loop.time()
 
-    # --- what clients ask -----------------------------------------------------------------------
+    # --- client requests ------------------------------------------------------------------------
 
     async def write(self, command: Command) -> Answer:
-        """Carry out a command on a majority; raises Lost, or TimeoutError: it may have happened."""
+        """Commit and execute a command. Raise Lost, or TimeoutError if the outcome is unknown."""
         entry = self.raft.propose(command, self.now())
         if entry is None:
             raise Lost
@@ -110,7 +110,7 @@ class KvNode:
             return await done
 
     async def read(self, key: str) -> Answer:
-        """Read what every write acknowledged before has left; raises Lost or TimeoutError."""
+        """Perform a linearizable read. Raise Lost or TimeoutError on failure."""
         read = self.raft.begin_read(self.now())
         if read is None:
             raise Lost
@@ -122,7 +122,7 @@ class KvNode:
         return self.machine.read(key)
 
     async def change_members(self, add: str | None, remove: str | None) -> str | None:
-        """Add or remove a node, and wait until that is committed; return why it cannot begin."""
+        """Add or remove a node and wait for the commit. Return the reason if it is refused."""
         refused = self.raft.change_members(add, remove, self.now())
         self._settle()
         if refused is not None:
@@ -141,12 +141,12 @@ class KvNode:
         return None
 
     def snapshot(self) -> int:
-        """Replace the log by a snapshot of what is applied; return its last index."""
+        """Compact the log into a snapshot of the applied entries, and return its last index."""
         self.raft.take_snapshot(self.applied, self.machine.dump())
         self._settle()
         return self.raft.log.snapshot.index
 
-    # --- after everything that happens ----------------------------------------------------------
+    # --- after every event ----------------------------------------------------------------------
 
     def _settle(self) -> None:
         try:
@@ -206,7 +206,7 @@ class KvNode:
             call.add_done_callback(self._calls.discard)
 
     def _set_timer(self) -> None:
-        """Wake up when the core is due; a timer that is early costs less than one set again."""
+        """Schedule the core's next tick. An early timer is cheaper than a rescheduled one."""
         if self._timer is None or self._timer.when() > self.raft.due:
             if self._timer is not None:
                 self._timer.cancel()
@@ -259,7 +259,9 @@ class KvNode:
 
 
 def _initial_members(info: NodeInfo) -> list[str]:
-    """All nodes, or those that the parameter `members` names or counts; the others are spare."""
+    """Return all nodes, or those that the parameter `members` names or counts. The rest are
+    spares.
+    """
     names = [peer.name for peer in info.peers]
     members = info.params.get("members") or len(names)
     return names[:members] if isinstance(members, int) else list(members)

@@ -1,4 +1,4 @@
-"""What a Raft node is made of: its role, its timing, what it knows of followers and of members."""
+"""The state of a Raft node: its role, timing, follower progress and membership."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from .log import Log
 
 
 class Lost(Exception):
-    """This node is not the leader, or not any more; the request certainly did nothing."""
+    """This node is not the leader, and the request definitely had no effect."""
 
 
 class Role(StrEnum):
@@ -21,24 +21,24 @@ class Role(StrEnum):
 @dataclass(frozen=True)
 class Timing:
     election: float = 0.3
-    """Seconds without a leader until a follower asks for votes; up to twice that, by lot."""
+    """The election timeout in seconds, which is randomized up to twice this value."""
     heartbeat: float = 0.05
     batch: int = 64
-    """Entries in one message."""
+    """The maximum number of entries in one message."""
 
 
 @dataclass
 class Progress:
-    """What a leader knows of one follower."""
+    """The leader's view of one follower's progress."""
 
     next: int
     match: int = 0
     round: int = 0
-    """The newest round that it answered."""
+    """The latest round that the follower responded to."""
     heard: float = 0.0
-    """When the newest request was sent that it answered: it followed us at that time at least."""
+    """The send time of the latest request that it responded to. It was following at that time."""
     busy_since: float | None = None
-    """When entries were sent that are not answered yet."""
+    """The send time of the entries that are still unacknowledged."""
 
 
 @dataclass(frozen=True)
@@ -48,11 +48,11 @@ class Read:
     term: int
     round: int
     index: int
-    """The state machine must have applied this much before it may answer."""
+    """The index that the state machine must have applied before the read is served."""
 
 
 class Members:
-    """Who belongs to the cluster: a configuration holds as soon as it is in the log (4.1)."""
+    """The cluster membership. A configuration takes effect as soon as it is in the log (4.1)."""
 
     def __init__(self, initial: list[str], log: Log, planted: frozenset[str]) -> None:
         self._initial, self._log, self._planted = initial, log, planted
@@ -61,16 +61,16 @@ class Members:
         self.learn()
 
     def learn(self) -> None:
-        """Read the log again, which has changed."""
+        """Recompute the membership after the log has changed."""
         self._since, names = self._log.members()
         self.names = self._initial if names is None else names
 
     def settled(self, commit: int) -> bool:
-        """Whether the newest configuration is committed."""
+        """Return whether the latest configuration is committed."""
         return self._since <= commit
 
     def is_quorum(self, names: set[str]) -> bool:
-        # Right: a majority of the members as they are now.
+        # Correct: use a majority of the current members.
         if "membership_old_majority" in self._planted:
             return len(names) * 2 > len(self._initial)
         return len(names.intersection(self.names)) * 2 > len(self.names)

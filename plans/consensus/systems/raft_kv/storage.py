@@ -1,13 +1,13 @@
-"""What a node keeps on disk, and when it counts as kept.
+"""The durable storage of a node.
 
-Three files: `term.json` (term and vote), `snapshot.json`, and `log.wal`, one line an entry. Small
-files are replaced whole: written beside, synced, renamed, and the folder synced, or the new name
-may be lost with the power. The log is appended to and synced; a line for an index that is there
-already overrules it and everything after it, so that the log is never cut in place.
+There are three files: `term.json` (term and vote), `snapshot.json`, and `log.wal` (one line per
+entry). The small files are replaced atomically: write a temporary file, sync it, rename it and sync
+the directory, since a power loss could otherwise undo the rename. The log is appended to and
+synced. A line for an existing index supersedes that entry and all later ones, so the log is never
+truncated in place.
 
-A line begins with its checksum. A damaged last line is a write that was cut off, which nobody was
-notified of. Damage anywhere else means that acknowledged entries are gone, and the node must not
-start.
+Each line starts with its checksum. A corrupt last line is a torn write that was never acknowledged.
+Corruption anywhere else means that acknowledged entries are lost, and the node must not start.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from .messages import Entry, Snapshot
 
 
 class Damaged(Exception):
-    """The disk does not hold what was stored on it."""
+    """The data on disk differs from what was stored."""
 
 
 class Storage:
@@ -35,7 +35,7 @@ class Storage:
         self._snapshot = Snapshot()
 
     def load(self) -> tuple[int, str | None, Log]:
-        """Return term, vote and log as they were stored, and be ready to store more."""
+        """Load the term, vote and log, and open the files for writing."""
         self.folder.mkdir(parents=True, exist_ok=True)
         term = self._read("term.json", {"term": 0, "vote": None})
         self._vote = (term["term"], term["vote"])
@@ -45,7 +45,7 @@ class Storage:
         return *self._vote, log
 
     def save(self, term: int, vote: str | None, log: Log) -> None:
-        """Store what changed; when it returns, it survives the loss of power."""
+        """Persist the changes. They survive a power loss once this returns."""
         if (term, vote) != self._vote:
             self._save_vote(term, vote)
         if log.snapshot is not self._snapshot:
@@ -64,14 +64,14 @@ class Storage:
 
     def _save_vote(self, term: int, vote: str | None) -> None:
         self._vote = (term, vote)
-        # Right: both survive a restart, or a node could vote twice in one term.
+        # Correct: persist both, or a node could vote twice in one term after a restart.
         stored_vote = None if "forget_vote" in self.planted else vote
         stored_term = 0 if "forget_term" in self.planted else term
         self._replace("term.json", {"term": stored_term, "vote": stored_vote})
 
     def _save_snapshot(self, snapshot: Snapshot) -> None:
         self._snapshot = snapshot
-        # Right: synced before the log is cut; until then the log is all there is.
+        # Correct: sync the snapshot before truncating the log, which is the only copy until then.
         self._replace(
             "snapshot.json", snapshot.__dict__, sync="snapshot_unsynced" not in self.planted
         )
@@ -80,7 +80,7 @@ class Storage:
         if not entries:
             return
         _write(self._wal, b"".join(_line(entry) for entry in entries))
-        # Right: an entry is acknowledged only after it is on the disk.
+        # Correct: an entry is acknowledged only after it is on the disk.
         if "skip_fsync" not in self.planted:
             os.fsync(self._wal)
 

@@ -1,1 +1,1 @@
-"""A gateway to the documents of several companies: who comes in, what they may do, what is kept."""
+"""A multi-tenant document gateway with authentication, authorization and encrypted storage."""

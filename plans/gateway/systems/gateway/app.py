@@ -1,7 +1,7 @@
 """The gateway as a Starlette application behind uvicorn.
 
-A request for a document passes, in this order: a token (401), a limit for each person (429), the
-rights of the role (403), the audit log, and only then reaches what lies sealed on the disk.
+A document request passes through token validation (401), a per-user rate limit (429), the role's
+permissions (403) and the audit log, in that order. Only then does it reach the encrypted storage.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ LACKING = {errno.ENOSPC: "disk", errno.EMFILE: "descriptors", errno.ENOMEM: "mem
 @dataclass(frozen=True)
 class Settings:
     key: str = "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f"
-    """What is kept is sealed with it. In production it comes from elsewhere."""
+    """The storage encryption key. In production it would come from a secret store."""
     token_life: float = 15 * 60
     key_grace: float = 15 * 60
     office: str = ""
@@ -50,7 +50,7 @@ class Settings:
     work: float = 0.2
     """Seconds that a report takes."""
     report_size: int = 0
-    """Bytes that it takes meanwhile."""
+    """Bytes of memory that a report uses."""
     exchange: str = ""
     recovery: str = "immediate"
     pause: float = 0.5
@@ -93,7 +93,7 @@ class Gateway:
         self.cache: dict[tuple[str, ...], Any] = {}
         self.http = httpx.AsyncClient(timeout=0.3)
 
-    # --- who ---
+    # --- authentication ---
 
     async def login(self, request: Request) -> Response:
         said = self.parsed(Login, await _body(request))
@@ -113,7 +113,7 @@ class Gateway:
     def person(self, request: Request) -> Person:
         scheme, _, token = request.headers.get("authorization", "").partition(" ")
         if scheme != "Bearer":
-            # Right: who does not say who they are is nobody, and may do nothing.
+            # Correct: an unauthenticated request has no permissions.
             if "nobody_is_a_guest" in self.planted:
                 return PEOPLE["viewer"]
             raise NotLetIn("a token is needed")
@@ -130,7 +130,7 @@ class Gateway:
 
     def from_office(self, request: Request) -> bool:
         address = request.client.host if request.client else ""
-        # Right: the address of the connection. Anybody can write a header.
+        # Correct: use the address of the connection, because a client can forge a header.
         if "believes_forwarded" in self.planted:
             address = request.headers.get("x-forwarded-for", address)
         return address == urlsplit(self.settings.office).hostname
@@ -158,7 +158,7 @@ class Gateway:
 
     def act(self, tenant: str, action: str, path: str, body: bytes) -> Any:
         name = f"{tenant}/{path}"
-        # Right: what is remembered belongs to a tenant as much as what is stored.
+        # Correct: the cache is per tenant, like the storage.
         key = (path,) if "cache_without_tenant" in self.planted else (tenant, path)
         if action == "write":
             document = self.parsed(Document, body)
@@ -183,7 +183,7 @@ class Gateway:
         try:
             return model.model_validate_json(body)
         except ValidationError as wrong:
-            # Right: what is wrong with the request, and nothing of how we are made.
+            # Correct: describe the error in the request without revealing internals.
             if "tells_too_much" in self.planted:
                 raise Refused(422, str(wrong)) from None
             first = wrong.errors(include_url=False, include_input=False, include_context=False)[0]
@@ -192,7 +192,7 @@ class Gateway:
 
     def word(self, title: str) -> str:
         words = title.split()
-        # Right: a title may be nothing but spaces.
+        # Correct: a title may consist only of spaces.
         if "titles_have_words" in self.planted:
             return words[0].lower()
         return words[0].lower() if words else ""
@@ -201,7 +201,7 @@ class Gateway:
         self.admin(request)
         return JSONResponse(self.audit.entries())
 
-    # --- what takes time, and what others do ---
+    # --- slow requests and external services ---
 
     async def report(self, request: Request) -> Response:
         async with self.desk.seat():
@@ -230,7 +230,7 @@ class Gateway:
         state = {"breaker": self.breaker.state, "tries": self.breaker.tries}
         return JSONResponse({"ok": True, "inside": self.desk.inside, **state})
 
-    # --- all together ---
+    # --- application ---
 
     def application(self) -> Starlette:
         async def refused(request: Request, error: Exception) -> Response:
@@ -290,7 +290,7 @@ async def main(node: Any) -> None:
         config.ssl = secured(node.tls, gateway.settings.knows_clients, node.planted)
 
         def renew() -> None:
-            # Right: the next certificate is taken without a pause, and who is connected stays so.
+            # Correct: load the new certificate without downtime, and keep existing connections.
             if "keeps_certificate" not in node.planted:
                 config.ssl.load_cert_chain(node.tls["next"])
 

@@ -1,4 +1,4 @@
-"""What everybody did or tried to do: a sealed line for each request, on disk before its answer."""
+"""The audit log: one encrypted line per request, synced before the response is sent."""
 
 from __future__ import annotations
 
@@ -18,13 +18,13 @@ class Audit:
         self._planted = planted
         self._path = path
         self._file = path.open("ab", buffering=0)
-        # A line that the power cut short was never answered for.
+        # The request of a line that a power loss truncated never got a response.
         self._end = path.read_bytes().rfind(b"\n") + 1
         os.truncate(path, self._end)
         self._lines = len(self.entries())
 
     def note(self, **entry: Any) -> None:
-        """Write an entry; it outlives whatever happens after this returns."""
+        """Write an entry, which is durable once this returns."""
         if "refusals_unnoted" in self._planted and entry["status"] == 403:
             return
         self._lines += 1
@@ -37,11 +37,11 @@ class Audit:
         except OSError:
             self._file.truncate(end)
             self._end = end
-            # Right: a line that the disk refused has taken no number.
+            # Correct: a failed write does not consume a sequence number.
             if "counts_refused_lines" not in self._planted:
                 self._lines -= 1
             raise
-        # Right: a line that the disk does not have yet is lost with the power.
+        # Correct: sync the line, or a power loss would drop it.
         if "audit_not_synced" not in self._planted:
             os.fsync(self._file.fileno())
 

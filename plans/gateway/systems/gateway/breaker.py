@@ -1,9 +1,9 @@
-"""A circuit breaker: leaves a service alone that fails, and comes back to it in one of four ways.
+"""A circuit breaker with four recovery policies.
 
-immediate  after each pause one request tries; if it is answered, all go through again
-backoff    likewise, but each pause is twice as long as the one before
-gradual    after the first answer more and more requests go through, all of them after a while
-health     no request tries: the service is asked for its health, and comes back when that is good
+immediate  after each pause one trial request is sent; if it succeeds, the breaker closes
+backoff    the same, but each pause is twice as long as the previous one
+gradual    after the first success, the share of admitted requests grows to 100%
+health     there are no trial requests; the breaker closes when a health check passes
 """
 
 from __future__ import annotations
@@ -17,11 +17,11 @@ from typing import TypeVar
 T = TypeVar("T")
 
 LONGEST = 8
-"""How many times as long as the first one a pause can become."""
+"""The longest pause, as a multiple of the first."""
 
 
 class Open(Exception):
-    """The service is left alone for now."""
+    """The breaker is open, so the service is not called."""
 
 
 class Breaker:
@@ -38,10 +38,10 @@ class Breaker:
         self._trying = False
         self.state = "closed"
         self.tries = 0
-        """How often somebody has tried whether the service is back."""
+        """The number of trial requests so far."""
 
     async def ask(self, question: Callable[[], Awaitable[T]]) -> T:
-        """Ask the service, or raise Open."""
+        """Call the service, or raise Open."""
         if not self._admits():
             raise Open
         try:
@@ -66,14 +66,14 @@ class Breaker:
         passed = time.monotonic() - self._since
         if self.state == "recovering":
             return random.random() < passed / self._ramp
-        # Right: with `health` nobody has to wait in vain.
+        # Correct: with `health`, no client request is used as a trial.
         by_request = self._policy != "health" or "tries_with_requests" in self._planted
         if self.state == "open" and by_request and passed >= self._pause:
             self._become("half-open")
             self._trying = False
         if self.state != "half-open":
             return False
-        # Right: one request tries; all others wait for what comes of it.
+        # Correct: only one trial request is sent until its outcome is known.
         if self._trying and "half_open_to_all" not in self._planted:
             return False
         self._trying = True
@@ -90,10 +90,10 @@ class Breaker:
             self._become("closed")
 
     def _failed(self) -> None:
-        if self.state == "open":  # asked before it opened
+        if self.state == "open":  # The request was sent before the breaker opened.
             return
         self._failures += 1
-        # Right: each time in vain doubles the time until the next.
+        # Correct: each failed trial doubles the pause.
         patient = self._policy == "backoff" and "impatient" not in self._planted
         if self.state == "half-open" and patient:
             self._pause = min(2 * self._pause, LONGEST * self._first_pause)

@@ -1,4 +1,4 @@
-"""TLS: which versions are spoken, and who has to show a certificate."""
+"""The TLS settings: protocol versions and client certificates."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ def secured(files: Mapping[str, str], knows_clients: bool, planted: Set[str]) ->
         context.set_ciphers("ALL:@SECLEVEL=0")
         context.minimum_version = ssl.TLSVersion.TLSv1_1
     else:
-        # Right: nothing that is out of use.
+        # Correct: refuse obsolete versions.
         context.minimum_version = ssl.TLSVersion.TLSv1_2
     if knows_clients:
         context.load_verify_locations(files["ca"])
-        # Right: who shows nothing is nobody.
+        # Correct: require a client certificate.
         lenient = "certificate_optional" in planted
         context.verify_mode = ssl.CERT_OPTIONAL if lenient else ssl.CERT_REQUIRED
     return context

@@ -1,4 +1,4 @@
-"""How much everybody may ask, and how much is done at a time."""
+"""Rate limits and concurrency limits."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 @dataclass
 class Bucket:
-    """Lets `rate` requests a second through; after a pause as many at once."""
+    """A token bucket that admits `rate` requests a second, with a burst of the same size."""
 
     rate: float
     left: float
@@ -36,7 +36,7 @@ class Limits:
         self._buckets: dict[str, Bucket] = {}
 
     def admit(self, client: str, connection: str) -> bool:
-        # Right: a person has one limit, however many connections, and nobody else's.
+        # Correct: each user has a separate limit, which all of that user's connections share.
         if "limit_per_connection" in self._planted:
             client = connection
         if "one_limit_for_all" in self._planted:
@@ -47,11 +47,11 @@ class Limits:
 
 
 class Busy(Exception):
-    """There is more to do than can be done in time."""
+    """The gateway is overloaded."""
 
 
 class Desk:
-    """Does some things at a time, lets a few wait, and sends the others away at once."""
+    """A concurrency limiter with a short queue, which rejects excess requests at once."""
 
     def __init__(self, seats: int, waiting: int, planted: Set[str]) -> None:
         self._free = asyncio.Semaphore(seats)
@@ -61,7 +61,7 @@ class Desk:
 
     @asynccontextmanager
     async def seat(self) -> AsyncIterator[None]:
-        # Right: a request that would wait too long is rejected at once, and can go elsewhere.
+        # Correct: reject a request that would wait too long, so that it can be retried elsewhere.
         if self.inside >= self._room and "endless_queue" not in self._planted:
             raise Busy
         self.inside += 1
@@ -69,7 +69,7 @@ class Desk:
             async with self._free:
                 yield
         except MemoryError:
-            # Right: whatever goes wrong, the place is given back.
+            # Correct: release the slot on every error.
             if "keeps_places" in self._planted:
                 self.inside += 1
             raise

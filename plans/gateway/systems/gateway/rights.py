@@ -14,7 +14,7 @@ class Right:
     folder: str
     actions: frozenset[str]
     hours: tuple[int, int] = (0, 24)
-    """From when until when, in UTC."""
+    """The start and end of the allowed period, in UTC."""
     only_office: bool = False
 
 
@@ -27,7 +27,7 @@ class Person:
 
 @dataclass(frozen=True)
 class Visit:
-    """What somebody wants to do, when, and from where."""
+    """An access request: the action, its time and its source address."""
 
     action: str
     path: str
@@ -51,7 +51,7 @@ PEOPLE = {
         Person("rival", "zenith", "admin"),
     ]
 }
-"""Stands for a company's directory. At acme everybody is called what they are."""
+"""A mock company directory. At acme, each user is named after their role."""
 
 
 def allowed(person: Person, visit: Visit, planted: Set[str]) -> bool:
@@ -71,14 +71,14 @@ def _allows(right: Right, visit: Visit, planted: Set[str]) -> bool:
 
 
 def _is_inside(path: str, folder: str, planted: Set[str]) -> bool:
-    # Right: the folder or what is below it, not all that begins with the same letters.
+    # Correct: match the folder and its descendants, not every path with the same prefix.
     if "folders_as_text" in planted:
         return path.startswith(folder)
     return not folder or path == folder or path.startswith(f"{folder}/")
 
 
 def _in_time(hour: int, start: int, end: int, planted: Set[str]) -> bool:
-    # Right: a night begins on one day and ends on the next.
+    # Correct: a period can span midnight.
     if start < end or "nights_end_at_midnight" in planted:
         return start <= hour < end
     return hour >= start or hour < end

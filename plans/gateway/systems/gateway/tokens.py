@@ -1,4 +1,4 @@
-"""Tokens that say who somebody is (JWT), and the keys that sign them, which change now and then."""
+"""Authentication tokens (JWT) and their rotating signing keys."""
 
 from __future__ import annotations
 
@@ -14,21 +14,21 @@ ALGORITHM = "HS256"
 
 
 class NotLetIn(Exception):
-    """A token is wrong, or its time is over."""
+    """A token is invalid or expired."""
 
 
 @dataclass
 class Key:
     secret: bytes
     until: float = float("inf")
-    """When it stops working."""
+    """The expiry time."""
 
 
 class Tokens:
     def __init__(self, life: float, grace: float, planted: Set[str]) -> None:
         self._life = life
         self._grace = grace
-        """Seconds for which an old key goes on to be accepted."""
+        """Seconds for which an old key is still accepted."""
         self._planted = planted
         self._keys: dict[str, Key] = {}
         self._newest = ""
@@ -36,7 +36,7 @@ class Tokens:
         self.change_key()
 
     def change_key(self) -> None:
-        # Right: who has a token of the old key has time to get another one, and no more than that.
+        # Correct: accept the old key just long enough for clients to get new tokens.
         if "drops_old_key" in self._planted:
             self._keys.clear()
         elif self._newest and "keeps_old_keys" not in self._planted:
@@ -45,14 +45,14 @@ class Tokens:
         self._keys[self._newest] = Key(secrets.token_bytes(32))
 
     def issue(self, name: str) -> dict[str, str]:
-        """Return a token for requests, and one that gets the next two and lives longer."""
+        """Return an access token and a longer-lived refresh token."""
         return {
             "token": self._sign(name, "access", self._life),
             "refresh": self._sign(name, "refresh", 10 * self._life),
         }
 
     def name_in(self, token: str, use: str = "access") -> str:
-        """Return whose token this is; raises NotLetIn."""
+        """Return the owner of a token, or raise NotLetIn."""
         try:
             claims = self._verified(token)
             if claims["use"] != use:
@@ -62,7 +62,7 @@ class Tokens:
             raise NotLetIn("this token is not valid") from error
 
     def renew(self, refresh: str) -> dict[str, str]:
-        """Return new tokens for a refresh token, which works once."""
+        """Return new tokens for a single-use refresh token."""
         name = self.name_in(refresh, "refresh")
         if refresh in self._spent:
             raise NotLetIn("this token has been used")
@@ -78,7 +78,7 @@ class Tokens:
 
     def _verified(self, token: str) -> dict[str, Any]:
         header = jwt.get_unverified_header(token)
-        # Right: the algorithm is ours to choose, not that of whoever brings the token.
+        # Correct: the server chooses the algorithm and ignores the one in the token.
         if "believes_the_header" in self._planted and header["alg"] == "none":
             return jwt.decode(token, options={"verify_signature": False})
         key = self._keys[str(header["kid"])]

@@ -1,4 +1,4 @@
-"""Files that nobody reads without the key: AES-GCM, which also notices when one was changed."""
+"""File storage that is encrypted with AES-GCM, which also detects modification."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ class Vault:
     def write(self, name: str, text: bytes) -> None:
         path = self._path(name)
         draft = path.with_suffix(".new")
-        # Right: only what is sealed ever touches the disk, drafts too.
+        # Correct: write only encrypted data to disk, including drafts.
         if "plain_drafts" in self._planted:
             path.with_suffix(".draft").write_bytes(text)
         with open(draft, "wb") as file:
@@ -40,7 +40,7 @@ class Vault:
         os.replace(draft, path)
 
     def read(self, name: str) -> bytes | None:
-        # Right: a file that cannot be opened may be there all the same.
+        # Correct: a file that cannot be opened may still exist.
         missing = OSError if "unopened_is_missing" in self._planted else FileNotFoundError
         try:
             return self.open(self._path(name).read_bytes(), name)
@@ -54,13 +54,13 @@ class Vault:
         return there
 
     def seal(self, text: bytes, name: str) -> bytes:
-        """Encrypt a text; it opens under the same name only, so that files cannot be swapped."""
+        """Encrypt data and bind it to its name, so that files cannot be swapped."""
         nonce = os.urandom(NONCE)
         return nonce + AESGCM(self._key).encrypt(nonce, text, name.encode())
 
     def open(self, sealed: bytes, name: str) -> bytes:
         nonce, rest = sealed[:NONCE], sealed[NONCE:]
-        # Right: what does not carry the right seal is not shown.
+        # Correct: never return data that fails authentication.
         if "unchecked_seal" in self._planted:
             counter = modes.CTR(nonce + (2).to_bytes(4, "big"))
             return Cipher(algorithms.AES(self._key), counter).decryptor().update(rest[:-TAG])
@@ -70,5 +70,5 @@ class Vault:
             raise Damaged(name) from error
 
     def _path(self, name: str) -> Path:
-        # Names tell a lot, too.
+        # File names also leak information.
         return self._folder / hmac.new(self._key, name.encode(), hashlib.sha256).hexdigest()

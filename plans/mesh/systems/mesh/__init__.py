@@ -1,5 +1,5 @@
-"""A service mesh over Redis Streams: agents do the tasks that an HTTP API takes in.
+"""A service mesh over Redis Streams, in which agents process the tasks that an HTTP API accepts.
 
-`tasks` is how both use Redis, `agent` and `api` are the two programs, `embedded` is a Redis for
-where there is none.
+`agent` and `api` are the two programs, and `tasks` is their shared Redis access. `embedded` is a
+Python substitute for Redis.
 """

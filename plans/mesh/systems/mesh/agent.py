@@ -1,4 +1,4 @@
-"""An agent: takes a task, does it, takes the next. It says that it is there twice a second."""
+"""An agent that processes tasks one at a time and sends a heartbeat twice a second."""
 
 from __future__ import annotations
 
@@ -11,15 +11,15 @@ import redis.asyncio as redis
 from .tasks import Task, Tasks, connect
 
 PRESENT_MS = 1500
-"""How long an agent that says nothing more counts as present."""
+"""The time for which an agent counts as alive after its last heartbeat."""
 
 
 class Failed(Exception):
-    """A task cannot be done; the text says why."""
+    """A task failed. The message gives the reason."""
 
 
 async def work(task: Task) -> object:
-    """Do a task: `echo` gives its value back after `ms`, `fail` fails."""
+    """Run a task: `echo` returns its value after `ms`, and `fail` fails."""
     if task.get("do") != "echo":
         raise Failed(f"cannot {task.get('do')} {task.get('value')}")
     await asyncio.sleep(task.get("ms", 1) / 1000)
@@ -38,7 +38,7 @@ class Agent:
 
     async def do(self, entry: str, task: Task) -> None:
         self.taken += 1
-        # Right: a task is acknowledged when it is done, not when it is taken.
+        # Correct: acknowledge a task when it completes, not when it is received.
         if "acks_first" in self.planted:
             async with self.store.pipeline() as step:
                 self.tasks.acknowledge(step, entry)
@@ -54,7 +54,7 @@ class Agent:
             print(self.name, "has done", entry)
 
     async def run(self) -> None:
-        """Work until asked to stop; the task in hand is finished."""
+        """Process tasks until shutdown is requested, and finish the current one."""
         beating = asyncio.create_task(self.beat())
         while not self.stopping.is_set():
             try:
@@ -72,19 +72,19 @@ class Agent:
     async def beat(self) -> None:
         while True:
             try:
-                # Right: who says no more that it is there is forgotten.
+                # Correct: the registration expires when heartbeats stop.
                 ends = None if "stays_listed" in self.planted else PRESENT_MS
                 await self.store.set(f"agent:{self.name}", self.taken, px=ends)
                 print(self.name, "is here", flush=True)
             except (redis.RedisError, OSError):
-                pass  # The next one will do.
+                pass  # The next heartbeat will retry.
             await asyncio.sleep(0.5)
 
 
 async def main(node: Any) -> None:
     """Run one agent until SIGTERM."""
     agent = Agent(node)
-    # Right: whoever is asked to leave finishes what it has begun.
+    # Correct: finish the current task before exiting.
     if "drops_its_work" not in node.planted:
         asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, agent.stopping.set)
     await agent.run()

@@ -1,8 +1,8 @@
-"""The HTTP API: tasks go in, results come out, a page at a time.
+"""The HTTP API, which accepts tasks and returns paginated results.
 
-202 a task is taken in; 400 a question that makes no sense; 422 a task that makes none; 429 this
-client asks too much; 503 Redis is away or full, or too much is open: come back later. What nobody
-thought of is 500, and its reason stays in the log.
+Status 202 means that a task was accepted, 400 a malformed request, 422 an invalid task, and 429 an
+exceeded rate limit. Status 503 means that Redis is down or full or the backlog is too long, so the
+client should retry later. An unexpected error gives 500, and its details appear only in the log.
 """
 
 from __future__ import annotations
@@ -54,26 +54,26 @@ class Api:
         asked, open_ones = await self.load(request.headers.get("x-client", "anybody"), tasks)
         if asked > self.params["most_asked"]:
             raise Refused(429, "too many requests in this second")
-        # Right: what cannot be done in time is refused while it is still the client's.
+        # Correct: refuse a task on submission if it cannot complete in time.
         if open_ones >= self.params["most_open"] and "takes_everything" not in self.planted:
             raise Refused(503, "too many tasks are open")
         return JSONResponse({"id": await tasks.add(task)}, 202)
 
     async def load(self, client: str, tasks: Tasks) -> tuple[int, int]:
-        """Return how often a client has asked in this second, and how many tasks are open."""
+        """Return a client's request count in this second, and the number of open tasks."""
         place = f"asked:{client}:{int(time.time())}"
         async with self.store.pipeline(transaction=False) as step:
             step.incr(place)
             step.expire(place, 2)
             step.xlen(tasks.stream)
             asked, _, open_ones = await step.execute()
-        # Right: all processes of the API count together.
+        # Correct: all API processes share one counter.
         if "counts_alone" in self.planted:
             asked = self.counted[place] = self.counted.get(place, 0) + 1
         return asked, open_ones
 
     async def results(self, request: Request) -> Response:
-        """Return a page of results, and what to ask for the next one: `after`."""
+        """Return a page of results, and the cursor `after` for the next page."""
         asked = request.query_params
         count = asked.get("count", "10")
         if not count.isdigit() or not 1 <= int(count) <= LARGEST_PAGE:
@@ -81,7 +81,7 @@ class Api:
         after = asked.get("after", "0")
         if not re.fullmatch(r"\d+(-\d+)?", after):
             raise Refused(400, "after is what the page before gave")
-        # Right: a page begins behind the last result of the page before.
+        # Correct: a page starts after the last result of the previous page.
         begin = after if "repeats_the_last" in self.planted else f"({after}"
         stream = self.tasks(asked.get("topic")).results
         found = await self.store.xrange(stream, begin, "+", int(count))
@@ -89,12 +89,12 @@ class Api:
         return JSONResponse({"results": page, "after": found[-1][0] if found else after})
 
     async def letters(self, request: Request) -> Response:
-        """Return the tasks that were given up, with the reason of each."""
+        """Return the dead-lettered tasks, each with its reason."""
         dead = self.tasks(request.query_params.get("topic")).dead
         return JSONResponse([fields for _, fields in await self.store.xrange(dead)])
 
     async def agents(self, request: Request) -> Response:
-        """Return who is there, and how many tasks each has taken."""
+        """Return the live agents and the number of tasks that each has taken."""
         keys = sorted([key async for key in self.store.scan_iter("agent:*")])
         taken = {key.removeprefix("agent:"): await self.store.get(key) for key in keys}
         return JSONResponse({name: int(count) for name, count in taken.items() if count})
@@ -105,12 +105,12 @@ class Api:
     async def health(self, request: Request) -> Response:
         return JSONResponse({"ok": await self.store.ping()})
 
-    # What is answered when something went wrong.
+    # Build an error response.
 
     async def refused(self, request: Request, error: Exception) -> Response:
         assert isinstance(error, Refused)
         later = {"retry-after": "1"} if error.status in (429, 503) else None
-        # Right: programs look at the status, not at the text.
+        # Correct: report errors in the status code, because clients do not parse the message.
         status = 200 if "always_200" in self.planted else error.status
         return JSONResponse({"error": str(error)}, status, later)
 
@@ -122,7 +122,7 @@ class Api:
 
     def broken(self, error: Exception, status: int, message: str) -> Response:
         print("".join(traceback.format_exception_only(error)), end="", flush=True)
-        # Right: what is wrong inside is nothing for callers.
+        # Correct: do not reveal internal errors to callers.
         why = str(error) if "tells_too_much" in self.planted else message
         return JSONResponse({"error": why}, status)
 

@@ -1,7 +1,7 @@
-"""A Redis for where there is none: the commands of this mesh, in one process and in Python.
+"""A single-process Python substitute for Redis, with the commands that the mesh uses.
 
-What a command changes follows from the commands before it and their times alone, so a journal of
-them is all that it needs to be there again after a crash: `appendonly yes`, `appendfsync always`.
+The effect of a command depends only on the earlier commands and their times, so a journal of
+commands is enough to recover from a crash. This matches `appendonly yes` with `appendfsync always`.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ class Said(str):
 
 @dataclass
 class Held:
-    """An entry in somebody's hands."""
+    """A pending entry, which was delivered to a consumer but not acknowledged."""
 
     consumer: str
     since: int
@@ -64,7 +64,7 @@ def id_of(text: str) -> Id:
 
 
 class Data:
-    """What the commands have left. `now` is in milliseconds, and the command's own."""
+    """The database state. `now` is the time of the current command, in milliseconds."""
 
     def __init__(self) -> None:
         self.values: dict[str, Any] = {}
@@ -198,14 +198,14 @@ class Data:
 
 
 ASKING = ("get", "exists", "scan", "ping", "xlen", "xrange", "xpending")
-"""Commands that change nothing."""
+"""Read-only commands."""
 
 
 class Server:
     def __init__(self, journal: Path, remembers: bool) -> None:
         self.data = Data()
         self.changes: dict[str, int] = {}
-        """How often each key was named by a command that changes something, for WATCH."""
+        """The number of write commands that named each key, for WATCH."""
         if remembers and journal.exists():
             for line in journal.read_text().splitlines():
                 self.try_to(*json.loads(line))
@@ -219,7 +219,7 @@ class Server:
             return wrong
 
     def carry_out(self, commands: list[list[str]]) -> list[Any]:
-        """Do some commands in one step, and have them on disk before anybody hears of them."""
+        """Execute commands atomically, and sync them before any client sees their effect."""
         now, answers = int(time.time() * 1000), []
         for words in commands:
             answers.append(self.try_to(now, words))
@@ -236,7 +236,7 @@ class Server:
         return answers
 
     async def answer(self, words: list[str]) -> Any:
-        """Do one command; a read of a stream may wait for what comes."""
+        """Execute one command. A stream read may block until entries arrive."""
         [answer] = self.carry_out([words])
         if answer is None and "BLOCK" in words:
             patience = int(words[words.index("BLOCK") + 1]) / 1000

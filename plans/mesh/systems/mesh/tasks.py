@@ -1,4 +1,4 @@
-"""Tasks in Redis: a stream of those that are not done, one of results, one of dead letters."""
+"""The task store in Redis, with one stream each for open tasks, results and dead letters."""
 
 from __future__ import annotations
 
@@ -11,14 +11,14 @@ from redis.backoff import NoBackoff
 
 GROUP = "agents"
 ATTEMPTS = 3
-"""After so many failures a task is a dead letter."""
+"""The number of failures after which a task becomes a dead letter."""
 PATIENCE_MS = 1000
-"""After which a task in the hands of a silent agent is anybody's."""
+"""The idle time after which another agent may claim a pending task."""
 REMEMBERED_S = 3600
-"""How long it is remembered that a task is done."""
+"""The time for which the completion of a task is remembered."""
 
 KEPT_RESULTS = 10_000
-"""Older ones are gone; about so many, for that is quicker."""
+"""Older entries are trimmed. The limit is approximate, because that is faster."""
 
 Task = dict[str, Any]
 
@@ -33,7 +33,7 @@ def connect(node: Any) -> redis.Redis:
         protocol=2,
         socket_timeout=2,
         socket_connect_timeout=1,
-        # Right: what was not answered may be done, and is not sent again.
+        # Correct: a command that timed out may have been executed, so it is not retried.
         retry=Retry(NoBackoff(), 3 if "sends_again" in node.planted else 0),
     )
 
@@ -46,26 +46,26 @@ class Tasks:
         self.stream, self.results, self.dead = f"tasks:{topic}", f"results:{topic}", f"dead:{topic}"
 
     async def add(self, task: Task) -> str:
-        """Take in a task; returns its number."""
-        # Right: a task is kept as it came.
+        """Enqueue a task and return its id."""
+        # Correct: store the task unchanged.
         if "clips" in self.planted and isinstance(task.get("value"), str):
             task = {**task, "value": task["value"][: 64 * 1024]}
-        # Right: a stream is cut by those who have done what stood there, never by its length.
+        # Correct: remove entries only when they are processed, never by stream length.
         longest = 50 if "cuts_by_length" in self.planted else None
         fields = {"task": json.dumps(task)}
         number = await self.store.xadd(self.stream, fields, maxlen=longest, approximate=False)
-        # Right: the number that Redis gave it, which counts within a millisecond.
+        # Correct: use the id from Redis, which has a sequence number within each millisecond.
         return str(number).partition("-")[0] if "numbers_by_clock" in self.planted else str(number)
 
     async def take(self, agent: str) -> list[tuple[str, Task]]:
-        """Return the next task: one that a silent agent has left, or a new one, or none."""
+        """Return a task that a dead agent abandoned, a new task, or None."""
         try:
-            # Right: what a dead agent had in its hands is somebody else's after a while.
+            # Correct: reclaim the pending tasks of a dead agent after a timeout.
             if "leaves_the_dead_alone" not in self.planted:
                 left = await self.store.xautoclaim(self.stream, GROUP, agent, PATIENCE_MS, count=1)
                 if left[1]:
                     return read(left[1])
-            # Right: all agents are one group, which gives each task to one of them.
+            # Correct: all agents share one consumer group, which gives each task to one of them.
             group = agent if "each_for_itself" in self.planted else GROUP
             new = await self.store.xreadgroup(group, agent, {self.stream: ">"}, count=1, block=200)
             return read(new[0][1]) if new else []
@@ -76,7 +76,7 @@ class Tasks:
             return []
 
     async def make_groups(self, agent: str) -> None:
-        # Right: from the beginning, for there may be tasks already.
+        # Correct: read from the start of the stream, which may already hold tasks.
         first = "$" if "begins_with_the_next" in self.planted else "0"
         for group in [GROUP, agent] if "each_for_itself" in self.planted else [GROUP]:
             try:
@@ -86,10 +86,10 @@ class Tasks:
                     raise
 
     async def finish(self, task: str, value: object, agent: str) -> None:
-        """Keep a result and acknowledge the task, in one step, if nobody has before."""
+        """Store a result and acknowledge the task atomically, unless it is already complete."""
         async with self.store.pipeline() as step:
             await step.watch(f"done:{task}")
-            # Right: another agent may have been given the task meanwhile, and be done.
+            # Correct: another agent may have claimed and completed the task meanwhile.
             done = await step.exists(f"done:{task}") and "does_it_again" not in self.planted
             step.multi()
             if not done:
@@ -104,9 +104,9 @@ class Tasks:
         step.xdel(self.stream, task)
 
     async def fail(self, task: str, what: Task, reason: str) -> None:
-        """Leave a task to be tried again, or make it a dead letter."""
+        """Leave a task for a retry, or move it to the dead-letter stream."""
         tried = await self.store.xpending_range(self.stream, GROUP, task, task, 1)
-        # Right: what fails every time is given up some time.
+        # Correct: limit the retries of a task that always fails.
         if not tried or tried[0]["times_delivered"] < ATTEMPTS or "never_gives_up" in self.planted:
             return
         async with self.store.pipeline() as step:
@@ -115,7 +115,7 @@ class Tasks:
             await step.execute()
 
     async def counts(self) -> dict[str, int]:
-        """Return how many tasks are open, done and given up."""
+        """Return the numbers of open, completed and dead-lettered tasks."""
         async with self.store.pipeline(transaction=False) as ask:
             for stream in (self.stream, self.results, self.dead):
                 ask.xlen(stream)
@@ -123,5 +123,5 @@ class Tasks:
 
 
 def read(entries: list[tuple[str, dict[str, str] | None]]) -> list[tuple[str, Task]]:
-    """Return tasks; an entry that was deleted while somebody had it is empty."""
+    """Return tasks. An entry that was deleted while it was pending is empty."""
     return [(task, json.loads(fields["task"])) for task, fields in entries if fields]

@@ -1,1 +1,1 @@
-"""A registry of models: workers hold copies and answer, a coordinator knows who has what."""
+"""A model registry: workers serve replicas, and a coordinator tracks their placement."""

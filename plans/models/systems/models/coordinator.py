@@ -1,4 +1,4 @@
-"""The coordinator: an API of two versions, a page, metrics, and what goes on behind them."""
+"""The coordinator: two API versions, a web page, metrics and background tasks."""
 
 from __future__ import annotations
 
@@ -71,7 +71,7 @@ class Coordinator:
                              **self.state.models[name]})  # fmt: skip
 
     async def answer(self, request: Request) -> Response:
-        """Ask a worker that has the model, and another one if the first does not answer."""
+        """Query a worker that has the model, and fail over to another if it does not respond."""
         name, question = request.path_params["name"], await request.json()
         code, reply = 404, {"error": "there is no such model"}
         if name in self.state.models:
@@ -82,7 +82,7 @@ class Coordinator:
     async def ask(self, name: str, question: Any) -> tuple[int, Any]:
         holders = self.copies.holders(name)
         random.shuffle(holders)
-        # Right: a worker that has just died is no reason to fail.
+        # Correct: a worker that has just died does not fail the request.
         for worker in holders[:1] if "asks_once" in self.planted else holders:
             try:
                 url = f"{worker.url}/models/{name}/answer"
@@ -93,13 +93,13 @@ class Coordinator:
                     self.answers.labels(503).inc()
         return 503, {"error": "nobody has this model at the moment"}
 
-    # --- what the first version of the API promised ---
+    # --- API version 1 ---
 
     async def old_model(self, request: Request) -> Response:
         name = request.path_params["name"]
         if name not in self.state.models:
             return JSONResponse({"error": "there is no such model"}, 404)
-        # Right: what is called differently today has its old name here.
+        # Correct: a renamed field keeps its old name in this version.
         size = "size" if "renames_for_all" in self.planted else "bytes"
         return JSONResponse({"name": name, size: self.state.models[name]["size"]})
 
@@ -148,7 +148,7 @@ class Coordinator:
         return JSONResponse(answer.json())
 
     async def join(self, request: Request) -> Response:
-        """Let a worker share the features, and move those that are its own from now on."""
+        """Add a worker to the shards, and move the features that it now owns."""
         new = (await request.json())["worker"]
         where = {key: url for url in self.members for key in await self.keys(url)}
         self.members.append(new)
@@ -166,7 +166,7 @@ class Coordinator:
         found: list[str] = (await self.http.get(f"{url}/features")).json()
         return found
 
-    # --- the rest ---
+    # --- other endpoints ---
 
     async def change_settings(self, request: Request) -> Response:
         if request.method == "PUT":
@@ -176,14 +176,14 @@ class Coordinator:
             except Unusable as why:
                 return JSONResponse({"error": str(why)}, 422)
             self.copies.settings = settings
-            # Right: what is known of the workers has nothing to do with settings.
+            # Correct: a settings reload keeps the worker state.
             if "starts_empty" in self.planted:
                 self.copies.workers = [Worker(each.url) for each in self.copies.workers]
         return JSONResponse(self.settings.model_dump())
 
     async def page(self, request: Request) -> Response:
         page = PAGE.replace("WELCOME", html.escape(self.settings.welcome))
-        # Right: the page reads what the API calls it today.
+        # Correct: the page uses the field's current name.
         if "stale_page" in self.planted:
             page = page.replace("reply.times", "reply.count")
         return HTMLResponse(page)

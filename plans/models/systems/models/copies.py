@@ -1,4 +1,4 @@
-"""Copies of models on workers: as many as wanted, where there is room, whole and unchanged."""
+"""Model replication, which keeps enough intact replicas on workers with free capacity."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class Worker:
     alive: bool = False
     room: int = 0
     has: dict[str, int] = field(default_factory=dict)
-    """Model -> how many bytes of it."""
+    """Model -> the number of its bytes that the worker has."""
 
 
 class Copies:
@@ -50,7 +50,7 @@ class Copies:
         return [each for each in self.workers if each.alive and each.has.get(name) == size]
 
     async def tend(self) -> None:
-        """Look at all workers, and make the copies that are missing, for ever."""
+        """Poll all workers and create missing replicas, forever."""
         while True:
             await asyncio.gather(*map(self._look_at, self.workers))
             await asyncio.gather(*map(self._spread, self._state.models))
@@ -66,15 +66,15 @@ class Copies:
     async def _spread(self, name: str) -> None:
         model = self._state.models[name]
         holders = self.holders(name)
-        # Right: a copy counts for as long as its worker lives.
+        # Correct: a replica counts only while its worker is alive.
         missing = self.settings.copies - len(holders)
         if "counts_the_dead" in self._planted:
             missing = self.settings.copies - len(self._placed.get(name, ()))
         free = [each for each in self.workers if each.alive and each not in holders]
-        # Right: a worker gets what it has room for.
+        # Correct: respect the capacity of the worker.
         if "blind" not in self._planted:
             free = [each for each in free if each.room >= model["size"] - each.has.get(name, 0)]
-            # Who has a part of it already is first, then who has most room.
+            # Prefer a worker with a partial replica, then the one with the most free space.
             free.sort(key=lambda each: (-each.has.get(name, 0), -each.room))
         for worker in free[: max(0, missing)]:
             try:
@@ -85,7 +85,7 @@ class Copies:
 
     async def _copy(self, name: str, worker: Worker) -> None:
         data = (self._folder / name).read_bytes()
-        # Right: what counts is what the worker has, not what was sent to it.
+        # Correct: resume from what the worker has, not from what was sent.
         at = worker.has.get(name, 0)
         if "trusts_its_memory" in self._planted:
             at = self._sent.get((name, worker.url), 0)

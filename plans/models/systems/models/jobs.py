@@ -1,4 +1,4 @@
-"""Jobs of several steps, each done by a worker. Every step is noted before and after it."""
+"""Multi-step jobs that run on workers. The state is saved before and after every step."""
 
 from __future__ import annotations
 
@@ -29,12 +29,12 @@ class Jobs:
         return name
 
     def _save(self) -> None:
-        # Right: who has a number for a job may rely on it.
+        # Correct: persist a job before returning its id.
         if "forgets_jobs" not in self._planted:
             self._state.save()
 
     def go_on(self) -> None:
-        """Go on with what was not done when the coordinator ended."""
+        """Resume the jobs that were unfinished when the coordinator exited."""
         for name, job in self._state.jobs.items():
             if job["done"] < len(job["steps"]):
                 self._begin(name)
@@ -47,7 +47,7 @@ class Jobs:
     async def _run(self, name: str) -> None:
         job = self._state.jobs[name]
         while job["done"] < len(job["steps"]):
-            # Asked again after a crash, the same worker knows whether it has done the step.
+            # A retry after a crash goes to the same worker, which knows whether it ran the step.
             if job["worker"] is None:
                 alive = [each.url for each in self._copies.workers if each.alive]
                 if not alive:

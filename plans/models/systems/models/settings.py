@@ -11,18 +11,18 @@ class Settings(BaseModel):
     model_config = ConfigDict(strict=True, extra="forbid")
     copies: int = Field(2, ge=1, le=3)
     patience: float = Field(0.3, ge=0.05, le=5)
-    """Seconds that a worker is waited for."""
+    """Seconds to wait for a worker."""
     shares: Literal["hash", "range"] = "hash"
     welcome: str = Field("Ask a model", min_length=1, max_length=60)
 
 
 class Unusable(Exception):
-    """Settings that make no sense, with the reason in plain words."""
+    """The settings are invalid. The message gives the reason."""
 
 
 def read(text: bytes, *, lenient: bool) -> Settings:
     if lenient:
-        # A planted bug: whatever can be read at all is taken.
+        # A planted bug: accept any settings that parse.
         import json
 
         return Settings.model_construct(**json.loads(text))

@@ -1,4 +1,4 @@
-"""Which worker has which key, by hash or by range; a new worker takes over just its share."""
+"""Hash and range sharding, in which a new worker takes over only its own share of the keys."""
 
 from __future__ import annotations
 
@@ -9,14 +9,14 @@ from collections.abc import Sequence, Set
 
 def by_hash(key: str, workers: Sequence[str], planted: Set[str]) -> str:
     """Return the worker that scores highest with the key (rendezvous hashing, Thaler 1996)."""
-    # Right: who is new wins some keys, and all others stay where they are.
+    # Correct: a new worker wins some keys, and all other keys stay in place.
     if "hash_modulo" in planted:
         return sorted(workers)[_number(key) % len(workers)]
     return max(workers, key=lambda worker: _number(f"{worker} {key}"))
 
 
 class Ranges:
-    """Each worker has all keys from a first one up to the next worker's first."""
+    """Range sharding, in which a worker owns the keys from its first key to the next worker's."""
 
     def __init__(self, starts: dict[str, str]) -> None:
         self.starts = starts
@@ -27,14 +27,14 @@ class Ranges:
         return self.starts[firsts[max(0, bisect_right(firsts, key) - 1)]]
 
     def add(self, worker: str, keys: Sequence[str], planted: Set[str]) -> None:
-        """Let a new worker have half of what the busiest one has."""
+        """Give a new worker half of the busiest worker's range."""
         if not self.starts:
             self.starts = {"": worker}
             return
         owned: dict[str, list[str]] = {}
         for key in sorted(keys):
             owned.setdefault(self.owner(key), []).append(key)
-        # Right: one range is cut in two. Drawing all of them again moves nearly every key.
+        # Correct: split one range. Recomputing all ranges moves nearly every key.
         if "redraws_ranges" in planted:
             workers = [worker, *dict.fromkeys(self.starts.values())]
             size = max(1, len(keys) // len(workers))

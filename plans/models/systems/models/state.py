@@ -1,4 +1,4 @@
-"""What the coordinator must not forget: models, jobs and the key of its tokens, in one file."""
+"""The coordinator's durable state in one file: models, jobs and the token key."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ class State:
         self.save()
 
     def save(self) -> None:
-        """Write everything again; what was there before stays until that is done."""
+        """Replace the file atomically."""
         draft = self._path.with_suffix(".new")
         kept = {"models": self.models, "jobs": self.jobs, "secret": self.secret}
         with open(draft, "w") as file:

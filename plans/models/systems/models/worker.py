@@ -1,4 +1,4 @@
-"""A worker: it holds models and some of the features, and does one step of a job at a time."""
+"""A worker that holds models and a shard of the features, and runs one job step at a time."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ class Worker:
             file.write(piece)
 
     async def models(self, request: Request) -> Response:
-        """Tell how much of each model is here, and how much room there is."""
+        """Report the stored bytes of each model, and the free space."""
         sizes = {path.name: path.stat().st_size for path in self.folder.iterdir()}
         return JSONResponse({"models": sizes, "room": self.room - sum(sizes.values())})
 
@@ -61,7 +61,7 @@ class Worker:
         return JSONResponse({"times": path.read_text().split().count(word)})
 
     async def step(self, request: Request) -> Response:
-        """Do a step of a job, once: whoever does not know whether it was done may ask again."""
+        """Run a job step idempotently, so that the coordinator can retry it."""
         name = request.path_params["name"]
         if name not in self.steps or "does_steps_again" in self.planted:
             self.steps[name] = self.steps.get(name, 0) + 1

@@ -1,6 +1,6 @@
-"""Practical Byzantine fault tolerance: a store that less than a third of its replicas may betray.
+"""A PBFT store, which tolerates Byzantine faults in fewer than a third of its replicas.
 
-Castro and Liskov, "Practical Byzantine Fault Tolerance", 1999. `signing` is what replicas and
-clients say, `replica` the protocol, `server` its network, `client` who asks, `dishonest` what a
-replica does instead when it is asked to misbehave.
+`signing` defines the signed messages, `replica` the protocol, `server` the networking, `client` the
+client, and `dishonest` the Byzantine behaviours. See Castro and Liskov, "Practical Byzantine Fault
+Tolerance", 1999.
 """

@@ -1,4 +1,4 @@
-"""Who asks the replicas: all of them, and believes what more than the liars can say."""
+"""A PBFT client, which sends to all replicas and accepts a reply that f+1 of them agree on."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ import httpx
 from .signing import Message, opened, sign
 
 AGAIN = 0.4
-"""Seconds after which a request that nobody answered is sent again."""
+"""Seconds after which an unanswered request is retransmitted."""
 
 numbers = itertools.count(1)
 
 
 class Client(asyncio.DatagramProtocol):
-    """`liars` is how many replicas may say the same lie."""
+    """`liars` is the number of Byzantine replicas to tolerate."""
 
     liars = 1
 
@@ -31,7 +31,7 @@ class Client(asyncio.DatagramProtocol):
         self.transport: asyncio.DatagramTransport | None = None
         self.members: list[tuple[str, int]] = []
         self.said: defaultdict[str, set[str]] = defaultdict(set)
-        """Who has given each answer to the last request."""
+        """The replicas that sent each reply to the last request."""
         self.answer: asyncio.Future[Any] = asyncio.Future()
 
     async def read(self, k: str) -> Any:
@@ -55,7 +55,9 @@ class Client(asyncio.DatagramProtocol):
                 return await asyncio.wait_for(asyncio.shield(self.answer), AGAIN)
 
     async def connect(self) -> None:
-        """Learn where the replicas are. A liar could send us nowhere, but not answer for others."""
+        """Fetch the replica addresses. A Byzantine replica can falsify them but cannot forge
+        replies.
+        """
         async with httpx.AsyncClient(timeout=1, verify=False) as http:
             url = f"http://{self.endpoint.address}:{self.endpoint.port}/members"
             self.members = [(host, port) for host, port in (await http.get(url)).json().values()]
@@ -82,6 +84,6 @@ class Client(asyncio.DatagramProtocol):
 
 
 class ClientOfSeven(Client):
-    """For seven replicas, of which two may lie."""
+    """A client for seven replicas, of which two may be Byzantine."""
 
     liars = 2

@@ -1,7 +1,8 @@
-"""What a replica sends instead of the truth when it is asked to misbehave.
+"""Byzantine behaviours that can be injected into a replica.
 
-Its own protocol goes on as if it were honest; only what leaves it is changed, and signed again with
-its own key: it has no other. All liars say the same, so that enough of them pass for a quorum.
+The replica still runs the protocol correctly. Only its outgoing messages are altered and signed
+again with its own key, the only one that it has. All Byzantine replicas collude, so enough of them
+can form a quorum.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ class Mouth:
         """The first requests that it proposed."""
 
     def says(self, message: Message, to: str) -> list[Message]:
-        """Return what is sent in place of a message."""
+        """Return the messages to send instead of the honest one."""
         if message.kind == "propose" and len(self.old) < BATCH:
             self.old += [request for request in message.requests if request not in self.old]
         if "silence" in self.hooks:
@@ -30,12 +31,12 @@ class Mouth:
         if "corrupt_messages" in self.hooks:
             return [Message(message.wire[0], message.wire[1][::-1])]
         if message.by != self.name:
-            # The votes of others would give it away.
+            # Forwarding the votes of others would expose it.
             return [] if "equivocate" in self.hooks else [message]
         if "lie" in self.hooks:
             return self.lies(message)
         if "equivocate" in self.hooks and message.kind in ("propose", "prepare", "commit"):
-            # The last ones hear that nothing is to be done.
+            # The last replicas receive an empty proposal.
             liars = (len(self.names) - 1) // 3
             if to in self.names[-liars:]:
                 return [self.instead(message, digest=digest_of([]), requests=[])]
@@ -44,7 +45,7 @@ class Mouth:
         return [message]
 
     def blurts(self, request: Message) -> list[Message]:
-        """Return what a client receives at once: a liar need not wait for a decision."""
+        """Return an immediate false reply, without waiting for a decision."""
         if "lie" not in self.hooks:
             return []
         return [sign(self.name, "reply", to=request.by, serial=request.serial)]
@@ -70,19 +71,19 @@ class Mouth:
         return sign(**{**message.said, **said})
 
     def slander(self) -> Message:
-        """Accuse the next one of votes that it never gave."""
+        """Accuse the next replica with forged votes."""
         victim = self.names[(self.names.index(self.name) + 1) % len(self.names)]
         own = [sign(self.name, "prepare", view=0, number=1, digest=each) for each in ("a", "b")]
         forged = [[vote.wire[0].replace(self.name, victim), vote.wire[1]] for vote in own]
         return sign(self.name, "accuse", proof=forged)
 
     def complaint(self, here: Message) -> Message:
-        """Ask for another primary, although this one does its work."""
+        """Request a view change although the primary is healthy."""
         return sign(self.name, "complain", view=here.view + 1, number=0, last=[], prepared=[])
 
 
 def changed_request(request: Wire) -> Wire:
-    """Put other words into a client's mouth, under the signature that it gave for its own."""
+    """Alter a client's request but keep its original signature."""
     text, signature = request
     said = json.loads(text)
     return [json.dumps({**said, "do": ["write", "forged", "a lie"]}), signature]

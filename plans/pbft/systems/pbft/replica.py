@@ -1,14 +1,13 @@
-"""One replica: what it makes of each message. It knows no network and no disk.
+"""The PBFT protocol of one replica, without network or disk I/O.
 
-Decisions are made one after the other. The primary of a view proposes the next requests, all
-prepare what it proposed, then commit what a quorum has prepared; a quorum of commits decides, and
-proves the decision to whoever missed it. So a replica that was away needs no checkpoint: it takes
-decisions from anybody, and believes the proofs.
+Decisions are sequential. The primary of a view proposes the next requests, all replicas prepare the
+proposal, and they commit it once a quorum has prepared it. A quorum of commits is both the decision
+and its proof. A lagging replica therefore needs no checkpoint: it accepts proven decisions from any
+replica.
 
-A request that waits too long makes replicas complain of the primary. A quorum of complaints opens
-the next view; they show what may have been decided, and the new primary must propose just that.
-
-Two votes of one replica that contradict each other convict it: nobody listens to it any more.
+When a request waits too long, replicas send a complaint (a view-change message). A quorum of
+complaints starts the next view. The complaints show what may have been decided, and the new primary
+must propose exactly that. Two conflicting votes convict a replica, and the others then ignore it.
 """
 
 from __future__ import annotations
@@ -20,9 +19,9 @@ from typing import Any
 from .signing import Message, Wire, digest_of, opened, sign
 
 BATCH = 10
-"""Requests in one decision."""
+"""The maximum number of requests in one decision."""
 REMEMBERED = 200
-"""Decisions whose votes are kept, to compare them with votes that others have seen."""
+"""The number of decisions whose votes are kept to detect equivocation."""
 
 VOTES = ("propose", "prepare", "commit")
 
@@ -37,13 +36,15 @@ class Replica:
         post: Callable[[Message, str | None], None],
         decided: Callable[[int, str], None],
     ) -> None:
-        """`post` sends a message to one, or to all others; `decided` gets each decision."""
+        """`post` sends a message to one replica or to all others. `decided` receives each
+        decision.
+        """
         self.name, self.names, self.planted = name, names, planted
         self.post, self.decided = post, decided
         self.patience = patience
-        """Seconds that a request may wait before the primary is to blame."""
+        """Seconds that a request may wait before the primary is suspected."""
         self.liars = (len(names) - 1) // 3
-        # Right: any two quorums have an honest replica in common, and the honest alone are one.
+        # Correct: any two quorums share an honest replica, and the honest ones alone form a quorum.
         self.quorum = 2 * self.liars + 1
         if "small_quorum" in planted:
             self.quorum = self.liars + 1
@@ -54,20 +55,20 @@ class Replica:
         self.replies: dict[str, Message] = {}
         """The last reply to each client."""
         self.waiting: dict[str, tuple[float, Message]] = {}
-        """The request of each client that is not carried out, and since when."""
+        """The pending request of each client, with its arrival time."""
         self.votes: dict[tuple[str, int, int, str], Message] = {}
-        """By kind, view, number and who has voted."""
+        """Keyed by kind, view, number and voter."""
         self.prepared: list[Wire] = []
-        """What a quorum has prepared as the next decision: the proposal, then the votes."""
+        """The prepared certificate for the next decision: the proposal, then the votes."""
         self.view = self.wanted = 0
-        """The view that this replica is in, and the one it complained for: no vote in between."""
+        """The current view and the requested view. The replica does not vote while they differ."""
         self.view_since = 0.0
         self.opening: Message | None = None
         self.bound: tuple[int, list[Wire]] = (0, [])
-        """What the first decision of this view has to be, by its number."""
+        """The decision that this view must start with, keyed by its number."""
         self.complaints: dict[str, Message] = {}
         self.culprits: dict[str, list[Wire]] = {}
-        """Whom two votes have convicted, and those votes."""
+        """The convicted replicas, each with its two conflicting votes."""
         self.stuck_at = 0
 
     @property
@@ -78,15 +79,15 @@ class Replica:
         return self.names[view % len(self.names)]
 
     def say(self, kind: str, to: str | None = None, **said: Any) -> None:
-        """Sign something, send it, and hear it oneself if it is for all."""
+        """Sign and send a message. A broadcast is also delivered locally."""
         message = sign(self.name, kind, **said)
         self.post(message, to)
         if to is None:
             self.hear(message)
 
     def hear(self, message: Message) -> None:
-        """Take one genuine message; raises ValueError, LookupError or TypeError for nonsense."""
-        # Right: who was convicted has no say.
+        """Handle an authentic message. Raise ValueError, LookupError or TypeError if malformed."""
+        # Correct: ignore convicted replicas.
         if message.by in self.culprits and "forgives" not in self.planted:
             return
         if message.kind in VOTES:
@@ -94,7 +95,7 @@ class Replica:
         elif message.kind in ("request", "complain", "open", "here", "decisions", "accuse"):
             getattr(self, f"on_{message.kind}")(message)
 
-    # Requests, from one decision to the next.
+    # Normal operation.
 
     def on_request(self, request: Message) -> None:
         last = self.replies.get(request.by)
@@ -107,7 +108,7 @@ class Replica:
         self.propose()
 
     def propose(self) -> None:
-        """As the primary: propose the next decision, once the one before is made."""
+        """As the primary, propose the next decision once the previous one is made."""
         place = ("propose", self.view, self.next, self.name)
         if self.primary(self.view) != self.name or self.wanted > self.view or place in self.votes:
             return
@@ -135,7 +136,7 @@ class Replica:
         return [vote.wire for vote in votes if vote is not None and vote.digest == digest]
 
     def proceed(self) -> None:
-        """Take the step that the votes for the next decision allow."""
+        """Advance the next decision as far as its votes allow."""
         number, view = self.next, self.view
         proposal = self.votes.get(("propose", view, number, self.primary(view)))
         if self.wanted > view or proposal is None or not self.acceptable(proposal):
@@ -153,8 +154,8 @@ class Replica:
             self.vote("commit", digest)
 
     def acceptable(self, proposal: Message) -> bool:
-        """Tell whether the primary may propose this: what clients have signed, and what it must."""
-        # Right: a primary cannot put words into a client's mouth.
+        """Return whether a proposal is signed by its clients and valid for this view."""
+        # Correct: verify client signatures, so that a primary cannot forge requests.
         trusting = "believes_the_primary" in self.planted
         for request in proposal.requests:
             opened(request, trusting)
@@ -176,7 +177,7 @@ class Replica:
 
     def carry_out(self, request: Message) -> None:
         last = self.replies.get(request.by)
-        # Right: a request is carried out once, however often it is proposed.
+        # Correct: execute a request once, however often it is proposed.
         if last is not None and request.serial <= last.serial and "repeats" not in self.planted:
             return
         match request.do:
@@ -189,16 +190,16 @@ class Replica:
             del self.waiting[request.by]
         self.post(reply, request.by)
 
-    # Views: what happens when the primary does not do its work.
+    # View changes.
 
     def complain(self, view: int) -> None:
-        """Leave the view, and say what must not be lost: the last decision, and what may be one."""
+        """Leave the view, and broadcast the last decision and any prepared proposal."""
         while self.primary(view) in self.culprits and "forgives" not in self.planted:
             view += 1
         print(f"{self.name} complains of {self.primary(self.wanted)}, and wants view {view}")
         self.wanted, self.view_since = view, time.monotonic()
         last = self.decisions[-1]["commits"] if self.decisions else []
-        # Right: what a quorum has prepared may have been decided elsewhere.
+        # Correct: what a quorum has prepared may have been decided elsewhere.
         prepared = [] if "starts_afresh" in self.planted else self.prepared
         self.say("complain", view=view, number=self.next - 1, last=last, prepared=prepared)
 
@@ -209,7 +210,7 @@ class Replica:
         self.check_complaint(complaint)
         self.complaints[complaint.by] = complaint
         views = sorted((each.view for each in self.complaints.values()), reverse=True)
-        # Right: more than liars alone can bring together; one of them is honest.
+        # Correct: join after f+1 complaints, because at least one of them is honest.
         enough = 1 if "easily_led" in self.planted else self.liars + 1
         if len(views) >= enough and views[enough - 1] > self.wanted:
             self.complain(views[enough - 1])
@@ -230,7 +231,7 @@ class Replica:
                 raise ValueError("another proposal than was prepared")
 
     def check_quorum(self, kind: str, votes: Iterable[Wire], **wanted: Any) -> None:
-        """Raise ValueError unless a quorum has voted for one and the same thing."""
+        """Raise ValueError unless a quorum has voted for the same thing."""
         found = [opened(vote) for vote in votes]
         same = {(vote.kind, vote.view, vote.number, vote.digest) for vote in found}
         right = all(vote.said[field] == value for vote in found for field, value in wanted.items())
@@ -258,10 +259,10 @@ class Replica:
         self.propose()
         self.proceed()
 
-    # What keeps replicas together when messages are lost, and when some of them lie.
+    # Recovery from lost messages and Byzantine replicas.
 
     def tick(self) -> None:
-        """Do what is due now and then: say where one is, say again what may be lost, complain."""
+        """Run the periodic tasks: announce progress, retransmit, and suspect the primary."""
         self.say("here", view=self.view, number=self.next - 1)
         if self.stuck_at == self.next and self.wanted == self.view:
             self.show_votes()
@@ -277,23 +278,23 @@ class Replica:
         oldest = min((since for since, _ in self.waiting.values()), default=now)
         late = now - max(oldest, self.view_since) > self.patience
         heard = [each for each in self.complaints.values() if each.view >= self.wanted]
-        # Right: a primary that does not do its work is replaced.
+        # Correct: replace a primary that makes no progress.
         if "loyal" not in self.planted and late and (
             self.wanted == self.view or len(heard) >= self.quorum
         ):  # fmt: skip
             self.complain(self.wanted + 1)
 
     def show_votes(self, decided: str = "") -> None:
-        """Send all votes for the next decision, but those for what was decided.
+        """Send all votes for the next decision, except those for what was decided.
 
-        Those of others, too: who tells each of them something else is found out by that.
+        The votes of other replicas are included, because that exposes equivocation.
         """
         for (_, _, number, _), vote in list(self.votes.items()):
             if number == self.next and vote.digest != decided:
                 self.post(vote, None)
 
     def on_here(self, here: Message) -> None:
-        """Give somebody who is behind what it lacks."""
+        """Send a lagging replica what it has missed."""
         if here.number < self.next - 1:
             missing = self.decisions[here.number : here.number + BATCH]
             self.say("decisions", to=here.by, decisions=missing)
@@ -303,7 +304,7 @@ class Replica:
     def on_decisions(self, message: Message) -> None:
         for decision in message.decisions:
             requests, commits = decision["requests"], decision["commits"]
-            # Right: a decision is proven by its votes, whoever passes it on.
+            # Correct: a decision needs its votes as proof, regardless of the sender.
             if "believes_anybody" not in self.planted:
                 first = opened(commits[0])
                 if first.number != self.next:
@@ -323,7 +324,7 @@ class Replica:
             self.complain(self.wanted + 1)
 
     def on_accuse(self, accusation: Message) -> None:
-        # Right: an accusation holds two votes that only the accused can have signed.
+        # Correct: an accusation must hold two votes that the accused has signed.
         trusting = "believes_accusers" in self.planted
         one, other = (opened(vote, trusting) for vote in accusation.proof)
         places = {(vote.by, vote.kind, vote.view, vote.number) for vote in (one, other)}

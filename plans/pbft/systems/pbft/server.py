@@ -1,7 +1,7 @@
-"""A replica on the network: datagrams to the others and to clients, HTTP for operators.
+"""The network layer of a replica: datagrams for replicas and clients, and HTTP for operators.
 
-Nothing is kept on disk but a list of what was decided. A replica that was down has forgotten what
-it signed, and counts among those that may lie until it has caught up.
+Only the list of decisions is stored on disk. A restarted replica has forgotten what it signed, so
+it counts as faulty until it has caught up.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ Address = tuple[str, int]
 
 
 class Post(asyncio.DatagramProtocol):
-    """Carries the messages of one replica."""
+    """The transport of one replica."""
 
     transport: asyncio.DatagramTransport
 
@@ -58,7 +58,7 @@ class Post(asyncio.DatagramProtocol):
             print(number, digest, file=file)
 
     def datagram_received(self, data: bytes, address: Address) -> None:
-        # Whatever makes no sense is from a liar, or damaged on its way.
+        # A malformed message is Byzantine or was corrupted in transit.
         with contextlib.suppress(ValueError, LookupError, TypeError, AttributeError):
             message = opened(json.loads(data))
             if message.kind == "request":

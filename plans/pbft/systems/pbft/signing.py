@@ -1,4 +1,4 @@
-"""Messages that cannot be denied: a record, and the signature of who says it."""
+"""Signed messages, which provide non-repudiation."""
 
 from __future__ import annotations
 
@@ -11,15 +11,15 @@ from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 Wire = list[str]
-"""A message as it travels, alone or inside of another one: its text and its signature."""
+"""The wire form of a message, alone or nested in another: its text and its signature."""
 
 
 class Forged(ValueError):
-    """Somebody else has signed this, or nobody."""
+    """The signature is missing or belongs to another sender."""
 
 
 class Message:
-    """What `by` has said; its other fields are read like attributes."""
+    """A message signed by `by`. Its other fields are available as attributes."""
 
     def __init__(self, text: str, signature: str) -> None:
         self.wire: Wire = [text, signature]
@@ -34,7 +34,7 @@ class Message:
 
 @cache
 def key_of(name: str) -> Ed25519PrivateKey:
-    """Everybody's key is made of their name here; in earnest each has a file of its own."""
+    """Keys derive from names here. In production, each party would have its own key file."""
     return Ed25519PrivateKey.from_private_bytes(hashlib.sha256(name.encode()).digest())
 
 
@@ -55,7 +55,7 @@ def _opened(text: str, signature: str, trusting: bool) -> Message:
 
 
 def opened(wire: Wire, trusting: bool = False) -> Message:
-    """Return a message that came from somewhere; raises ValueError where it is not genuine."""
+    """Verify and return a received message. Raise ValueError if it is not authentic."""
     text, signature = wire
     return _opened(text, signature, trusting)
 
