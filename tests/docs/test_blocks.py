@@ -35,7 +35,7 @@ def test_block(block: Block) -> None:
 
 
 @pytest.mark.parametrize("page", STORIES)
-def test_story(page: str, tmp_path: Path) -> None:
+def test_page_runs_from_start_to_end(page: str, tmp_path: Path) -> None:
     blocks = STORIES[page]
     if lacking := missing(blocks):
         pytest.skip(f"{page} needs {lacking}: pip install 'planc[test]'")
@@ -50,7 +50,7 @@ def test_story(page: str, tmp_path: Path) -> None:
     [block for block in BLOCKS if any(part in block.title for part in SCHEMAS)],
     ids=lambda block: block.place,
 )
-def test_settings_of_ci_are_valid(block: Block, tmp_path: Path) -> None:
+def test_ci_configurations_are_valid(block: Block, tmp_path: Path) -> None:
     file = tmp_path / "ci.yml"
     file.write_text(block.text, "utf-8")
     schema = next(schema for part, schema in SCHEMAS.items() if part in block.title)
@@ -62,7 +62,7 @@ def test_settings_of_ci_are_valid(block: Block, tmp_path: Path) -> None:
     )
 
 
-def test_every_block_is_run_or_says_why_not() -> None:
+def test_every_block_runs_or_has_a_reason() -> None:
     left = [
         block
         for page, blocks in pages().items()

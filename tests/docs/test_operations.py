@@ -20,7 +20,7 @@ def quoted(names: object) -> str:
     return ", ".join(f"`{name}`" for name in names)
 
 
-def test_every_verb_and_every_role_has_its_line() -> None:
+def test_every_operation_and_parameter_role_is_documented() -> None:
     wanted = {v.name: [quoted(v.synonyms), v.meaning, ", ".join(v.roles)] for v in VERBS.values()}
     wanted |= {r.name: [r.meaning, quoted(sorted(r.names))] for r in ROLES.values()}
     assert rows() == wanted

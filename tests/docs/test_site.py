@@ -42,7 +42,7 @@ def _sources() -> list[Path]:
     return list((ROOT / "docs").rglob("*.md"))
 
 
-def test_nothing_is_loaded_from_elsewhere(site: Path) -> None:
+def test_pages_load_no_external_resources(site: Path) -> None:
     foreign = {
         (file.name, found[0] or found[1])
         for file in site.rglob("*.html")
@@ -52,7 +52,7 @@ def test_nothing_is_loaded_from_elsewhere(site: Path) -> None:
     assert foreign == set()
 
 
-def test_styles_import_nothing_from_elsewhere(site: Path) -> None:
+def test_styles_import_no_external_resources(site: Path) -> None:
     styles = "".join(file.read_text("utf-8") for file in site.rglob("*.css"))
 
     assert re.findall(r"url\(['\"]?https?:[^)]*\)|@import[^;]*https?:[^;]*;", styles) == []

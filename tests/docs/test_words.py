@@ -24,7 +24,7 @@ def first_cells(page: str, heading: str = "") -> list[str]:
     return [word for row in rows for word in re.findall(r"`([^`]+)`", row)]
 
 
-def test_every_property_has_one_line() -> None:
+def test_every_property_is_documented_once() -> None:
     documented = first_cells("properties.md")
     models = first_cells("properties.md", "Models")
 
@@ -33,20 +33,20 @@ def test_every_property_has_one_line() -> None:
     assert sorted(models) == sorted(MODELS)
 
 
-def test_every_measure_has_its_line() -> None:
+def test_every_measure_is_documented() -> None:
     documented = " ".join(first_cells("measures.md"))
 
     missing = [name for name in MEASURES if name not in documented]
     assert missing == []
 
 
-def test_every_window_has_its_line() -> None:
+def test_every_window_is_documented() -> None:
     documented = [cell.partition(' "')[0] for cell in first_cells("measures.md", "Windows")]
 
     assert sorted(documented) == sorted(WINDOWS)
 
 
-def test_every_function_has_its_line() -> None:
+def test_every_function_is_documented() -> None:
     documented = {cell.partition("(")[0] for cell in first_cells("functions.md", "Functions")}
 
     assert documented == set(FUNCTIONS)
@@ -61,7 +61,7 @@ def test_every_field_of_nodes_and_mocks_is_named() -> None:
     assert set(MOCK_FIELDS) <= fields["| a mock, `billing.url`"]
 
 
-def test_every_verb_and_every_option_of_run_has_its_line() -> None:
+def test_every_command_and_run_option_is_documented() -> None:
     documented = first_cells("../command-line.md")
     verbs = {word.split()[0] for word in documented}
     options = set(
@@ -73,7 +73,7 @@ def test_every_verb_and_every_option_of_run_has_its_line() -> None:
     assert options == set(run_parser().known_options()) - elsewhere
 
 
-def test_every_setting_of_planc_yaml_has_its_line() -> None:
+def test_every_planc_yaml_setting_is_documented() -> None:
     settings = first_cells("../gates.md", "Settings")
     names = {_alias(File, field) for field in File.model_fields}
 

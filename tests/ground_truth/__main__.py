@@ -1,4 +1,4 @@
-"""Runs the ground-truth suite with more seeds and shapes than CI does, and prints its counts.
+"""Command that runs the ground-truth suite with more seeds and shapes than CI, and prints counts.
 
     python -m tests.ground_truth [--seeds 5] [--from 1] [--shapes 4] [-n 2] [FAMILY[/BEHAVIOUR] ...]
 

@@ -1,4 +1,4 @@
-"""Draws cells, and compares the verdict of each expectation with the truth."""
+"""Sampler of grid cells, which compares the verdict of each expectation with the ground truth."""
 
 from __future__ import annotations
 

@@ -10,7 +10,7 @@ from string import Template
 
 @dataclass(frozen=True)
 class Behaviour:
-    """What a behaviour does to each quality of its family, as words separated by spaces.
+    """The effect of a behaviour on each quality of its family, as space-separated names.
 
     A quality that is not named holds. Its expectations must not fail, and where the behaviour
     breaks nothing they must pass.
@@ -30,7 +30,7 @@ class Family:
     plan: str
     """A template with `$behaviour`, `$expectations` and the dimensions of `shapes`."""
     expectations: Mapping[str, Sequence[str]]
-    """By the quality that they are about. They can name dimensions too."""
+    """The expectations, keyed by the quality that they check. They can also name dimensions."""
     behaviours: Mapping[str, Behaviour]
     shapes: Mapping[str, Sequence[object]]
     """The values of each dimension. Every combination is a shape."""

@@ -1,4 +1,4 @@
-"""Compiles and runs a plan against the reference services, in this process."""
+"""In-process runner that compiles a plan and runs it against the reference services."""
 
 from __future__ import annotations
 

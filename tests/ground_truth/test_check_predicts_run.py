@@ -29,7 +29,7 @@ from planc_runtime.results.summary import ScenarioSummary
 
 PLANS = int(os.environ.get("PLANC_PREDICTION_PLANS", "90"))
 FOUND_ERRORS = (246, 299, 316, 390)
-"""Seeds beyond the usual ones whose plans have surprised a run."""
+"""Additional seeds whose plans once passed `check` but failed to run."""
 
 SERVER = """
 import asyncio, json
@@ -98,7 +98,7 @@ UNFINDABLE = re.compile(
 
 
 class Generator:
-    """Writes a plan in which most names are right, and some are wrong in a plausible way."""
+    """A generator of plans in which most names are valid and some are plausibly wrong."""
 
     def __init__(self, seed: int) -> None:
         self.random = random = Random(seed)
@@ -242,7 +242,7 @@ def run(project: Path, backend: str, seed: int = 0) -> Iterator[ScenarioSummary]
 
 
 def surprise(summary: ScenarioSummary) -> str | None:
-    """Return why a run ended as `check` should have foreseen, or None."""
+    """Return the reason for a run failure that `check` should have predicted, or None."""
     said = f"{summary.verdict.value}: {summary.because}"
     if "connection refused" in said:
         return None  # Only a spare refuses: it has its port, and the plan has not started it.
@@ -269,7 +269,7 @@ def test_generated_plans_that_check_accepts_run_on_sim(project: Path) -> None:
     assert min(outcomes["passed"], outcomes["refused"]) > PLANS / 8, outcomes
 
 
-def test_generated_plans_that_only_the_values_rule_out_did_not_run(
+def test_generated_plans_rejected_only_for_their_values_do_not_pass(
     project: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The other direction: a plan that passes when it is compiled regardless is no error."""
@@ -321,7 +321,7 @@ ACCEPTED_ON_LOCAL = [
 
 
 @pytest.mark.parametrize(("backend", "code", "text"), REFUSED, ids=range(len(REFUSED)))
-def test_what_a_backend_lacks_is_an_error_there(
+def test_a_missing_capability_is_an_error_on_that_backend(
     project: Path, backend: str, code: str, text: str
 ) -> None:
     if backend == "local" and sys.platform != "linux":
@@ -344,7 +344,7 @@ def test_plans_that_check_accepts_run_on_local(project: Path) -> None:
         assert [surprise(each) for each in run(project, "local")] == [None], text
 
 
-def test_local_has_room_for_a_limited_number_of_nodes(project: Path) -> None:
+def test_local_limits_the_number_of_nodes(project: Path) -> None:
     text = program(PYTHON).replace("nodes 1 of", "nodes 300 of")
 
     assert errors(project, text, "sim") == []
@@ -364,7 +364,7 @@ def test_local_has_room_for_a_limited_number_of_nodes(project: Path) -> None:
         "run load for 1h at big * 1/s / 1000000",
     ],
 )
-def test_an_amount_that_only_the_run_knows_is_limited_too(project: Path, step: str) -> None:
+def test_an_amount_computed_at_run_time_is_also_limited(project: Path, step: str) -> None:
     asked = f'let one = call kv.read("a")\n  let big = one * 1000000000000\n  {step}'
     text = program(f"{PYTHON}; ports http 8000", asked) + "workload load on c { client kv }\n"
 
@@ -374,7 +374,7 @@ def test_an_amount_that_only_the_run_knows_is_limited_too(project: Path, step: s
     assert "the limit is" in summary.because
 
 
-def test_a_node_is_never_taken_for_another_one(project: Path) -> None:
+def test_a_node_is_never_confused_with_another(project: Path) -> None:
     text = """plan "p"
 use "systems/all.plan"
 cluster data { nodes 1 of web as pg }

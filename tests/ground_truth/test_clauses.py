@@ -54,7 +54,7 @@ def missing_programs_skip(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def run_rows(project: Path, chosen: Sequence[Row], backend: str) -> list[str]:
-    """Run both plans of each row in this process, and return what is wrong."""
+    """Run both plans of each row in this process, and return the problems found."""
     shutil.copytree(FOLDER / "project", project / "plans")
     (project / "planc.yaml").write_text("plans: plans\n")
     wrong = []

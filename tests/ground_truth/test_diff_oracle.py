@@ -1,5 +1,7 @@
-"""`planc diff` against runs: if a defect fails the old plan and passes the new one, the change must
-not be reported as stronger, as neutral, or not at all.
+"""Oracle test that compares `planc diff` with real runs.
+
+If a defect fails the old plan and passes the new one, the change must not be omitted or reported as
+stronger or neutral.
 
 Each group is one plan with one clause in several variants. Every variant runs against the group's
 defects, and every ordered pair of variants is compared. PLANC_DIFF_ORACLE=all runs every behaviour

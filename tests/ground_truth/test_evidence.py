@@ -72,7 +72,9 @@ def history_file(project: Path) -> Path:
     ],
     ids=["only writes", "between loads", "several faults", "counter", "list"],
 )  # fmt: skip
-def test_durability_tells_a_disk_from_none(project, module, client, workload, body):
+def test_durability_distinguishes_persistent_from_volatile_stores(
+    project, module, client, workload, body
+):
     template = plan(module, client, workload, body)
     assert results(project, template, "healthy", DURABLE) == ["passed"]
     assert results(project, template, "loses_data", DURABLE) == ["failed"]
@@ -85,7 +87,7 @@ def test_linearizable_reads_back_what_a_restart_could_have_lost(project):
     assert results(project, template, "loses_data", "history is linearizable") == ["failed"]
 
 
-def test_a_pinned_seed_keeps_its_operations_and_says_what_that_costs(project):
+def test_a_pinned_seed_keeps_its_operations_and_reports_the_lost_evidence(project):
     template = plan(
         "register", REGISTER, LOAD + "mix write 100%\n keys 1 uniform", f"seed 0\n{CRASH}"
     )
@@ -100,7 +102,7 @@ def calls(*lines):
     return plan("register", REGISTER, "", body).replace("workload traffic", "workload unused")
 
 
-def test_calls_that_overwrite_the_evidence_prove_nothing(project):
+def test_calls_that_overwrite_the_evidence_are_inconclusive(project):
     template = calls('write("a", 1)', "restart", 'write("a", 2)')
     (verdict,) = run(project, template, "loses_data", DURABLE).expectations
     assert verdict.result.value == "inconclusive"
@@ -130,7 +132,7 @@ def test_a_store_with_fixed_keys_is_not_blamed_for_reserved_ones(project, behavi
     assert results(project, template, behaviour, *wanted) == ["passed"] * 3
 
 
-def test_reserving_keys_changes_nothing_else_of_a_seed(project):
+def test_reserving_keys_does_not_change_the_other_operations_of_a_seed(project):
     template = plan("register", REGISTER, LOAD, CRASH)
 
     def sent(expectation):
@@ -160,7 +162,7 @@ def test_reading_a_log_twice_duplicates_nothing(project):
     assert results(project, template, "applies_twice", *wanted) == ["passed", "failed"]
 
 
-def test_ids_must_be_given_out_after_the_restart(project):
+def test_ids_must_be_issued_after_the_restart(project):
     client = 'issue() POST "/issue" returns json.value'
     template = plan("collection", client, LOAD, "run traffic for 1s\n restart n1")
     assert results(project, template, "loses_data", "history is unique-ids") == ["inconclusive"]

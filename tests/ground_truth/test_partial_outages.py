@@ -56,7 +56,7 @@ def verdicts(project, template, expectation, *behaviours):
 
 
 @pytest.mark.parametrize("expectation", [RECOVERY, "availability after heal > 80%"])
-def test_reads_that_only_get_404_or_a_redirect_after_a_restart_prove_nothing(project, expectation):
+def test_only_404s_or_redirects_after_a_restart_are_inconclusive(project, expectation):
     body = 'call api.write("traffic-0", 1)\n run traffic for 4s { at 1s crash n1 for 200ms }'
     template = plan("variant", REGISTER, LOAD + "mix read 100%", body)
     found = verdicts(project, template, expectation, "missing_404", "not_found", "redirects")
@@ -73,7 +73,7 @@ def test_redirects_are_served_only_where_a_read_can_succeed(project):
 
 
 @pytest.mark.parametrize("expectation", [RECOVERY, "downtime < 2s"])
-def test_one_cluster_does_not_recover_for_another(project, expectation):
+def test_recovery_of_one_cluster_does_not_count_for_another(project, expectation):
     body = "run traffic, second for 4s { at 1s crash o for 200ms }"
     template = plan("register", REGISTER, LOAD, body, declarations=OTHER)
     assert verdicts(project, template, expectation, "healthy", "errors") == ["passed", "failed"]

@@ -1,4 +1,4 @@
-"""The fixed sample of the ground-truth suite that CI runs, and that the suite is complete."""
+"""The fixed sample of the ground-truth suite that CI runs, and completeness checks of the suite."""
 
 import pytest
 
@@ -14,7 +14,7 @@ from .model import Cell
 
 SEED, SHAPES = 0, 2
 MOST_INCONCLUSIVE = 1 / 3
-"""Of the verdicts on what a family's defects break. A defect should fail, not only not pass."""
+"""The largest share of broken expectations that may be inconclusive instead of failed."""
 
 
 @pytest.mark.parametrize("family", FAMILIES.values(), ids=FAMILIES)
@@ -48,7 +48,7 @@ def words_of(family, text):
     return {getattr(node, fields[type(node)]) for node in walk(tree) if type(node) in fields}
 
 
-def test_every_word_of_the_vocabulary_has_a_defect_that_breaks_it_and_a_healthy_run():
+def test_every_vocabulary_entry_has_a_defect_that_breaks_it_and_a_healthy_run():
     broken, healthy = set(), set()
     for family in FAMILIES.values():
         for text, quality in family.rows():

@@ -48,7 +48,7 @@ def wheel(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture(scope="session")
 def installed(wheel: Path, tmp_path_factory: pytest.TempPathFactory) -> Installed:
-    """Return an environment with the wheel; what the wheel depends on is borrowed from ours."""
+    """Return an environment with the wheel, which uses the dependencies of the current one."""
     folder = tmp_path_factory.mktemp("consumer")
     subprocess.run([sys.executable, "-m", "venv", "--without-pip", "env"], cwd=folder, check=True)
     version = f"python{sys.version_info.major}.{sys.version_info.minor}"
@@ -92,7 +92,7 @@ def test_the_wheel_holds_exactly_the_sources(wheel: Path) -> None:
         "planc/cli/starter/plans/first.plan",
     ],
 )
-def test_what_is_read_at_run_time_is_there(wheel: Path, name: str) -> None:
+def test_the_wheel_contains_the_runtime_data_files(wheel: Path, name: str) -> None:
     assert name in names(wheel)
 
 
@@ -115,7 +115,7 @@ def test_the_installed_command_comes_from_the_wheel(installed: Installed) -> Non
     assert installed.run("-m", "planc", "--help").returncode == 0
 
 
-def test_the_project_of_init_works_with_the_wheel_alone(installed: Installed) -> None:
+def test_the_init_project_works_with_only_the_wheel(installed: Installed) -> None:
     assert installed.run("-m", "planc", "init", "fresh").returncode == 0
     for verb in ("lint", "compile", "run"):
         done = installed.run("-m", "planc", verb, "fresh/plans")

@@ -25,7 +25,7 @@ ELSEWHERE = {
 """Properties that other suites show: consensus, quickstart, queue."""
 WEAKER = {"read-uncommitted", "read-committed", "read-atomic", "repeatable-read", "serializable",
           "session-serializable", "strong-snapshot-isolated"}  # fmt: skip
-"""Levels of isolation beside the two that promise most in practice."""
+"""Isolation levels other than the two that the suite shows."""
 
 
 def run(reports: Path, *what: str, on: str = "sim") -> dict[str, str]:
@@ -62,7 +62,7 @@ def test_a_planted_bug_is_found(plan: str, bug: str, tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("options", "verdict"), [((), "passed"), (("--plant", "looks_then_takes"), "failed")]
 )
-def test_real_processes_come_to_the_verdicts_of_the_simulator(
+def test_real_processes_get_the_same_verdicts_as_the_simulator(
     options: tuple[str, ...], verdict: str, tmp_path: Path
 ) -> None:
     verdicts = run(tmp_path, "plans/guarantees/permits.plan", *options, on="local")
@@ -74,7 +74,7 @@ def test_every_property_of_a_history_is_shown_by_some_plan() -> None:
     assert set(HISTORY_CHECKS) - shown - ELSEWHERE - WEAKER == set()
 
 
-def test_every_plan_is_short_enough_to_be_read_at_once() -> None:
+def test_every_plan_has_at_most_60_lines() -> None:
     assert {p.name for p in SUITE.glob("*.plan") if len(p.read_text().splitlines()) > 60} == set()
 
 

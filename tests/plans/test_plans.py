@@ -28,7 +28,7 @@ def test_every_row_of_the_catalogue_is_covered_by_a_scenario_that_catches_a_bug(
     assert bare == []
 
 
-def test_the_manual_says_where_each_row_is_tested() -> None:
+def test_the_catalogue_page_is_up_to_date() -> None:
     assert (ROOT / "docs/catalogue.md").read_text().endswith(listed("--format", "markdown"))
 
 
@@ -37,7 +37,7 @@ def listed(*options: str) -> str:
     return subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True).stdout
 
 
-def test_the_library_and_the_store_speak_of_the_same_bugs() -> None:
+def test_the_library_and_the_store_list_the_same_bugs() -> None:
     sys.path.insert(0, str(PLANS / "consensus" / "systems"))
     from raft_kv.planted import BUGS
 
@@ -89,7 +89,7 @@ SILENT = {
 """The number of scenarios that catch no bug, by plan. A number may only decrease."""
 
 
-def test_no_other_scenario_catches_nothing() -> None:
+def test_only_the_listed_scenarios_catch_no_bug() -> None:
     # The track record reproduces real bugs, which are not planted.
     ours = (plan for plan in PLANS.rglob("*.plan") if "track_record" not in plan.parts)
     found = {plan: len(silent_scenarios(plan)) for plan in sorted(ours)}
@@ -97,7 +97,7 @@ def test_no_other_scenario_catches_nothing() -> None:
     assert keys == SILENT
 
 
-def test_what_counts_as_silent(tmp_path: Path) -> None:
+def test_silent_scenarios_excludes_the_exempt_kinds(tmp_path: Path) -> None:
     plan = tmp_path / "a.plan"
     plan.write_text(
         'plan "p"\nscenario "silent" {\n  expect a == 1\n}\n'

@@ -104,7 +104,7 @@ def test_a_planted_bug_is_found(plan: str, scenario: str, bug: str, tmp_path: Pa
 
 
 def run(plan: str, scenario: str, reports: Path, *more: str, on: str = "local") -> dict[str, Any]:
-    """Run one scenario and return its summary; skips where the system is not installed."""
+    """Run one scenario and return its summary. Skip the test if the system is not installed."""
     command = [sys.executable, "-m", "planc", "run", f"plans/{plan}", "--on", on, *more]
     command += ["-k", scenario, "--no-coverage", "--reports", str(reports)]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=300)

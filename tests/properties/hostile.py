@@ -68,7 +68,7 @@ file_names = st.lists(
 
 
 def quoted(text: str) -> str:
-    """Write a text as a plan does."""
+    """Quote a string as a plan literal."""
     return '"' + "".join(map(_escaped, text)) + '"'
 
 
@@ -83,7 +83,7 @@ def _escaped(character: str) -> str:
 
 
 def plan_with(texts: list[str], names: list[str]) -> str:
-    """Put every text and name somewhere in a plan; ten texts and six names."""
+    """Build a plan that uses each of ten strings and six names."""
     q = [quoted(text) for text in texts]
     service, cluster, client, workload, fault, variable = names
     return f"""\

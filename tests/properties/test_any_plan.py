@@ -15,7 +15,7 @@ from planc.pipeline import compile
 
 @settings(max_examples=60, deadline=None)
 @given(plan_texts())
-def test_every_plan_is_answered(text: str) -> None:
+def test_every_plan_gives_a_module_or_diagnostics(text: str) -> None:
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder, "x.plan")
         path.write_text(text, "utf-8")

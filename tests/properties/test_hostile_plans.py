@@ -45,7 +45,7 @@ def constants(module: str) -> set[object]:
 
 @settings(max_examples=30, deadline=None)
 @given(texts)
-def test_texts_arrive_unchanged_and_as_data(values: list[str]) -> None:
+def test_strings_arrive_unchanged_and_as_data(values: list[str]) -> None:
     assume(values[0].strip() and values[8].strip())
 
     module = module_of(compiled(plan_with(values, NAMES)))
@@ -57,7 +57,7 @@ def test_texts_arrive_unchanged_and_as_data(values: list[str]) -> None:
 
 @settings(max_examples=30, deadline=None)
 @given(st.lists(nasty_names, min_size=6, max_size=6, unique=True))
-def test_names_are_names_and_nothing_else(names: list[str]) -> None:
+def test_names_cannot_become_code(names: list[str]) -> None:
     result = compiled(plan_with(["x"] * 10, names))
     assume(not result.has_errors)
 
@@ -88,7 +88,7 @@ def test_a_path_stays_in_its_comment(name: str) -> None:
     assert f"plans/{name}.plan" in constants(module)
 
 
-def test_a_text_of_a_megabyte_arrives() -> None:
+def test_a_one_megabyte_string_arrives() -> None:
     values = ["x"] * 10
     values[1] = ("x" * 60 + '"\\{{') * 2**14
 
@@ -130,7 +130,7 @@ def test_the_same_plan_gives_the_same_bytes(values: list[str]) -> None:
 
 @settings(max_examples=60, deadline=None)
 @given(st.text(max_size=200))
-def test_anything_at_all_is_answered_by_diagnostics(text: str) -> None:
+def test_arbitrary_input_gives_diagnostics(text: str) -> None:
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder, "x.plan")
         path.write_bytes(text.encode("utf-8", "surrogatepass"))
@@ -158,10 +158,10 @@ def test_anything_at_all_is_answered_by_diagnostics(text: str) -> None:
         "1",
     ],
 )
-def test_the_list_forbids(source: str) -> None:
+def test_the_allowlist_rejects_other_code(source: str) -> None:
     with pytest.raises(ForbiddenSyntax):
         require_allowed(source)
 
 
-def test_quoting_is_the_languages_own() -> None:
+def test_quoting_follows_the_plan_language() -> None:
     assert quoted('a"{b}\\\n') == '"a\\"{{b}}\\\\\\U0000000a"'

@@ -41,7 +41,7 @@ def lines() -> list[str]:
 
 @cache
 def words() -> dict[str, list[str]]:
-    """Return all words of all plans by their kinds."""
+    """Return the tokens of all plans, grouped by kind."""
     found: dict[str, set[str]] = {}
     for path in plans():
         for word in WORDS.findall(path.read_text("utf-8")):
@@ -72,7 +72,7 @@ def changed(rng: random.Random, text: str) -> str:
 
 @settings(max_examples=40, deadline=None, suppress_health_check=list(HealthCheck))
 @given(seed=st.integers(0, 2**32))
-def test_a_plan_with_one_thing_changed_is_answered(seed: int) -> None:
+def test_a_mutated_plan_gives_a_module_or_diagnostics(seed: int) -> None:
     rng = random.Random(seed)
     path = rng.choice(plans())
     case = next(each for each in path.parents if each.parent.parent == CASES)

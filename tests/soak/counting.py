@@ -32,7 +32,7 @@ def counts(reports: Path, mark: str) -> Counts:
 
 
 def marked(mark: str) -> list[int]:
-    """The living processes that carry the mark in their environment, this one left out."""
+    """Return the live processes that have the marker in their environment, except this one."""
     return [pid for pid in _pids() if _carries(pid, mark) and pid != os.getpid()]
 
 

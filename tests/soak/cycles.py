@@ -46,7 +46,7 @@ class Result:
 
 
 def soak(cycles: int, seed: int, folder: Path, tell: Callable[[str], object]) -> Result:
-    """Run so many cycles; return what was there before and after, and what was left behind."""
+    """Run the cycles, and return the resource counts before and after, and the leftovers."""
     draw = random.Random(seed)
     mark = os.environ[MARK] = uuid.uuid4().hex
     _within(folder, draw)
@@ -105,7 +105,7 @@ class _Failed(Exception):
 
 
 def _within(folder: Path, draw: random.Random) -> str:
-    """A cycle in this process: it passes, fails, or ends its nodes itself."""
+    """Run a cycle in this process. It passes, fails, or stops its own nodes."""
     end = draw.choice(["passes", "fails", "kills its nodes", "cuts the power"])
 
     async def main(world: Any) -> None:
@@ -124,7 +124,7 @@ def _within(folder: Path, draw: random.Random) -> str:
 
 
 def _killed(folder: Path, draw: random.Random) -> str:
-    """A cycle in a process of its own, of whose tree some are killed at a random moment."""
+    """Run a cycle in a child process, and kill part of its process tree at a random moment."""
     victims = draw.choice(ENDS)
     command = [sys.executable, "-m", "tests.soak.victim", str(folder / "out"), str(draw.random())]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as test:

@@ -32,9 +32,9 @@ MARK = "PLANC_STORM"
 LIMIT = 5.0
 """Seconds after which every process must be gone."""
 LONGEST = 6.0
-"""Seconds from the beginning of a run, or of its last node, within which it is ended."""
+"""Seconds from the start of a run, or of its last node, within which it is killed."""
 EARLY = 0.25
-"""The share of runs that are ended before or while their nodes come up."""
+"""The share of runs that are killed before or while their nodes start."""
 PATIENCE = 60.0
 PLAN = """
 plan "A storm" {{
@@ -72,13 +72,13 @@ ANYWHERE = """at 500ms  skew n1 by 1h for 20s
 
 
 class Left(NamedTuple):
-    """What is there after a run that was not there before."""
+    """The resources that exist after a run and did not exist before it."""
 
     processes: list[str]
     places: list[str]
     """Mounts, interfaces, named network namespaces."""
     files: list[str]
-    """Outside of the folders in which a run writes."""
+    """Files outside the folders to which a run writes."""
 
 
 def main() -> int:
@@ -109,7 +109,7 @@ def main() -> int:
 
 
 def storms(mode: str, times: int, draw: random.Random) -> tuple[int, list[str], float]:
-    """Return how many processes were killed, what was left, and the slowest end."""
+    """Return the number of killed processes, the leftovers, and the longest time to exit."""
     killed, left, slowest = 0, list[str](), 0.0
     for _ in range(times):
         with tempfile.TemporaryDirectory(prefix="planc-storm-") as folder:
@@ -166,7 +166,7 @@ def _wait_gone(word: str) -> float:
 
 
 def _places() -> set[str]:
-    """Mounts and interfaces of planc's that this process can see, and named namespaces."""
+    """Return planc's mounts and interfaces that this process can see, and named namespaces."""
     mounts = Path("/proc/self/mountinfo").read_text().splitlines()
     named = Path("/run/netns")
     return {

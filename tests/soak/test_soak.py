@@ -1,4 +1,4 @@
-"""A short soak with every run of the tests; the long one is `python -m tests.soak`."""
+"""A short soak test for every test run. The long one is `python -m tests.soak`."""
 
 from pathlib import Path
 

@@ -70,7 +70,7 @@ def number_events(history: History) -> None:
 
 @dataclass(frozen=True)
 class Shape:
-    """What a random history looks like."""
+    """The parameters of a random history."""
 
     processes: int = 3
     operations: int = 8
@@ -85,9 +85,10 @@ class Shape:
 
 
 def valid_history(rng: random.Random, model: Model, shape: Shape) -> History:
-    """Return a history that is linearizable, because it was: one moment per operation.
+    """Return a history that is linearizable by construction: each operation takes effect at one
+    moment.
 
-    Operations that the model refuses in the state they meet fail, and change nothing.
+    An operation that the model rejects in the current state fails and changes nothing.
     """
     drafts = list(_drafts(rng, shape))
     states: dict[Any, Any] = {}

@@ -18,7 +18,7 @@ from planc_runtime.history import History, Operation, Outcome, Result
 from support.histories import history, op
 
 State = dict[str, tuple[Any, ...]]
-"""What was written to each key: a list's elements, or a register's values, the last one last."""
+"""The writes to each key in order: a list's elements or a register's values."""
 
 
 @dataclass(frozen=True)
@@ -39,7 +39,7 @@ class Txn:
 
 
 class IsolationOracle:
-    """Says which levels explain a history of a few transactions, each value written once."""
+    """An oracle for the levels that allow a small history in which each value is written once."""
 
     def __init__(self, operations: History, *, lists: bool, initial: Any = None) -> None:
         self.lists = lists
@@ -49,7 +49,9 @@ class IsolationOracle:
         self.sure = [txn for txn in self.txns if txn.outcome is Outcome.OK]
 
     def allows(self, level: str) -> bool:
-        """Say whether some of the uncertain transactions, in some order, explain what was read."""
+        """Return whether some order, with a subset of the uncertain transactions, explains the
+        reads.
+        """
         if not all(self._possible(txn) for txn in self.sure):
             return False
         return any(
@@ -149,7 +151,7 @@ class IsolationOracle:
         return now == base if self.lists else now[-1:] == base
 
     def _bases(self, txn: Txn) -> Iterator[tuple[str, tuple[Any, ...]]]:
-        """Yield what reads found of others: without the transaction's own writes at the end."""
+        """Yield the external part of each read, without the transaction's own trailing writes."""
         for place, (f, key, found) in enumerate(txn.steps):
             if f == "r":
                 own = [value for f, each, value in txn.steps[:place] if f != "r" and each == key]
@@ -160,7 +162,7 @@ class IsolationOracle:
                     yield key, tuple(base)
 
     def _repeats(self, txn: Txn) -> bool:
-        """Say whether each read found what the last one did, and what was written since."""
+        """Return whether each read equals the previous read plus the transaction's writes since."""
         known: dict[str, tuple[Any, ...]] = {}
         own: dict[str, tuple[Any, ...]] = {}
         for f, key, value in txn.steps:
@@ -191,7 +193,7 @@ class IsolationOracle:
         return True
 
     def _uncommitted(self, order: list[Txn], final: State) -> bool:
-        """Say whether lists grew in one order, whatever was shown of them and when."""
+        """Return whether all reads of each list are consistent with a single append order."""
         if not self.lists:
             return True
         happened = {

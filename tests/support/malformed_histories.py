@@ -39,7 +39,7 @@ _ODD_STEPS: tuple[Any, ...] = ((), ("r",), {"r": 1}, "rxy", ("q", "x", 1), ("w",
 
 
 def scribbled_history(seed: int) -> History:
-    """Draw a history of a few operations of one trade or another."""
+    """Draw a short history of operations for a randomly chosen data type."""
     rng = random.Random(seed)
     family, span = rng.choice(_FAMILIES), rng.choice((4, 8, 16, 30))
     made = history(*(_operation(rng, family, span) for _ in range(rng.randrange(1, 11))))

@@ -90,7 +90,7 @@ def _timed(
 
 
 def scribbled_element(rng: random.Random) -> list[Operation]:
-    """Draw what was done to one element of a set, without regard to any order."""
+    """Draw the operations on one element of a set, without regard to any valid order."""
     span = rng.choice((4, 8, 16, 30))
     made: list[Operation] = []
     for f, most, lost in (("add", 3, 0.2), ("remove", 2, 0.2), ("contains", 4, 0.0)):
@@ -101,7 +101,7 @@ def scribbled_element(rng: random.Random) -> list[Operation]:
 
 
 def scribbled_reads(rng: random.Random, put: str) -> list[Operation]:
-    """Draw additions, and reads of the whole most of which fit one order, with small errors."""
+    """Draw additions and full reads that mostly fit one order, with small errors."""
     span, count = rng.choice((4, 8, 16, 30)), rng.randrange(1, 5)
     made = []
     for value in range(count):

@@ -19,7 +19,7 @@ NASTY = [*"'\"\\{}#\n\r\0é\u202e", "{%", "%}", "{#", '"""', "'''", "\\N{DASH}"]
 
 
 def quoted(value: str) -> str:
-    """Return the text literal whose value is `value`."""
+    """Return the string literal whose value is `value`."""
     parts = []
     for character in value:
         if character in '"\\':
@@ -34,13 +34,13 @@ def quoted(value: str) -> str:
 
 
 def nasty_values() -> SearchStrategy[str]:
-    """Draw the value of a text: characters that end strings, comments, templates elsewhere."""
+    """Draw a string with characters that end strings, comments or templates in other languages."""
     no_surrogates = st.characters(exclude_categories=["Cs"])
     return st.lists(st.one_of(st.sampled_from(NASTY), no_surrogates), max_size=6).map("".join)
 
 
 def literals() -> SearchStrategy[str]:
-    """Draw a text literal, now and then with an interpolation or in three quotes."""
+    """Draw a string literal, which sometimes has an interpolation or triple quotes."""
     return st.one_of(
         nasty_values().map(quoted),
         st.sampled_from(['"{foo}"', '"a {bar.baz} b"', '"""two\n   lines "quoted" {foo}"""', '""']),
@@ -94,11 +94,11 @@ _DECLARATIONS = (
 
 
 _DEEPEST = 60
-"""Rules in one another; an expression in parentheses takes ten of them."""
+"""The maximum nesting of rules. A parenthesized expression takes ten levels."""
 
 
 class Grammar:
-    """The rules of the grammar, and how few steps each needs to end."""
+    """The rules of the grammar, and the minimum number of steps that each needs to terminate."""
 
     def __init__(self) -> None:
         lark = build_parser()
@@ -221,7 +221,7 @@ class _Sentence:
 def sentences(
     draw: DrawFn, rule: str, text: SearchStrategy[str] | None = None, budget: int = 60
 ) -> str:
-    """Draw a text that the grammar's `rule` derives; `text` makes its text literals."""
+    """Draw source text that the grammar's `rule` derives. `text` generates its string literals."""
     return _Sentence(draw, text or literals(), budget).rule(rule)
 
 

@@ -14,7 +14,7 @@ from planc_runtime.results.summary import ScenarioSummary
 def ran(
     project: Path, text: str, on: str = "sim", plant: str | None = None
 ) -> list[ScenarioSummary]:
-    """Return what became of each scenario; the project is the current folder."""
+    """Return the result of each scenario. The project is the current folder."""
     (project / "plans/small.plan").write_text(text)
     assert main(["compile"]) == 0
     names = runpy.run_path(str(project / "generated/test_small.py"))

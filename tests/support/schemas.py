@@ -19,14 +19,14 @@ def _validator(name: str) -> Any:
 
 
 def require_sarif(text: str) -> dict[str, Any]:
-    """Return a SARIF 2.1.0 log; raise when it is none."""
+    """Return a SARIF 2.1.0 log, or raise if it is invalid."""
     document: dict[str, Any] = json.loads(text)
     _validator("sarif-2.1.0-rtm.5.json").validate(document)
     return document
 
 
 def require_gitlab(text: str) -> list[dict[str, Any]]:
-    """Return a code quality report; raise when it is none, or names two issues alike."""
+    """Return a code quality report, or raise if it is invalid or two issues share an identifier."""
     document: list[dict[str, Any]] = json.loads(text)
     _validator("gitlab-code-quality.json").validate(document)
     known = [each["fingerprint"] for each in document]

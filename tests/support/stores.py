@@ -21,7 +21,7 @@ HOST = f"127.1.{os.getpid() >> 8 & 255}.{os.getpid() & 127 | 128}"
 
 
 def program(name: str) -> str:
-    """Return the path of a server; skips the test where it is not installed."""
+    """Return the path of a server. Skip the test if it is not installed."""
     folders = [
         *os.get_exec_path(),
         "/usr/sbin",

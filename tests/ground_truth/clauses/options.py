@@ -1,4 +1,6 @@
-"""For each option of `planc run`: a value, and the aspect of the run that it has to change."""
+"""A table with a value for each option of `planc run`, and the aspect of the run that it
+changes.
+"""
 
 from __future__ import annotations
 
@@ -76,7 +78,7 @@ def titles(run: Observed) -> list[str]:
 
 
 OPTIONS: dict[str, tuple[str, str, Callable[[Observed], object]]] = {
-    # The option: what both runs are given, its value, and what has to differ.
+    # For each option: the arguments of both runs, its value, and the aspect that must differ.
     "--on": ("-k gamma", "local", lambda run: run.scenarios[0]["backend"]),
     "--profile": ("-k beta", "twice", titles),
     "--seed": ("-k beta", "5", lambda run: run.requests),

@@ -1,4 +1,4 @@
-"""Reads `rows.txt`, turns rows into plans, and lists the clauses of the grammar."""
+"""Reader for `rows.txt`, which turns rows into plans and lists the clauses of the grammar."""
 
 from __future__ import annotations
 

@@ -18,7 +18,7 @@ _EXPECTATIONS = {
 
 
 def _qualities(defect, phase):
-    """Return the qualities about a defect in the windows that contain a phase."""
+    """Return the qualities that a defect in one phase breaks, in the windows that contain it."""
     windows = (window for window, phases in _PHASES.items() if phase in phases)
     return " ".join(f"{defect}_{window.split()[0]}" for window in windows)
 

@@ -81,7 +81,7 @@ class Register(Service):
         return value
 
     def _under_load(self):
-        """Say whether the load still runs. Measures do not look at the final reads after it."""
+        """Return whether the load is still running. Measures ignore the final reads after it."""
         return time.time() < min(each[0][0] for each in self.versions.values()) + LOAD - 1
 
     def _value(self, key, at):

@@ -90,7 +90,7 @@ class MemoryCluster:
     # --- time and messages ---
 
     def tick(self, name: str) -> None:
-        """Let time pass until this node has something to do."""
+        """Advance time to this node's next tick."""
         self.now = max(self.now, self.rafts[name].due)
         self.rafts[name].tick(self.now)
         self.settle(name)
@@ -110,7 +110,7 @@ class MemoryCluster:
             self.settle(source)
 
     def deliver(self, *between: str) -> None:
-        """Deliver until these nodes are silent; what others sent or should get is lost."""
+        """Deliver messages until these nodes are idle. Messages to or from other nodes are lost."""
         among = set(between or self.names)
         for _ in range(5000):
             if not self.asks and not self.replies:
@@ -127,7 +127,7 @@ class MemoryCluster:
         raise AssertionError("the nodes never fall silent")
 
     def elect(self, name: str, *between: str) -> None:
-        """Make one node leader of those that hear each other."""
+        """Make one node the leader of a set of connected nodes."""
         for _ in range(3):
             for raft in self.rafts.values():
                 raft._heard_leader = float("-inf")

@@ -1,4 +1,4 @@
-"""The state machine: versions, compare-and-set, and requests that come twice."""
+"""Tests of the state machine: versions, compare-and-set and duplicate requests."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ def put(value: object, **more: object) -> dict[str, object]:
     return {"op": "put", "key": "k", "value": value, **more}
 
 
-def test_a_request_sent_again_counts_once() -> None:
+def test_a_retried_request_is_applied_once() -> None:
     machine = Machine()
     first = machine.apply(put(1, client="c", seq=1))
     machine.apply(put(2))
@@ -17,7 +17,7 @@ def test_a_request_sent_again_counts_once() -> None:
     assert machine.read("k") == {"value": 2, "version": 2}
 
 
-def test_a_request_older_than_the_last_is_not_carried_out() -> None:
+def test_a_request_older_than_the_last_is_not_applied() -> None:
     machine = Machine()
     machine.apply(put(1, client="c", seq=2))
     assert machine.apply(put(0, client="c", seq=1))["unknown"]
@@ -46,7 +46,7 @@ def test_cas_compares() -> None:
     assert machine.apply(cas) == {"ok": True, "value": 2, "version": 2}
 
 
-def test_the_client_that_was_silent_for_longest_is_forgotten() -> None:
+def test_the_least_recently_active_session_is_evicted() -> None:
     machine = Machine()
     for client in range(SESSIONS + 1):
         machine.apply(put(client, client=f"c{client}", seq=1))

@@ -148,7 +148,7 @@ def figure_8(build: Build, *bugs: str) -> None:
             cluster.ask(0)
         while cluster.replies:
             cluster.reply(0)
-    # The old entry is on a, b and c now, the new one of a on a and b only.
+    # The old entry is now on a, b and c. The new entry from a is only on a and b.
     cluster.crash("a")
     cluster.start("e")
     cluster.elect("e", "c", "d", "e")
@@ -157,7 +157,7 @@ def figure_8(build: Build, *bugs: str) -> None:
 
 
 def _elect_and_no_more(cluster: MemoryCluster, name: str, voters: str) -> None:
-    """Make it leader, and lose what it sends as a leader."""
+    """Elect the node, and drop the messages that it sends as leader."""
     cluster.asks, cluster.replies = [], []
     for raft in cluster.rafts.values():
         raft._heard_leader = float("-inf")
@@ -225,7 +225,7 @@ def an_answer_to_an_earlier_term_of_its_own(build: Build, *bugs: str) -> None:
 
 
 def _exchange(cluster: MemoryCluster, leader: str, follower: str) -> list[Any]:
-    """Let the follower store what the leader has; return the answers, which are under way."""
+    """Replicate the leader's log to the follower, and return the responses that are in flight."""
     cluster.now += 0.1
     cluster.rafts[leader].tick(cluster.now)
     cluster.settle(leader)

@@ -33,7 +33,7 @@ class Info:
 
 
 class Store:
-    """Nodes at addresses of this test process alone."""
+    """Nodes on addresses that only this test process uses."""
 
     def __init__(self, folder: Path, count: int, **params: Any) -> None:
         params = {"election_timeout": 0.6, **params}
@@ -72,7 +72,9 @@ class Store:
                 await asyncio.sleep(0.02)
 
     async def agreed(self) -> str:
-        """Wait until all nodes have applied the same; return the digest of their state."""
+        """Wait until all nodes have applied the same entries, and return the digest of their
+        state.
+        """
         async with asyncio.timeout(20):
             while True:
                 seen = [await self.status(name) for name in self.tasks]
@@ -96,7 +98,7 @@ async def serving(folder: Path, count: int = 3, **params: Any) -> AsyncIterator[
         await store.stop()
 
 
-def test_writes_survive_the_leader_and_a_restart_of_all(tmp_path: Path) -> None:
+def test_writes_survive_a_leader_failure_and_a_full_restart(tmp_path: Path) -> None:
     async def scenario() -> None:
         async with serving(tmp_path, snapshot_every=10) as store:
             first = await store.leader()
@@ -117,7 +119,7 @@ def test_writes_survive_the_leader_and_a_restart_of_all(tmp_path: Path) -> None:
     asyncio.run(scenario())
 
 
-def test_any_node_answers_or_says_who_can(tmp_path: Path) -> None:
+def test_any_node_responds_or_names_the_leader(tmp_path: Path) -> None:
     async def scenario() -> None:
         async with serving(tmp_path) as store:
             leader = await store.leader()

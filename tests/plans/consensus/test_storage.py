@@ -1,4 +1,4 @@
-"""What is on disk comes back, and what is damaged is noticed."""
+"""Tests that storage restores persisted state and detects corruption."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def values(log: Log) -> list[int]:
     return [entry.command["value"] for entry in log.entries]
 
 
-def test_term_vote_and_entries_come_back(tmp_path: Path) -> None:
+def test_term_vote_and_entries_are_restored(tmp_path: Path) -> None:
     storage = Storage(tmp_path)
     _, _, log = storage.load()
     log.append(3, {"op": "noop"})
@@ -44,7 +44,7 @@ def test_term_vote_and_entries_come_back(tmp_path: Path) -> None:
     assert [entry.term for entry in log.entries] == [3]
 
 
-def test_a_later_line_overrules_what_it_replaces(tmp_path: Path) -> None:
+def test_a_later_line_supersedes_earlier_entries(tmp_path: Path) -> None:
     storage = Storage(tmp_path)
     term, vote, log = storage.load()
     for value in (1, 2, 3):
@@ -58,21 +58,21 @@ def test_a_later_line_overrules_what_it_replaces(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("cut", [2, 5, 20])
-def test_a_write_that_was_cut_off_is_forgotten(tmp_path: Path, cut: int) -> None:
+def test_a_torn_write_is_discarded(tmp_path: Path, cut: int) -> None:
     wal = stored(tmp_path, 1, 2)
     wal.write_bytes(wal.read_bytes()[:-cut])
     assert values(load(tmp_path)) == [1]
     assert values(load(tmp_path)) == [1]
 
 
-def test_a_last_line_without_its_end_of_line_is_whole(tmp_path: Path) -> None:
+def test_a_last_line_without_a_newline_is_complete(tmp_path: Path) -> None:
     wal = stored(tmp_path, 1, 2)
     wal.write_bytes(wal.read_bytes()[:-1])
     assert values(load(tmp_path)) == [1, 2]
     assert wal.read_bytes().endswith(b"\n")
 
 
-def test_damage_before_the_end_keeps_the_node_down(tmp_path: Path) -> None:
+def test_corruption_before_the_last_line_prevents_startup(tmp_path: Path) -> None:
     wal = stored(tmp_path, 1, 2, 3)
     data = bytearray(wal.read_bytes())
     data[15] ^= 1

@@ -35,7 +35,7 @@ class Block:
     line: int
     language: str
     title: str
-    """The file it is, relative to the page's project; empty when it is none."""
+    """The block's file path, relative to the page's project, or empty if it is not a file."""
     text: str
     remarks: dict[str, str] = field(default_factory=dict)
 

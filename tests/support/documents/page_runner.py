@@ -20,7 +20,7 @@ SECONDS = 300
 """The longest that one command may take."""
 
 PATH = os.pathsep.join([str(Path(sys.executable).parent), os.environ["PATH"]])
-"""Where a story finds its programs: those of this environment first, activated or not."""
+"""The search path for a page's commands. This environment comes first, even if not activated."""
 
 _DIGITS = re.compile(r"\d+(?:\.\d+)?")
 _TIME = re.compile(r"\b\d+(?:\.\d+)?\s?(?:us|ms|s|min)\b")
@@ -82,7 +82,7 @@ def commands(block: Block) -> list[tuple[str, list[str]]]:
 
 
 def alike(shown: list[str], printed: list[str]) -> bool:
-    """Say whether the lines of the page could be what was printed."""
+    """Return whether the lines on the page match the output."""
     wanted = [_pattern(line) for line in shown if line.strip()]
     text = "".join(f"{_plain(line)}\n" for line in printed if line.strip())
     return re.fullmatch("".join(wanted), text) is not None
@@ -111,6 +111,6 @@ def _environment(here: Path) -> dict[str, str]:
 
 
 def missing(blocks: list[Block]) -> str:
-    """Return what is needed by the blocks and not on this machine; empty when nothing is."""
+    """Return the programs that the blocks need and this host lacks."""
     needed = {name for block in blocks for name in block.remarks.get("needs", "").split()}
     return ", ".join(sorted(name for name in needed if shutil.which(name, path=PATH) is None))

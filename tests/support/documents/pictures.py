@@ -54,7 +54,7 @@ def main() -> None:
 
 
 def shoot(browser: str, page: Path, picture: Path, size: tuple[int, int]) -> None:
-    """Show a page without a window and keep what is seen."""
+    """Open a page in a headless browser and save a screenshot."""
     width, height = size
     words = ["--headless", "--no-sandbox", "--hide-scrollbars", f"--window-size={width},{height}"]
     subprocess.run(

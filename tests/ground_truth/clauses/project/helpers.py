@@ -1,4 +1,4 @@
-"""Python that rows refer to."""
+"""Python helpers that the rows refer to."""
 
 
 def is_one(value=1):

@@ -1,4 +1,4 @@
-"""A service that logs every request and reports what it can observe of its machine."""
+"""A service that logs every request and reports what it can observe of its host."""
 
 import asyncio
 import errno
@@ -29,7 +29,7 @@ class Datagrams(asyncio.DatagramProtocol):
 
 
 class Witness:
-    """Answers `/NAME/ARGUMENT` with the result of the method `NAME`."""
+    """A handler that responds to `/NAME/ARGUMENT` with the result of the method `NAME`."""
 
     def __init__(self, node):
         self.node, self.data = node, Path(node.data)
