@@ -84,7 +84,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     phases = RunPhases(world.now, oplog, faults)
     observations = Observations(world.now)
     view = ClusterView(topology, observations)
-    context = EvalContext(view, oplog.history, world.now, config.rng, observations.bell.wait)
+    context = EvalContext(view, oplog.history, world.now, config.rng, observations.polled.wait)
     time_limit = TimeLimit()
 
     # Probes and monitors.

@@ -32,7 +32,7 @@ class ExtendableHandle:
         linkless: bool = False,
     ) -> None:
         """Wrap the first handle. `linkless` means that it covers no link, as on a single node."""
-        self._leases = [first]
+        self._handles = [first]
         self._linkless = linkless
         self._known = set(known)
         self._links = links
@@ -42,7 +42,7 @@ class ExtendableHandle:
     @property
     def evidence(self) -> Evidence:
         """The evidence of the injection and of all extensions."""
-        first, *later = [handle.evidence for handle in self._leases]
+        first, *later = [handle.evidence for handle in self._handles]
         if not later:
             return first
         missed = [found.hold for found in later if found.hold is not InjectionStatus.INSTALLED]
@@ -51,16 +51,16 @@ class ExtendableHandle:
 
     @property
     def since(self) -> float | None:
-        first = self._leases[0]
+        first = self._handles[0]
         return first.since if isinstance(first, TimedFaultHandle) else None
 
     @property
     def until(self) -> float | None:
-        ends = [each.until for each in self._leases if isinstance(each, TimedFaultHandle)]
+        ends = [each.until for each in self._handles if isinstance(each, TimedFaultHandle)]
         return max((end for end in ends if end is not None), default=None)
 
     async def proven(self) -> Evidence:
-        for handle in self._leases:
+        for handle in self._handles:
             if isinstance(handle, TimedFaultHandle):
                 await handle.proven()
         return self.evidence
@@ -78,10 +78,10 @@ class ExtendableHandle:
         handle = await self._apply(pairs)
         if self._linkless:
             # The first links that exist verify the fault, so the empty handle is dropped.
-            empty, self._leases, self._linkless = self._leases[0], [handle], False
+            empty, self._handles, self._linkless = self._handles[0], [handle], False
             await empty.heal()
         else:
-            self._leases.append(handle)
+            self._handles.append(handle)
         if self._over:
             # The fault was healed while this extension was being applied.
             await handle.heal()
@@ -93,6 +93,6 @@ class ExtendableHandle:
 
     async def heal(self) -> Evidence:
         self._over = True
-        if len(self._leases) == 1:
-            return await self._leases[0].heal()
-        return combine_evidence(await asyncio.gather(*(handle.heal() for handle in self._leases)))
+        if len(self._handles) == 1:
+            return await self._handles[0].heal()
+        return combine_evidence(await asyncio.gather(*(handle.heal() for handle in self._handles)))

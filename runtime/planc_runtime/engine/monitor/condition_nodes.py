@@ -36,12 +36,14 @@ def describe_visibility(found: Mapping[str, VisibleTime]) -> str:
     """Describe for how much of the time the nodes were known, naming the least known one."""
     if not found:
         return ""
-    name, least = min(found.items(), key=lambda pair: pair[1].of_time)
+    name, least_visible = min(found.items(), key=lambda pair: pair[1].of_time)
     away = sum(share.away for share in found.values())
     down = f", {away:.1f} s not counted in which nodes were down or starting" if away >= 0.1 else ""
-    if least.of_time >= 0.9995:
+    if least_visible.of_time >= 0.9995:
         return f"the nodes' state was known all the time{down}"
-    return f"the nodes' state was known {least.of_time:.1%} of the time or more ({name}){down}"
+    return (
+        f"the nodes' state was known {least_visible.of_time:.1%} of the time or more ({name}){down}"
+    )
 
 
 def unseen_role(

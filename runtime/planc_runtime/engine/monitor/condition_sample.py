@@ -104,7 +104,7 @@ async def sample_condition(
 def _is_certain(condition: Any, scope: Scope, view: HypotheticalView, found: bool | None) -> bool:
     """Return whether the result is the same however many unresponsive nodes also have the role."""
     try:
-        for others in range(1, view.most + 1):
+        for others in range(1, view.max_others + 1):
             view.others = others
             if found is None or _evaluated(condition, scope)[0] is not found:
                 return False

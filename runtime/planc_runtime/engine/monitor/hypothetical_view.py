@@ -21,7 +21,7 @@ class HypotheticalView:
     def __init__(self, view: ClusterView) -> None:
         self._view = view
         self.others = 0
-        self.most = 0
+        self.max_others = 0
         """The largest number of unresponsive nodes that could have a requested role."""
         self.unknowns: dict[ClusterNode, str] = {}
         """These nodes, each with the reason why its role is unknown."""
@@ -52,5 +52,5 @@ class HypotheticalView:
         self.asked[cluster, role] = None
         others = {node: why for node, why in uncertain_nodes.items() if node not in seen.nodes}
         self.unknowns.update(others)
-        self.most = max(self.most, len(others))
+        self.max_others = max(self.max_others, len(others))
         return NodeSet((*seen.nodes, *list(others)[: self.others])) if self.others else seen

@@ -99,7 +99,7 @@ class MetricsScraper:
         self._tasks: dict[ClusterNode, asyncio.Task[None]] = {}
         self._probe_clients: dict[ClusterNode, ProbeClient] = {}
         self._readings: dict[ClusterNode, Readings] = {}
-        self._bell = window_boundary
+        self._window_boundary = window_boundary
 
     def watch(self, nodes: Iterable[ClusterNode]) -> None:
         """Start scraping the nodes that are not being scraped yet."""
@@ -187,7 +187,7 @@ class MetricsScraper:
                 due = max(due + every, now)
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(max(due - now, 0.001)):
-                    await self._bell.wait()
+                    await self._window_boundary.wait()
 
     async def _scrape(self, node: ClusterNode) -> None:
         moment = self._context.now()

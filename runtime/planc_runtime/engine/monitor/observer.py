@@ -75,7 +75,7 @@ class Observer:
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(FIRST_STATUS_TIMEOUT):
                 while any(node.running and not node.known for node in asked):
-                    await self._observations.bell.wait()
+                    await self._observations.polled.wait()
 
     async def poll_all(self) -> None:
         """Poll every running node now, so that an expectation sees the current state."""
@@ -94,7 +94,7 @@ class Observer:
             node.forget(str(failure))
             if known:
                 self._recorder.emit("status", node=node.name, role=None, fields=None)
-                self._observations.bell.ring()
+                self._observations.polled.notify_all()
             return
         if node.running and node.starts == incarnation:
             self._update(node, status)
@@ -110,7 +110,7 @@ class Observer:
             self._observations.note(node)
             # A condition may also depend on files, logs or time, so it is evaluated after every
             # poll.
-            self._observations.bell.ring()
+            self._observations.polled.notify_all()
             late = clock() - began
             await asyncio.sleep(max(self._period - late % self._period, 0.001))
 
@@ -128,5 +128,5 @@ class Observer:
         if changed:
             node.record_changes(self._world.now())
             self._recorder.emit("status", node=node.name, role=node.role, fields=status)
-            self._observations.bell.ring()
+            self._observations.polled.notify_all()
         self._observations.record_role(node)

@@ -1,4 +1,4 @@
-"""A notification that wakes all waiting tasks at once."""
+"""A notifier that wakes all waiting tasks at once."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ class Bell:
     def __init__(self) -> None:
         self._waiting: list[asyncio.Future[None]] = []
 
-    def ring(self) -> None:
+    def notify_all(self) -> None:
         waiting, self._waiting = self._waiting, []
         for future in waiting:
             if not future.done():

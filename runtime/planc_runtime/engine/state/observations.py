@@ -73,7 +73,7 @@ class RoleHolders:
         self.values[key] = value
         self.seen.setdefault(key, {})[node] = now
 
-    def most(self, since: float) -> tuple[Any, tuple[ClusterNode, ...]]:
+    def largest_group(self, since: float) -> tuple[Any, tuple[ClusterNode, ...]]:
         best: tuple[Any, tuple[ClusterNode, ...]] = (None, ())
         for key, nodes in self.seen.items():
             recent = tuple(node for node, last in nodes.items() if last >= since)
@@ -91,8 +91,8 @@ class Observations:
         self._records: dict[ClusterNode, _Record] = {}
         self._seen_roles: set[tuple[str, str]] = set()
         self._holders: dict[tuple[str, str, str], RoleHolders] = {}
-        self.bell = Bell()
-        """Rings after every poll of a node."""
+        self.polled = Bell()
+        """Notifies after every poll of a node."""
 
     # --- updates from the observer
 
@@ -175,7 +175,7 @@ class Observations:
             self._holders[key] = RoleHolders()
             for node in nodes:
                 self.record_role(node)
-        value, holders = self._holders[key].most(since)
+        value, holders = self._holders[key].largest_group(since)
         return value, NodeSet(holders)
 
     def record_role(self, node: ClusterNode) -> None:

@@ -23,7 +23,7 @@ class Recorder:
         self.summary = summary
         self.pending = PendingStatements()
         self.window_boundary = Bell()
-        """Rings at each fault and mark, where a window of the run begins or ends."""
+        """Notifies at each fault and mark, where a window of the run begins or ends."""
         self.quiet = False
         """True to suppress the events of steps and expectations, as during many small trials."""
 
@@ -32,7 +32,7 @@ class Recorder:
             return
         self._events.add(kind, **fields)
         if kind in ("fault", "mark"):
-            self.window_boundary.ring()
+            self.window_boundary.notify_all()
 
     def emit_step(self, location: SourceLocation | None, text: str) -> None:
         self.emit("step", line=str(self._config.line(location)), text=text)

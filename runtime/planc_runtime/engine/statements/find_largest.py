@@ -145,8 +145,8 @@ class LargestSearch(AsyncIterator[Expr]):
             found += f"; at {self._shown(beyond.value)} {beyond.because}"
         else:
             result = Result.INCONCLUSIVE
-            least = "" if best is None else f"{self._shown(best)} holds, but "
-            found = f"inconclusive: {least}at {self._shown(beyond.value)} {beyond.because}"
+            passing = "" if best is None else f"{self._shown(best)} holds, but "
+            found = f"inconclusive: {passing}at {self._shown(beyond.value)} {beyond.because}"
         data = {
             "value": best,
             "unit": self._unit,

@@ -173,8 +173,8 @@ class UserCode:
 
     async def close(self) -> None:
         """Stop the worker processes, including any calls in progress."""
-        doors, self._workers = self._workers, {}
-        for opening in doors.values():
+        workers, self._workers = self._workers, {}
+        for opening in workers.values():
             if opening.done() and opening.exception() is None:
                 await opening.result().close()
             else:

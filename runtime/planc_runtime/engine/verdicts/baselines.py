@@ -82,7 +82,7 @@ class Comparison:
         return measure_part(self.measure.name, part, self.measure.stat)
 
     @property
-    def least(self) -> int:
+    def min_operations(self) -> int:
         return least_operations(self.measure.name, self.measure.stat)
 
 
@@ -137,7 +137,7 @@ class Baselines:
     ) -> Verdict:
         store = store_for(self.config, self.world, self.recorder, text)
         runs = store.read()
-        cut = block_length([after.size], comparison.least)
+        cut = block_length([after.size], comparison.min_operations)
         length = runs.length if runs.values else cut.length
         if cut.reason or not fits(length, cut.length):
             reason = cut.reason or "the baseline's blocks hold too few operations for this measure"
@@ -211,7 +211,7 @@ def _ended(operation: Operation, timeline: Timeline) -> float:
 
 
 def within_one_run(comparison: Comparison, before: Part, after: Part) -> Verdict:
-    cut = block_length([before.size, after.size], comparison.least)
+    cut = block_length([before.size, after.size], comparison.min_operations)
     if cut.reason:
         return Verdict(Result.INCONCLUSIVE, f"inconclusive: {cut.reason}", comparison.wanted)
     then, now = comparison.blocks(before, cut.length), comparison.blocks(after, cut.length)

@@ -45,8 +45,8 @@ def _lines(summary: ScenarioSummary) -> Iterator[str]:
     first = f"{expectations[0].line}: {expectations[0].text}" if expectations else None
     if first is None or not summary.because.startswith(first):
         yield from ["", *_reason(summary).splitlines()] if expectations else [_reason(summary)]
-    elif deaths := summary.because.splitlines()[1:]:
-        yield from deaths
+    elif exits := summary.because.splitlines()[1:]:
+        yield from exits
     for statement in summary.not_reached:
         yield f"not reached: {statement.line}: {statement.text}"
     missed = [fault for fault in summary.faults if fault.hold is not InjectionStatus.INSTALLED]

@@ -79,7 +79,7 @@ class FinalReads:
             for node in [each.node for each in reader.endpoints] if each_node else [None]:
                 await reader.beginning_at(probe.node).read(written, node)
             if not probe.read_back:
-                self._excuse_reserved(workload)
+                self._void_reserved_reads(workload)
         return reasons[0] if reasons else None
 
     async def read_finals_of_calls(self, *, each_node: bool) -> None:
@@ -99,7 +99,7 @@ class FinalReads:
             reserved = [args for args in written if args and is_reserved(args[0], first)]
             found = await reader.read(reserved or written, retry_for=retry_for)
             if reserved and not found and not (await reader.probe(retry_for)).read_back:
-                self._excuse_reserved(workload)
+                self._void_reserved_reads(workload)
 
     async def read_again(self, keys: Collection[Hashable] | None) -> None:
         """Repeat the final reads of some keys or of all, each at the node that answered it."""
@@ -167,7 +167,7 @@ class FinalReads:
                     list(keys.values()),
                 )
 
-    def _excuse_reserved(self, workload: Workload) -> None:
+    def _void_reserved_reads(self, workload: Workload) -> None:
         """Void the final reads of reserved keys where the store has never held any undeclared key.
 
         An `update` of a row that does not exist is acknowledged, and is no lost write.

@@ -104,11 +104,13 @@ class MeasureChecks:
     def _unread(self, node: ClusterNode, spans: Intervals) -> str:
         """Return why the end of a window is unknown, if a healthy node stopped responding."""
         timeline = self.phases.timeline()
-        excused = replace(timeline, faults=[f for f in timeline.faults if node.name in f.targets])
+        own_faults = replace(
+            timeline, faults=[f for f in timeline.faults if node.name in f.targets]
+        )
         failed = [
             reading
             for reading in self.scraper.last_failures(node)
-            if spans.contains(reading.moment) and not excused.disturbed.contains(reading.moment)
+            if spans.contains(reading.moment) and not own_faults.disturbed.contains(reading.moment)
         ]
         if not node.running or len(failed) < 2:
             return ""

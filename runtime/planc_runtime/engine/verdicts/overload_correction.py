@@ -157,7 +157,7 @@ class OverloadCheck:
             return first
         correction = OverloadCorrection(self.overload.spans)
         is_rate = str(first.data.get("unit")).endswith("/s")
-        if first.result is Result.PASSED and is_rate and self._kept_their_schedule(correction):
+        if first.result is Result.PASSED and is_rate and self._were_on_schedule(correction):
             return first
         second = check(correction).result
         if second is first.result or (first.result, second) == (Result.PASSED, Result.INCONCLUSIVE):
@@ -165,7 +165,7 @@ class OverloadCheck:
         message = f"inconclusive: {first.measured}, but {self._describe_overload()}"
         return replace(first, result=Result.INCONCLUSIVE, measured=message)
 
-    def _kept_their_schedule(self, correction: OverloadCorrection) -> bool:
+    def _were_on_schedule(self, correction: OverloadCorrection) -> bool:
         """Return whether all loads sent every operation on time despite the overload."""
         loads = [load for block in self.phases.measured_blocks for load in block.loads]
         return (
