@@ -32,8 +32,8 @@ from planc_runtime.engine.nodes.topology import OBSERVER
 from planc_runtime.engine.probes.node_commands import NodeCommands
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import writing
-from planc_runtime.engine.state.bell import Bell
 from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.notifier import Notifier
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import StepFailed
 from planc_runtime.plan.requests import Command, Http, Python
@@ -90,7 +90,7 @@ class MetricsScraper:
         context: EvalContext,
         user_code: UserCode,
         commands: NodeCommands,
-        window_boundary: Bell,
+        window_boundary: Notifier,
     ) -> None:
         self._config = config
         self._context = context

@@ -14,7 +14,7 @@ from enum import StrEnum
 from typing import Any
 
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.state.bell import Bell
+from planc_runtime.engine.state.notifier import Notifier
 from planc_runtime.plan.nodeset import NodeSet, field_of
 from planc_runtime.plan.scope import Missing
 
@@ -91,7 +91,7 @@ class Observations:
         self._records: dict[ClusterNode, _Record] = {}
         self._seen_roles: set[tuple[str, str]] = set()
         self._holders: dict[tuple[str, str, str], RoleHolders] = {}
-        self.polled = Bell()
+        self.polled = Notifier()
         """Notifies after every poll of a node."""
 
     # --- updates from the observer

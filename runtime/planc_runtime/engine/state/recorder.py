@@ -8,8 +8,8 @@ from typing import Any
 
 from planc_runtime.debugger import inspect_frame
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.state.bell import Bell
 from planc_runtime.engine.state.event_log import EventLog
+from planc_runtime.engine.state.notifier import Notifier
 from planc_runtime.faults.pending_statements import PendingStatements
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.plan.location import SourceLocation
@@ -22,7 +22,7 @@ class Recorder:
         self._events = events
         self.summary = summary
         self.pending = PendingStatements()
-        self.window_boundary = Bell()
+        self.window_boundary = Notifier()
         """Notifies at each fault and mark, where a window of the run begins or ends."""
         self.quiet = False
         """True to suppress the events of steps and expectations, as during many small trials."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 
-class Bell:
+class Notifier:
     def __init__(self) -> None:
         self._waiting: list[asyncio.Future[None]] = []
 
