@@ -97,7 +97,7 @@ async def test_a_request_that_the_primary_replays_is_not_executed_twice(
 
 @planc.scenario(  # :65
     PLAN,
-    "two Byzantine replicas of seven break neither agreement nor the time limit",
+    "two Byzantine replicas of seven break neither agreement nor throughput",
     clusters=[large],
     covers=["byz-seven"],
     catches=["small_quorum"],

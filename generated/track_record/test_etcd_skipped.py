@@ -79,13 +79,13 @@ audits_fixed = planc.workload(  # :60
 
 @planc.scenario(  # :66
     PLAN,
-    "etcd 3.5.1 has the same applied index as the others but less data",
+    "etcd 3.5.1 has the same applied index as the others but a lower revision",
     clusters=[wheel],
     timeout=90.0,
     only_on=["local", "docker"],
     needs=["crash", "slow_disk"],
 )
-async def test_etcd_3_5_1_has_the_same_applied_index_as_the_others_but(
+async def test_etcd_3_5_1_has_the_same_applied_index_as_the_others_but_a(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(wheel)) == 1, within=10.0)  # :70
@@ -117,13 +117,13 @@ async def test_etcd_3_5_1_has_the_same_applied_index_as_the_others_but(
 
 @planc.scenario(  # :83
     PLAN,
-    "control: etcd 3.4.23 has the same data",
+    "control: etcd 3.4.23 has the same revision",
     clusters=[debian],
     timeout=90.0,
     only_on=["local", "docker"],
     needs=["crash", "slow_disk"],
 )
-async def test_control_etcd_3_4_23_has_the_same_data(s: planc.Scenario) -> None:
+async def test_control_etcd_3_4_23_has_the_same_revision(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(debian)) == 1, within=10.0)  # :87
     victim = s.let("victim", planc.any_of(1, planc.followers(debian)))  # :88
     async with s.run(puts_debian, audits_debian, seconds=25.0) as run:  # :89
@@ -150,13 +150,13 @@ async def test_control_etcd_3_4_23_has_the_same_data(s: planc.Scenario) -> None:
 
 @planc.scenario(  # :100
     PLAN,
-    "control: etcd 3.5.21 has the same data",
+    "control: etcd 3.5.21 has the same revision",
     clusters=[fixed],
     timeout=90.0,
     only_on=["local", "docker"],
     needs=["crash", "slow_disk"],
 )
-async def test_control_etcd_3_5_21_has_the_same_data(s: planc.Scenario) -> None:
+async def test_control_etcd_3_5_21_has_the_same_revision(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(fixed)) == 1, within=10.0)  # :104
     victim = s.let("victim", planc.any_of(1, planc.followers(fixed)))  # :105
     async with s.run(puts_fixed, audits_fixed, seconds=25.0) as run:  # :106
