@@ -1,57 +1,60 @@
-# Two commands do everything on a machine that has Python 3.11 or later and nothing else:
-#   make run    real plans, on the simulator and on a real three-node etcd, to a table of verdicts
-#   make test   the whole test suite
+# These two commands do all set-up on a host that has only Python 3.11 or later:
+#   make run    runs example plans on the simulator and on a real three-node etcd
+#   make test   runs the unit tests and one scenario on a real server
 PYTHON ?= python3
 VENV   ?= .venv
 BIN    := $(VENV)/bin
 
 PIP    := $(BIN)/python -m pip install --quiet --disable-pip-version-check
-# In seconds by uv; by pip, which takes a minute or more, where uv can't be had or knows no index.
-# Compiled once, and not by each process and node where Python may not write what it has compiled.
+# uv installs in seconds. pip takes a minute or more, and is the fallback if uv or its index is missing.
+# Bytecode is compiled once here, because nodes and other processes may be unable to write it.
 install = { $(PIP) uv && $(BIN)/uv pip install --quiet --compile-bytecode --python $(BIN)/python -e '.[$(1)]'; } 2>/dev/null \
 	|| $(PIP) -e '.[$(1)]'
-OF_SUITES := inputs,quickstart,sql,systems,tls
+SUITE_EXTRAS := inputs,quickstart,sql,systems,tls
 
-.PHONY: run suite test coverage check docs renew clean
+.PHONY: run suite test test-slow test-all coverage check docs renew clean
 
+# Statuses 3 (inconclusive) and 4 (all skipped) mean that nothing failed. The output gives the reason.
 run: $(VENV)/.for-run
-	$(BIN)/planc compile plans
 	$(BIN)/planc run plans/quickstart --on sim --coverage
-	# Status 3 and 4: nothing failed, and the table says in words what a busy machine left unproven,
-	# or what a machine lacks that skipped all of it.
 	$(BIN)/planc run plans/etcd/etcd.plan --on local || [ $$? -ge 3 ]
 
-# One folder of plans/, with all that PyPI has of what it needs: make suite NAME=mesh [ON=sim]
+# Runs one folder of plans/, and installs its Python dependencies: make suite NAME=mesh [ON=sim]
 NAME := quickstart
 ON   := local
 suite: $(VENV)/.for-suite
 	$(BIN)/planc run plans/$(NAME) --on $(ON)
 
-# Three workers also on two cores: most of what takes long waits for real servers and real time.
-SUITE := pytest -n 3 --dist worksteal --durations 10 $(TESTS)
+# Three workers suit two cores, because the slow tests mostly wait for real servers and real time.
+PYTEST := pytest -n 3 --dist worksteal --durations 10 $(TESTS)
+FAST   := (unit or smoke) and not nightly
+SLOW   := not (unit or smoke or nightly)
 
-test: $(VENV)/.for-test
-	# Once, and not by each of the thousand processes that tests start.
+test: SELECTION := -m "$(FAST)"
+test-slow: SELECTION := -m "$(SLOW)"
+# The sources are compiled once, and not by each process that a test starts.
+test test-slow test-all: $(VENV)/.for-test
 	$(BIN)/python -m compileall -q compiler grammar runtime
-	$(BIN)/python -m $(SUITE)
+	$(BIN)/python -m $(PYTEST) $(SELECTION)
 
-# The same, and which lines and branches it runs. Apart, for it takes nearly twice the processor time.
+# Coverage is a separate target, because it nearly doubles the CPU time.
 coverage: $(VENV)/.for-test
 	$(BIN)/coverage erase
-	$(BIN)/coverage run -m $(SUITE)
+	$(BIN)/coverage run -m $(PYTEST) -m "not nightly"
 	$(BIN)/coverage combine --quiet
 	$(BIN)/coverage report --skip-covered --show-missing --sort=cover
 
-# What continuous integration asks beside the tests.
+# The static checks of CI.
 check: $(VENV)/.for-test
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	$(BIN)/mypy
 	$(BIN)/lint-imports --no-cache
+	$(BIN)/python tests/wording/check.py
 	$(BIN)/planc compile plans --check
 	$(BIN)/planc lint plans
 
-# Everything that is made from something else: after a change of the grammar, a word or the emitter.
+# Regenerates every generated file, after a change to a plan, the grammar, a table or the emitter.
 renew: $(VENV)/.for-test
 	$(BIN)/python -m planc_grammar.build
 	$(BIN)/python -m planc_grammar.editors
@@ -62,7 +65,7 @@ renew: $(VENV)/.for-test
 	$(BIN)/planc list --rows --format markdown >>docs/catalogue.md
 	PLANC_UPDATE_GOLDEN=1 $(BIN)/python -m pytest -q tests/golden
 
-# The site of docs/, from its index.html; what is linked must be there, warnings are errors.
+# Builds docs/ as a site. Broken links and other warnings are errors.
 docs: $(VENV)/.for-test
 	$(BIN)/sphinx-build -q -E -W --keep-going -d build/doctrees docs build/docs
 	@echo build/docs/index.html
@@ -74,7 +77,7 @@ $(VENV)/.for-run: pyproject.toml
 
 $(VENV)/.for-suite: pyproject.toml
 	test -x $(BIN)/python || $(PYTHON) -m venv $(VENV)
-	$(call install,$(OF_SUITES))
+	$(call install,$(SUITE_EXTRAS))
 	touch $@ $(VENV)/.for-run
 
 $(VENV)/.for-test: pyproject.toml

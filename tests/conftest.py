@@ -46,8 +46,12 @@ def pytest_configure() -> None:
     sys.dont_write_bytecode = False
 
 
+@pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Try fewer examples where they are the same each time."""
+    """Assign the tiers before `-m` selects by them, and try fewer examples if they are fixed."""
+    for item in items:
+        if not any(map(item.get_closest_marker, ("process", "system"))):
+            item.add_marker(pytest.mark.unit)
     tests = {getattr(item, "function", None) for item in items} if SAME else set()
     for test in tests:
         if own := getattr(test, _SETTINGS, None):
@@ -74,3 +78,25 @@ def processes_of_tests() -> Iterator[None]:
         patch.setenv("PYTHONDONTWRITEBYTECODE", "1")
         patch.setenv("PYTEST_ADDOPTS", " ".join(f"-p no:{name}" for name in OURS_ALONE))
         yield
+
+
+_STARTED_PROGRAMS: list[str] = []
+
+
+def _record_program(event: str, arguments: tuple[object, ...]) -> None:
+    if event == "subprocess.Popen":
+        _STARTED_PROGRAMS.append(str(arguments[0]))
+
+
+sys.addaudithook(_record_program)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_call(item: pytest.Item) -> Iterator[None]:
+    """Warn about a test that belongs in a slower tier, so that `make test` stays fast."""
+    _STARTED_PROGRAMS.clear()
+    result = yield
+    if _STARTED_PROGRAMS and item.get_closest_marker("unit"):
+        advice = f"a unit test started {_STARTED_PROGRAMS[0]}; mark it `process` or `system`"
+        item.warn(pytest.PytestWarning(advice))
+    return result
