@@ -1,7 +1,7 @@
-"""The site of docs/: Sphinx, MyST for Markdown, Furo for the looks.
+"""Sphinx configuration of the manual, with MyST for Markdown and the Furo theme.
 
     make docs                                            builds build/docs/; warnings are errors
-    PYTHONPATH=tests python -m support.documents.pictures    makes the pictures anew
+    PYTHONPATH=tests python -m support.documents.pictures    regenerates the screenshots
 
 The pages stay plain Markdown that a forge shows as well; what is special to the site is here. All
 that the site needs is in its folder: no font, script or picture comes from elsewhere.

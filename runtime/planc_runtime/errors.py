@@ -39,9 +39,7 @@ class NotInstalled(NotSupported):
 
 
 class Inconclusive(PlancError):
-    """The scenario proves nothing, for example because a fault had no effect or a check timed
-    out.
-    """
+    """The run lacks evidence, for example because a fault had no effect or a check timed out."""
 
 
 class StepFailed(PlancError):
