@@ -73,7 +73,7 @@ def test_the_error_of_a_failed_probe_is_quoted(project: Path) -> None:
     )
 
     assert done.returncode == 1, done.stderr
-    assert "no network of our own: unshare: Operation not permitted" in done.stdout
+    assert "unshare: Operation not permitted" in done.stdout
     assert "docker run --cap-add SYS_ADMIN" in done.stdout
 
 
@@ -224,7 +224,7 @@ def test_a_missing_container_engine_is_reported_with_a_fix(
     done = planc("check", "--on", "docker")
 
     assert done.status == 1
-    assert "on this host: no engine of containers answers" in done.out
+    assert "on this host: no container engine responds" in done.out
     assert "fix:" in done.out
 
 

@@ -144,7 +144,7 @@ def test_pdb_stops_where_an_expectation_failed(svc: Path, sit: Callable[..., Ter
     terminal = sit("run", "--pdb")
     assert "small.plan:" in terminal.until("(Pdb) ")
     terminal.type("p type(s).__name__")
-    assert "Script" in terminal.until("(Pdb) ")
+    assert "Interpreter" in terminal.until("(Pdb) ")
     terminal.type("c")
     assert terminal.end() == 1, terminal.seen
     assert "1 failed" in terminal.seen
