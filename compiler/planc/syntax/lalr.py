@@ -27,7 +27,8 @@ ErrorHandler = Callable[["LalrParser", str], str]
 _Callback = Callable[[list["Symbol"]], "Symbol"]
 
 _LARK = load_parser()
-_LARK_CONF = _LARK.parse_interactive("", start="file").parser_state.parse_conf
+# Lark annotates callbacks as keyed by name, although rules are the keys.
+_LARK_CONF: Any = _LARK.parse_interactive("", start="file").parser_state.parse_conf
 _ROWS = parse_table(_LARK)
 _NO_CALLBACKS: Any = ParseConf(_LARK_CONF.parse_table, {}, "file")
 _NO_TERMINAL = "$none"
@@ -57,7 +58,8 @@ class LalrParser:
 
     def __init__(self, lexer: Lexer, builder: Builder, rule: str) -> None:
         self.lexer = lexer
-        self._lark: Any = _LARK.parse_interactive("", start=rule).parser_state
+        lark_state: Any = _LARK.parse_interactive("", start=rule).parser_state
+        self._lark = lark_state
         self.states: list[int] = self._lark.state_stack
         self.symbols: list[Symbol] = self._lark.value_stack
         self.symbols.append(Symbol(None, lexer.start, lexer.start))
