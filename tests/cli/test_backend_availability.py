@@ -73,7 +73,7 @@ def test_the_error_of_a_failed_probe_is_quoted(project: Path) -> None:
     )
 
     assert done.returncode == 1, done.stderr
-    assert "unshare: Operation not permitted" in done.stdout
+    assert "no network namespaces: unshare: Operation not permitted" in done.stdout
     assert "docker run --cap-add SYS_ADMIN" in done.stdout
 
 
