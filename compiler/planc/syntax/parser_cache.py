@@ -99,7 +99,7 @@ def _write(path: Path, text: str) -> None:
     """Save the parser atomically, so that concurrent first runs never see a partial file."""
     with suppress(OSError):
         path.parent.mkdir(parents=True, exist_ok=True)
-        # `write_whole` would follow a symbolic link and overwrite its target.
+        # `write_atomically` would follow a symbolic link and overwrite its target.
         if path.is_symlink():
             path.unlink()
         write_atomically(path, f"{_checksum(path, text)}\n{text}", mode=0o644)
