@@ -3,8 +3,8 @@
     make docs                                            builds build/docs/; warnings are errors
     PYTHONPATH=tests python -m support.documents.pictures    regenerates the screenshots
 
-The pages stay plain Markdown that a forge shows as well; what is special to the site is here. All
-that the site needs is in its folder: no font, script or picture comes from elsewhere.
+The pages stay plain Markdown, so that GitHub and GitLab display them too. Everything specific to
+the site is in this file. The site is self-contained: it loads no external font, script or image.
 """
 
 import re

@@ -12,14 +12,14 @@ _HEAD = f"""# Limits
 
 <!-- Made from grammar/planc_vocabulary/limits.py: python -m planc.vocabulary.reference -->
 
-Every amount has a limit far above real use. A few zeros too many are an error, and not a run that
-consumes time and memory without end.
+Every amount has a limit far above realistic use. A value with a few extra zeros therefore causes
+an error instead of a run that consumes unbounded time and memory.
 
-- `planc check` refuses a larger value with `PLC0360`, its location and a fix. It follows constants,
-  tables, loop variables, parameters of faults and arithmetic. Of a table or loop with more than 64
-  values it checks the first 64, and those with the smallest and the largest numbers.
-- A value that only the run knows, such as a count in a response, is checked when it is used. The
-  scenario then ends with an error.
+- `planc check` rejects a larger value with `PLC0360`, its location and a fix. It follows constants,
+  tables, loop variables, fault parameters and arithmetic. If a table or loop has more than 64
+  values, it checks the first 64 and those with the smallest and the largest numbers.
+- A value that is known only at run time, such as a count in a response, is checked when it is used.
+  If it is too large, the scenario ends with an error.
 - A larger value on the command line or in planc.yaml is a usage error, with exit status 2.
 - A file has at most {MAX_BYTES // 2**20} MiB.
 

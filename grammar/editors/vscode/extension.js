@@ -20,7 +20,7 @@ async function start() {
     await client.start();
   } catch (error) {
     window.showErrorMessage(
-      `planc: ${error.message}. Install it with pip install 'planc[lsp]', or set planc.command.`
+      `planc: ${error.message}. Run pip install '.[lsp]' in a clone of planc, or set planc.command.`
     );
   }
 }

@@ -36,7 +36,7 @@ def fields_of(response: HttpResponse, used_names: frozenset[str] | None = None) 
     """Return the fields that a plan can use: status, code, headers, text and json.
 
     `json` is None for a body that is not JSON. Both `text` and `json` are `Undecodable` if the
-    content is unknown. If `used_fields` is given, only those fields are computed.
+    content is unknown. If `used_names` is given, only those fields are computed.
     """
     fields: dict[str, Any] = {"status": response.status, "code": response.status}
     if used_names is None or "headers" in used_names:

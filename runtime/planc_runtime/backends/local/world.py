@@ -226,7 +226,7 @@ class LocalWorld:
         return self._cpu_meter.read(started.result().node_supervisor for started in running)
 
     def listeners(self, node: str) -> list[str]:
-        """See `TellsListeners`."""
+        """See `ReportsListeners`."""
         found = (procfs.listening(pid) for pid in self._pids(self._nodes[node]))
         return sorted({endpoint for endpoints in found for endpoint in endpoints})
 

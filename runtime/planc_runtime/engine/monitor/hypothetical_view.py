@@ -16,7 +16,7 @@ from planc_runtime.plan.nodeset import NodeSet
 
 
 class HypotheticalView:
-    """A `View` that adds `others` unresponsive nodes to each requested role."""
+    """A `SystemView` that adds `others` unresponsive nodes to each requested role."""
 
     def __init__(self, view: ClusterView) -> None:
         self._view = view

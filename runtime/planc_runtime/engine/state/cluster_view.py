@@ -1,4 +1,4 @@
-"""The `View` of the running system that expressions are evaluated against."""
+"""The `SystemView` of the running system that expressions are evaluated against."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ Reader = Callable[..., Awaitable[Any]]
 
 
 class ClusterView:
-    """Plays `View` for expressions."""
+    """The engine's implementation of `SystemView`."""
 
     def __init__(
         self,

@@ -19,7 +19,7 @@ from planc_runtime.linux.netns.rpc_client import NetnsError
 class LinkFaultHandle:
     """A handle whose `heal` is idempotent and always returns the same evidence.
 
-    `lift` removes the fault immediately. `see` receives its result and verifies the removal.
+    `remove` removes the fault immediately. `verify_healed` receives its result and verifies that.
     """
 
     def __init__(
