@@ -19,7 +19,7 @@ jobs:
           fetch-depth: 0              # planc diff needs the merge base
 
       - id: planc
-        uses: planc/planc@main        # replace with your copy of planc: OWNER/REPO@REF, or ./vendor/planc
+        uses: OWNER/planc@main        # replace with your copy of planc: OWNER/REPO@REF, or ./vendor/planc
         with:
           'on': sim
           fail-on: weaker

@@ -6,7 +6,7 @@ from __future__ import annotations
 class PlancError(Exception):
     """An error for the user, with a message and a fix. It is never shown as a traceback.
 
-    `spot` is the source location of the statement that raised it inside a block, because the
+    `location` identifies the statement that raised it inside a block, because the
     traceback leads only to the block.
     """
 

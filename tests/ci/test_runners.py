@@ -95,7 +95,7 @@ def act(project: Path, scratch: Path, source: Path, programs: Path, text: str = 
         "actions/setup-python@v6": RUNNERS / "actions/setup-python",
         "actions/upload-artifact@v7": RUNNERS / "actions/upload-artifact",
         "github/codeql-action@v3": RUNNERS / "actions",
-        "planc/planc@main": source,
+        "OWNER/planc@main": source,
     }
     command = [str(ACT), "pull_request", "-W", str(workflow), "-e", str(scratch / "event.json")]
     command += ["-P", "ubuntu-24.04=-self-hosted", "--no-skip-checkout", "--no-cache-server"]

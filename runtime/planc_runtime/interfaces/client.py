@@ -49,7 +49,7 @@ class OperationObserver(Protocol):
     def on_data(self, data: bytes) -> bool:
         """Handle a raw response if the sender's `value` can parse it, and return whether it could.
 
-        After that, the connection is `free` or already carries the next request.
+        After that, the connection is `idle` or already carries the next request.
         """
 
     def ended(self, reply: Reply) -> None:

@@ -26,9 +26,9 @@ class StatusUnavailable(NotObserved):
     `responded_before` is true if the node has ever reported it.
     """
 
-    def __init__(self, message: str, *, spoke: bool = False) -> None:
+    def __init__(self, message: str, *, responded_before: bool = False) -> None:
         super().__init__(message)
-        self.spoke = spoke
+        self.responded_before = responded_before
 
 
 class NoColumn(Missing):

@@ -1,29 +1,29 @@
 """The echo service, which the conformance tests run as a node to observe the effect of faults.
 
-One request a line over TCP, one answer a line; an answer is `ok ...` or `error ...`. It runs
-unmodified in every backend, and has no opinion about any of them.
+The protocol is line-based TCP. Each request gets one response, `ok ...` or `error ...`. The service
+runs unmodified on every backend.
 
-    echo TEXT            TEXT again
-    name                 this node's name and those of its peers
-    env VARIABLE         a variable of the environment
-    param NAME           a parameter of its description; `planted` for the planted bugs
-    set K V, get K       in memory, lost with the process
+    echo TEXT            return TEXT
+    name                 return the names of this node and its peers
+    env VARIABLE         return an environment variable
+    param NAME           return a service parameter; `planted` returns the planted bugs
+    set K V, get K       store or return a value in memory, which is lost with the process
     write F TEXT         write a file below the data directory, without syncing it
     sync F               fsync that file
-    read F               its content
-    clock, ticks         wall clock and monotonic clock, in seconds
-    resolve HOST         an address of HOST
-    relay PEER TEXT      ask a peer to echo TEXT, over a connection of its own
+    read F               return its content
+    clock, ticks         return the wall clock or the monotonic clock, in seconds
+    resolve HOST         return an address of HOST
+    relay PEER TEXT      make a peer echo TEXT, over a new connection
     hold PEER, held TEXT open a connection to a peer; echo TEXT over it
-    relay6, hold6        the same over IPv6
-    send PEER COUNT      send that many numbered datagrams; `send6` over IPv6
-    listen GROUP         take in what is sent to a multicast group or the broadcast address
+    relay6, hold6        do the same over IPv6
+    send PEER COUNT      send that many numbered datagrams; `send6` uses IPv6
+    listen GROUP         receive datagrams for a multicast group or the broadcast address
     shout GROUP COUNT    send that many numbered datagrams to such a group
-    received             the datagrams that came in, as `FROM:NUMBER` or `damaged`, in order
-    grow MIB             ask for that much memory, and give it back
-    spin ROUNDS          keep the processor busy, giving way to others after every round
-    listen_for SIGNAL    note that signal instead of ending by it; `heard` tells what came
-    exit STATUS, raise   end the process by itself
+    received             return the received datagrams in order, as `FROM:NUMBER` or `damaged`
+    grow MIB             allocate that much memory, and free it
+    spin ROUNDS          keep the CPU busy, and yield to other tasks after every round
+    listen_for SIGNAL    record that signal instead of exiting; `heard` returns the recorded signals
+    exit STATUS, raise   exit the process
 """
 
 from __future__ import annotations

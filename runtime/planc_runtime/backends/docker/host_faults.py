@@ -23,7 +23,7 @@ SendState = Callable[[int, State], Awaitable[State]]
 
 
 class DockerHostFaults:
-    """The injector of host faults for one Docker world. `tell` sends a state to the netns
+    """The injector of host faults for one Docker world. `send` sends a state to the netns
     server.
     """
 

@@ -66,7 +66,7 @@ def violation_of(
 
 
 def _with_writers(calls: Sequence[Call], remaining: Sequence[Call], last: Call) -> list[Call]:
-    """Return `kept` and all earlier register calls that may have written the values it observed."""
+    """Return `remaining` and all earlier register calls that may have written its values."""
     shown = {id(call.operation) for call in remaining}
     begun = [call for call in calls if call.start <= last.end]
     while True:

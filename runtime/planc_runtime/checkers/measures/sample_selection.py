@@ -144,7 +144,8 @@ def as_seen_inside(
     """Yield the operations of a window with the outcome that they had inside it.
 
     A request that stalled inside the window and was answered after it was not served there. One
-    that merely crossed an edge says nothing about the window. `usual` is the run's `patience`.
+    that merely crossed an edge says nothing about the window. `usual` is the run's
+    `stall_threshold`.
     """
     inside = [o.latency or 0.0 for o in operations if o.served and spans.covers(o)]
     limit = max(usual, GRACE + max(inside, default=0.0))

@@ -93,7 +93,7 @@ async def sample_condition(
         return Sample(None, seen, [missing.message], roles=roles)
     if hidden:
         messages = list(dict.fromkeys(each.message for each in hidden))
-        nodes_at_fault = not found and all(each.spoke for each in hidden)
+        nodes_at_fault = not found and all(each.responded_before for each in hidden)
         return Sample(None, seen, messages, nodes_at_fault, roles=roles)
     if _is_certain(condition, scope, view, found):
         return Sample(found, seen or [missing.message if missing else ""], roles=roles)

@@ -171,7 +171,7 @@ class ClusterNode:
         if why := self._listener.unknown_reason(self):
             raise StatusUnavailable(
                 f"the {what} of {self.name} is not known: {why}",
-                spoke=self.has_reported and not self.known,
+                responded_before=self.has_reported and not self.known,
             )
 
     def address6(self) -> Any:

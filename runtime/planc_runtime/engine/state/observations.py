@@ -51,7 +51,7 @@ class _Record:
     changes: list[tuple[float, Visibility]] = field(default_factory=list)
     incarnation: int = -1
     began: float = 0.0
-    """The time at which the incarnation `life` was first polled."""
+    """The time at which this incarnation was first polled."""
     answered: int = -1
     """The last incarnation that responded."""
     unclear: str = ""

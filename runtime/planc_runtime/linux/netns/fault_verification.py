@@ -38,7 +38,7 @@ _DISCARD = 9
 async def verify(
     network: NetnsNetwork, pairs: Pairs, rule: LinkRule, injected: Evidence
 ) -> Evidence:
-    """Verify that a rule was applied. `laid` is the evidence from the injection itself."""
+    """Verify that a rule was applied. `injected` is the evidence from the injection itself."""
     proofs = [injected] if rule.reset or rule.retransmit is not None else []
     if rule.cut:
         proofs.append(await _verify_drops(network, pairs))
