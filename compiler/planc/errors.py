@@ -1,4 +1,4 @@
-"""Usage errors, which stop a command before it runs and show a message and a fix."""
+"""Exception type for command-line usage errors, which carries a message and a suggested fix."""
 
 from __future__ import annotations
 

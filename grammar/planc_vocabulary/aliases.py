@@ -1,4 +1,5 @@
-"""Former names of the public Python API of `planc_vocabulary`, which keep working.
+"""Tables of backward-compatible aliases for the renamed public modules and names of
+`planc_vocabulary`.
 
 `AliasFinder` describes the tables. docs/reference/python-api.md lists the current names.
 """

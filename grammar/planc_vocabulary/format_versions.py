@@ -1,4 +1,5 @@
-"""Format versions of the files that users keep, so that later releases can read them.
+"""Version numbers of planc's stored file formats, and the check that rejects a file from a later
+release.
 
 A file states its version in the field `version`, which defaults to 1. A reader accepts every
 version up to its own. It rejects a newer file with an error that names the file, instead of

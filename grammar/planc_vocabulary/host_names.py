@@ -1,4 +1,4 @@
-"""Syntax of the host names that may follow `from` in a call."""
+"""Regular expression that validates the name of the host from which a plan sends a call."""
 
 import re
 

@@ -1,4 +1,4 @@
-"""Table of the largest amounts that planc accepts.
+"""Table of the limits on the numbers in a plan, such as node counts, rates and durations.
 
 The limits are far above real use. They turn a typing error into a diagnostic with a location,
 instead of a run that consumes unbounded time and memory. The compiler checks every value that it

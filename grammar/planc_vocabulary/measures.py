@@ -1,4 +1,4 @@
-"""Table of the measures that a plan can expect, with one row per measure.
+"""Table of the metrics that a plan can assert on, such as latency and throughput.
 
 The grammar, the compiler, its tools, the controls and the engine read these rows instead of naming
 measures. A new measure needs a row here and a function in `planc_runtime.checkers.measures` that is

@@ -1,4 +1,4 @@
-"""Semantics of a client operation, written as `write(key, value)`.
+"""Data type and parser for the declared meaning of a client operation, such as `write(key, value)`.
 
 Generated modules, histories and `planc explain` use this notation. It gives the checkers' verb for
 the operation, followed by the role of each parameter in the client's order.

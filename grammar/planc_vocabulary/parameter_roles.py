@@ -1,4 +1,6 @@
-"""Table of the roles of operation parameters, and the parameter names that imply each role."""
+"""Table of the roles of a client operation's parameters, such as key or value, and the names that
+imply each role.
+"""
 
 from __future__ import annotations
 

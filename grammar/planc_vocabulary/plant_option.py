@@ -1,4 +1,7 @@
-"""Argparse actions for the option that enables planted bugs, shared by the CLI and pytest."""
+"""Argparse actions for the option that enables deliberate bugs in the system under test.
+
+The CLI and pytest share them.
+"""
 
 from __future__ import annotations
 

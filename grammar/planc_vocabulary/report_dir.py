@@ -1,4 +1,4 @@
-"""Locking of the report directory, which two concurrent runs must not share.
+"""Lock that prevents two concurrent runs from writing to the same report directory.
 
 A run locks the directory while it lasts, and the kernel releases the lock however the run ends. A
 run that finds the directory locked writes to a private subdirectory, and its reports are merged

@@ -1,4 +1,4 @@
-"""Names of the types that an expression can have."""
+"""Names of the value types of the plan language."""
 
 from typing import Literal
 

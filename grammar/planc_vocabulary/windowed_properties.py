@@ -1,4 +1,6 @@
-"""Table of the history properties that can be checked over a window of a run."""
+"""Table of the consistency properties that can be checked over a time window instead of a whole
+run.
+"""
 
 SESSION_PROPERTIES = frozenset(
     {"read-your-writes", "monotonic-reads", "monotonic-writes", "writes-follow-reads"}

@@ -1,4 +1,4 @@
-"""Resolver for `after ready`, the steps that initialize a cluster."""
+"""Semantic analysis of `after ready` blocks, the steps that initialize a cluster once it is up."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Resolver for a client's `auth call`, which obtains a token, and for the token's header."""
+"""Semantic analysis of a client's token authentication: the login call and the token's header."""
 
 from __future__ import annotations
 

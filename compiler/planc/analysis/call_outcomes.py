@@ -1,4 +1,6 @@
-"""Resolver for conditions on the outcome of a call, such as `call kv.read("a") has value == 1`."""
+"""Semantic analysis of conditions on a call's result, such as `call kv.read("a") has value ==
+1`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Resolver for client calls, HTTP requests, commands and Python calls."""
+"""Semantic analysis of the calls in a plan: client operations, HTTP requests, commands and
+Python.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Resolver for `client` declarations: operations, settings and the classification of responses."""
+"""Semantic analysis of `client` declarations, which define the operations sent to a service."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Resolver for `cluster` declarations: node counts, node names, parameters and links."""
+"""Semantic analysis of `cluster` declarations: node counts, node names, parameters and links."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Resolver for `expect` statements about histories, measures, logs and conditions."""
+"""Semantic analysis of `expect` statements, the assertions on histories, metrics, logs and
+conditions.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Checks of an expression against the type, range or constness that its context requires."""
+"""Checks that an expression has the required type, is in range or is a compile-time constant."""
 
 from __future__ import annotations
 

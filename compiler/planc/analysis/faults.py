@@ -1,4 +1,4 @@
-"""Resolver for injections of built-in faults and invocations of declared faults."""
+"""Semantic analysis of the statements that inject built-in or user-declared faults."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Resolution of the file paths in a plan, such as that of `use "path"`.
+"""Resolver that maps a path written in a plan, as in `use "path"`, to a file of the project.
 
 Plans are compiled on hosts that do not trust their authors. A path therefore must not leave the
 project, whether it is absolute, contains `..`, or follows a symbolic link.

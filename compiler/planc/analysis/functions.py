@@ -1,4 +1,4 @@
-"""Resolver for calls of built-in functions and for node selectors such as `any 2 of T`."""
+"""Type checking of built-in function calls and of node selectors such as `any 2 of T`."""
 
 from __future__ import annotations
 

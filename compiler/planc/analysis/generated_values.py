@@ -1,4 +1,4 @@
-"""Resolver for the source of generated values, which is a schema or a Python reference."""
+"""Semantic analysis of the source of property-test inputs: a JSON Schema or a Python generator."""
 
 from __future__ import annotations
 

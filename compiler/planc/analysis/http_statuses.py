@@ -1,4 +1,6 @@
-"""Resolver for a client's `ok on` and `absent on`, which classify HTTP statuses."""
+"""Semantic analysis of the HTTP status codes that a client declares as success or as "not
+found".
+"""
 
 from __future__ import annotations
 

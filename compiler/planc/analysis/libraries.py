@@ -1,4 +1,4 @@
-"""Builder of a library's model, which contains all of its declarations."""
+"""Builder of the semantic model of a library, a file of declarations that plans import."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Resolver for `x.y`, which is a library's declaration, a cluster's node or a value's field."""
+"""Name resolution and type checking of `x.y`: a library member, a cluster's node or a field."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Resolver for `mock` declarations, which describe HTTP dependencies."""
+"""Semantic analysis of `mock` declarations, which define fake HTTP servers and their responses."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Resolver for a service's `file` lines: inline contents, copies of project files and modes."""
+"""Semantic analysis of a service's `file` settings, which define the files created on each node."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Checks of operation semantics: verbs, roles, and unused `keys` and `values` settings."""
+"""Checks that client operations have valid verbs and parameter roles, and use a workload's keys and
+values.
+"""
 
 from __future__ import annotations
 

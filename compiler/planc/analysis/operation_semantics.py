@@ -1,4 +1,5 @@
-"""Inference of each client operation's verb and of the roles of its parameters.
+"""Inference of what a client operation does (such as read or write) and which parameter is its key
+or value.
 
 Explicit roles take precedence, followed by unambiguous parameter names. Then the client as a whole
 decides: the only parameter of its `read`, or a parameter in the paths of several operations, is the

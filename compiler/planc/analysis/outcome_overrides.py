@@ -1,4 +1,6 @@
-"""Warnings about a `fail on` or `unknown on` that no error of the client's protocol can match."""
+"""Check that warns when a client's `fail on` or `unknown on` names an error that its protocol never
+returns.
+"""
 
 from __future__ import annotations
 

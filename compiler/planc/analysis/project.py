@@ -1,4 +1,4 @@
-"""Loader for the files of a project and the graph of their `use` declarations."""
+"""Loader that parses the plan files of a project and follows their `use` imports."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Base class of the expression resolver, on which its component resolvers depend."""
+"""Abstract base class of the expression type checker, which its helper modules import to avoid a
+cycle.
+"""
 
 from __future__ import annotations
 

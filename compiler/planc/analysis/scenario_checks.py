@@ -1,4 +1,6 @@
-"""Checks of a resolved scenario as a whole: its clusters, planted bugs, marks and faults."""
+"""Whole-scenario consistency checks, such as that the clusters, injected bugs and time markers it
+uses are valid.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Resolver for `scenario` declarations: tables, settings and statements."""
+"""Semantic analysis of `scenario` declarations: their parameter tables, settings and statements."""
 
 from __future__ import annotations
 

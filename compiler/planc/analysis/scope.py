@@ -1,4 +1,5 @@
-"""Lexical scopes of scenarios and faults.
+"""Lexical scopes that track the local variables of scenarios and fault declarations during
+analysis.
 
 A name is looked up in the innermost block first, and in the file and its libraries last. A scope
 with a syntax error is `incomplete`. Unknown names are not reported there, because the unparsed line

@@ -1,4 +1,6 @@
-"""Resolver for `service` declarations: the program, ports, probes, planted bugs and hooks."""
+"""Semantic analysis of `service` declarations, which define how to run and probe a program under
+test.
+"""
 
 from __future__ import annotations
 

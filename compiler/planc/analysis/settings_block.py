@@ -1,4 +1,4 @@
-"""Accessors for the settings in a declaration's body, which report duplicates and omissions."""
+"""Reader of the settings in a declaration's body, which reports duplicate and missing settings."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Resolver for the SQL parts of a client: its driver, connection arguments and query texts."""
+"""Semantic analysis of a SQL client's driver, connection arguments, isolation level and query
+strings.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Resolver for `schedule`, which lists interleavings of SQL sessions, and for `play`."""
+"""Semantic analysis of scripted interleavings of SQL sessions (`schedule`) and of the `play`
+statement that runs them.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Resolver for `machine` declarations, which specify the valid state transitions of a node."""
+"""Semantic analysis of `machine` declarations, which specify the valid state transitions of a
+node.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Rules for the statements that are allowed in a scenario, a timeline or a block of actions."""
+"""Rules that decide which statements are allowed in each kind of block, with the error for a
+misplaced one.
+"""
 
 from __future__ import annotations
 

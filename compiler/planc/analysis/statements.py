@@ -1,4 +1,4 @@
-"""Resolver for statements: scenario steps, timelines and the actions of faults."""
+"""Semantic analysis of the statements in scenarios and fault declarations."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Symbol tables of files and their libraries.
+"""Symbol tables of the top-level names that each plan file declares or imports.
 
 Declarations may appear in any order, so a symbol is resolved on first use. `Symbol.model` analyses
 the declaration once and detects cycles.

@@ -1,4 +1,6 @@
-"""Resolver for `workload` declarations: rate, mix, keys, values and target nodes."""
+"""Semantic analysis of `workload` declarations: request rate, operation mix, keys, values and
+target nodes.
+"""
 
 from __future__ import annotations
 

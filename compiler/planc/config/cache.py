@@ -1,4 +1,5 @@
-"""Cache of the validated planc.yaml.
+"""On-disk cache of the validated settings of planc.yaml, which avoids parsing an unchanged file
+again.
 
 Validation takes longer than checking an unchanged plan. An entry is valid only for identical text
 and identical validation code. An unreadable entry is treated as missing.

@@ -1,4 +1,5 @@
-"""Reader for a project's coverage catalogue, which lists the rows that plans should cover.
+"""Reader of a project's coverage catalogue, the file that lists the requirement IDs that plans
+should cover.
 
 A catalogue is a list of IDs, or has any number of sections that map IDs to descriptions under
 `rows:`. IDs are strings, so `4.10` is not a number. An ID that `covers` cannot express still counts

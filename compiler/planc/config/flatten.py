@@ -1,4 +1,4 @@
-"""Flattened view of planc.yaml, used to compare two versions of the file.
+"""Conversion of planc.yaml to flat key-value settings, so that two versions can be compared.
 
 Each setting has a dotted name, such as `gates.success-rate` or `profiles.ci.repeat`, a value and a
 line number.

@@ -1,4 +1,4 @@
-"""Pydantic schema of planc.yaml: settings, run profiles and gates."""
+"""Pydantic schema of planc.yaml: project settings, run profiles and pass/fail thresholds."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Lowering of statements to actions, the deferred values used in timelines, faults and choices."""
+"""Code generation for the plan statements that run later, such as those in timelines and fault
+bodies.
+"""
 
 from __future__ import annotations
 

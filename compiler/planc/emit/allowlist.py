@@ -1,4 +1,4 @@
-"""Allowlist of the syntax that a generated module may contain, and its check.
+"""Safety check that a generated Python module contains only allowlisted syntax.
 
 A plan is untrusted input. The first defence is that names come from tables and everything else from
 the literal printer, so no text of a plan can become code. This allowlist is the second defence:

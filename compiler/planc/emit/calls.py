@@ -1,4 +1,4 @@
-"""Lowering of requests, commands and probes to calls of `planc_runtime.api`."""
+"""Code generation that turns a plan's requests, commands and probes into runtime API calls."""
 
 from __future__ import annotations
 

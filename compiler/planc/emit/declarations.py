@@ -1,4 +1,4 @@
-"""Lowering of declarations to the assignments of a generated module."""
+"""Code generation that turns a plan's declarations into Python assignments."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Lowering of model expressions to calls of `planc_runtime.api`."""
+"""Code generation that turns a plan's expressions into Python expressions."""
 
 from __future__ import annotations
 

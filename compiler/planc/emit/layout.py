@@ -1,4 +1,4 @@
-"""Line layout of expressions, which matches the output of `ruff format`.
+"""Pretty-printer that breaks generated Python expressions into lines as `ruff format` would.
 
 The rule is Black's: use one line if it fits, and otherwise one element per line with a magic
 trailing comma, recursively. The trailing comma makes the result independent of the formatter's line

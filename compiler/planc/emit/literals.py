@@ -1,4 +1,4 @@
-"""Printer of Python literals, which ensures that no text of a plan can become code.
+"""Escaping of plan text as Python literals, docstrings and comments, which prevents code injection.
 
 Every string, path and name of a plan passes through this module. The output is the form that `ruff
 format` would choose. All non-printable characters are escaped, so a bidirectional control character

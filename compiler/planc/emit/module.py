@@ -1,4 +1,6 @@
-"""Entry point of the emitter, which renders a module and checks it against the allowlist."""
+"""Entry point of code generation, which renders a plan as Python source and checks that its syntax
+is allowed.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""View model for the module template: the laid-out blocks of a plan or a library."""
+"""Builder of the imports, declarations and test functions that fill the template of a generated
+Python module.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Prerequisites of a scenario, which its decorator lists for the runtime to check early."""
+"""Collector of the faults, metrics and user Python code that a scenario needs, so that the runtime
+can check them first.
+"""
 
 from __future__ import annotations
 

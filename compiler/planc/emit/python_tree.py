@@ -1,4 +1,4 @@
-"""Minimal tree of Python expressions, which is the input of the line layout.
+"""Minimal syntax tree for the Python expressions that the code generator builds and prints.
 
 The tree has only the node types that a generated module may contain. No node holds arbitrary source
 text, so the emitter, and never a plan, determines what is printed. Each node computes its

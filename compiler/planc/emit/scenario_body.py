@@ -1,4 +1,4 @@
-"""Lowering of a scenario's statements to the body of its test, with one call per statement."""
+"""Code generation that turns a scenario's statements into the body of a pytest function."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Source marks: the comments that map a generated module to the lines of its plan."""
+"""Formatter of the comments that map generated Python lines back to their lines in the plan."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Units of amounts in generated modules: literals with units, and the units of table columns."""
+"""Code generation for numeric literals with units, such as durations, and for the units of table
+columns.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Plan formatter, with one style and no options.
+"""Source formatter for `.plan` files, with one style and no options.
 
 It changes only whitespace between tokens, so comments keep their position and the meaning cannot
 change. The style has two spaces per block level, one statement per line, aligned settings and

@@ -1,4 +1,6 @@
-"""Blank line rules: none at the edges of a block, and one around multi-line declarations."""
+"""Formatter rules that remove blank lines at the edges of blocks and add them between
+declarations.
+"""
 
 from __future__ import annotations
 

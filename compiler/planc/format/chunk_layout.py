@@ -1,4 +1,5 @@
-"""Layout of top-level chunks, which the language server caches.
+"""Formatting of a plan in separate top-level pieces, so that the language server can cache each
+piece.
 
 The layout of a declaration does not depend on its surroundings, so each chunk is laid out once per
 text. Joining chunks looks only at their top-level lines. It decides the blank lines between

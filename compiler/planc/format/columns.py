@@ -1,4 +1,4 @@
-"""Column alignment of consecutive settings, table rows and trailing comments."""
+"""Formatter pass that aligns consecutive settings, table rows and trailing comments in columns."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Line breaking and indentation of tokens and comments."""
+"""Formatter pass that splits a plan's tokens and comments into indented lines."""
 
 from __future__ import annotations
 

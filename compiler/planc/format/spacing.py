@@ -1,4 +1,4 @@
-"""Spacing between the tokens of a line."""
+"""Formatter rules for the spaces between the tokens of a line."""
 
 from __future__ import annotations
 

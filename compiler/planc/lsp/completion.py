@@ -1,4 +1,6 @@
-"""Completion of visible names and of the keywords that the parser accepts at the cursor."""
+"""LSP code completion, which offers the names, keywords and snippets that are valid at the
+cursor.
+"""
 
 from __future__ import annotations
 

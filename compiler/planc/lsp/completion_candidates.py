@@ -1,4 +1,6 @@
-"""Sources of completion candidates, with one function per kind of name."""
+"""Functions that list the names to offer in code completion, such as nodes, ports and client
+operations.
+"""
 
 from __future__ import annotations
 

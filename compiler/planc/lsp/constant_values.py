@@ -1,4 +1,5 @@
-"""Compile-time values for hover and inlay hints: constants, clusters and timelines.
+"""Compile-time evaluation of a plan's constants, clusters and timings for hover text and inlay
+hints.
 
 Only the requested declaration and its dependencies are analysed. Offsets in the result are relative
 to the analysed chunk.

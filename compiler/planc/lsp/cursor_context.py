@@ -1,4 +1,5 @@
-"""Parser state at the cursor: the expected tokens and the statement so far.
+"""Partial parse up to the editor's cursor, which finds the current statement and the tokens that
+may follow.
 
 The chunk is parsed up to the cursor, where a placeholder word is inserted. When the parser reads
 the placeholder, its stacks show which terminals it would accept. Earlier syntax errors go through

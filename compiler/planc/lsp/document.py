@@ -1,4 +1,6 @@
-"""Parsed document: the chunks of one file, their offsets and the top-level symbols."""
+"""Incrementally parsed plan file of the language server, with lookup of its top-level
+declarations.
+"""
 
 from __future__ import annotations
 

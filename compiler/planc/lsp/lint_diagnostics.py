@@ -1,4 +1,5 @@
-"""Lint integration: findings as diagnostics, and rule names for `allow`.
+"""Adapter that runs the linter for the language server and describes its rules for hover and
+completion.
 
 Only built-in rules run here. Plug-in rules from planc.yaml are left to `planc lint`, because
 opening a directory in an editor must not import code that it names.

@@ -1,4 +1,5 @@
-"""Index of the names in one chunk, with their offsets and chunk-local bindings.
+"""Data types for the language server's index of name definitions and uses in a top-level
+declaration.
 
 A name that the chunk cannot resolve is left to the project. `Declared` and `Free` are looked up in
 the file and its libraries, and a `Member` is looked up in its owner.

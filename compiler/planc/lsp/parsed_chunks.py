@@ -1,4 +1,5 @@
-"""Chunks, the unit of incremental parsing. Each starts at an unindented declaration.
+"""Splitting of a plan at its top-level declarations into chunks that the language server parses and
+caches separately.
 
 The parser closes all open brackets at such a line, so a chunk parses the same alone as in its file.
 It is parsed once, and its offsets are relative to its own start.

@@ -1,4 +1,6 @@
-"""Project model of the language server: open and on-disk files, and cross-file name resolution."""
+"""Language server's index of a project's plan files, which resolves names and finds references
+across files.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Delta encoding of semantic tokens.
+"""Cache of the LSP semantic tokens last sent for each file, used to send only the changes.
 
 Each token is encoded relative to the previous one, so a keystroke changes only a few of thousands
 of numbers. The delta is one edit that spans the first to the last difference.

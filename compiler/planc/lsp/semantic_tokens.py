@@ -1,4 +1,4 @@
-"""Semantic tokens, which refine the editor's pattern-based highlighting.
+"""LSP semantic tokens, which classify the names in a plan for syntax highlighting.
 
 A word is a keyword only where the parser treated it as one, and a name is classified by what it
 refers to.

@@ -1,4 +1,4 @@
-"""LSP request handlers.
+"""Language server for plans, with the handlers of its LSP requests and notifications.
 
 A handler that raises logs the exception to stderr and returns null, so that one unusual file cannot
 end the editor's session.

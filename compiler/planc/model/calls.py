@@ -1,4 +1,6 @@
-"""Model nodes for calls to the system under test: requests, commands, probes and Python calls."""
+"""Semantic model classes for calls to the system under test: requests, commands, probes and Python
+calls.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Model nodes for declarations, with defaults filled in and names resolved.
+"""Semantic model classes for a plan's declarations, such as services, clusters, clients and
+workloads.
 
 A declaration is identified by its `key`, "path#name", where the path is that of the declaring file.
 All numbers are in SI units.

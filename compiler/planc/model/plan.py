@@ -1,4 +1,4 @@
-"""Root nodes of the model: plans, libraries and scenarios."""
+"""Top-level classes of the compiler's semantic model: plans, libraries and scenarios."""
 
 from __future__ import annotations
 

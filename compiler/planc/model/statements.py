@@ -1,4 +1,6 @@
-"""Model nodes for the statements of scenarios and faults, including expectations."""
+"""Semantic model classes for a plan's statements, such as fault injections, loops and
+assertions.
+"""
 
 from __future__ import annotations
 

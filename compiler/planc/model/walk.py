@@ -1,4 +1,4 @@
-"""Generic traversal of model nodes."""
+"""Functions that traverse the nodes of a plan's semantic model."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Checks of `planc check --on BACKEND`, which predict why a scenario cannot run there."""
+"""Static checks that a plan's scenarios can run on a given backend, for `planc check --on
+BACKEND`.
+"""
 
 from __future__ import annotations
 

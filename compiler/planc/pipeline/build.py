@@ -1,4 +1,4 @@
-"""Build of changed plans: reading, parsing, analysis and code generation."""
+"""Build driver that reads, parses and analyses plan files and generates their Python modules."""
 
 from __future__ import annotations
 

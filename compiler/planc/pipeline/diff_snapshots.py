@@ -1,4 +1,4 @@
-"""Snapshots of two versions of a project for `planc diff`, without the unchanged plans.
+"""Builder of the compiled snapshots of two project versions that `planc diff` compares.
 
 A plan whose file and possible dependencies are identical in both versions cannot have changed its
 meaning, so it is not parsed.

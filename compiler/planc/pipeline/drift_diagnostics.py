@@ -1,4 +1,6 @@
-"""Diagnostics for missing, stale and orphaned modules, each with the command that fixes it."""
+"""Diagnostics for generated Python modules that are missing, out of date or left over from a
+deleted plan.
+"""
 
 from __future__ import annotations
 

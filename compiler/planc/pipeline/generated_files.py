@@ -1,4 +1,5 @@
-"""Generated modules on disk: their paths, drift detection and transactional writing.
+"""Transactional writer of generated Python modules, with detection of missing, stale and orphaned
+ones.
 
 All modules are first written to temporary files, which are renamed only if every write succeeded.
 """

@@ -1,4 +1,4 @@
-"""Checks for the programs, modules and directories that a scenario needs on a backend.
+"""Checks that this host has the programs, Python modules and directories that a scenario needs.
 
 `planc check --on BACKEND` reports what would otherwise be a skip or an error at run time. The
 results depend on the host, so they are never cached.

@@ -1,4 +1,6 @@
-"""Project-level diagnostics: plan paths, generated modules and backend capabilities."""
+"""Diagnostics for errors outside a plan's text: invalid paths, unwritable output and unsupported
+backend capabilities.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Static check of references such as `module:function`. It reads source and imports nothing."""
+"""Static check that the `module:function` references in a plan exist, without importing the
+modules.
+"""
 
 from __future__ import annotations
 

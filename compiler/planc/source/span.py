@@ -1,4 +1,4 @@
-"""Source location type."""
+"""Data type for a range of characters in a source file, with its line and column."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Context of a syntax error: its location, the surrounding text and the expected tokens."""
+"""Data class that captures a syntax error's location, surrounding text and expected tokens for
+error messages.
+"""
 
 from __future__ import annotations
 

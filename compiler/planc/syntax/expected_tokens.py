@@ -1,4 +1,4 @@
-"""Descriptions of expected tokens, and the keywords that each kind of block allows."""
+"""Helpers that describe the expected tokens and the valid keywords in syntax error messages."""
 
 from __future__ import annotations
 

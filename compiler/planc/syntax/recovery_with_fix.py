@@ -1,4 +1,4 @@
-"""Error recovery that parses the fixed version of a line.
+"""Syntax error recovery that applies the suggested fix to an invalid line and continues parsing.
 
 If a diagnostic includes a fix, the parser reads the fixed line, which avoids follow-on errors
 caused by a missing statement. All resulting nodes get the span of the original line. As after any

@@ -1,4 +1,4 @@
-"""Fixes for request paths written in the syntax of web frameworks, shells and other test tools."""
+"""Suggested corrections for HTTP request paths written in the syntax of another tool."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Token recorder for the formatter and the language server."""
+"""Lexer wrapper that records a plan's tokens for the formatter and the language server."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Checks on the top level of a file: exactly one header, in first position, and no calls."""
+"""Checks that a plan file starts with exactly one header and has no calls outside a declaration."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Tables of the history properties, measures and windows that `expect` accepts."""
+"""Tables of the consistency properties, metrics and time windows that an `expect` assertion
+accepts.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Small closed sets of keywords, such as routes, key distributions and HTTP methods."""
+"""Constants that list the allowed keywords of plan settings, such as key distributions and HTTP
+methods.
+"""
 
 from __future__ import annotations
 

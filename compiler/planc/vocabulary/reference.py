@@ -1,4 +1,7 @@
-"""Generator of docs/reference/limits.md: `python -m planc.vocabulary.reference DIRECTORY`."""
+"""Generator of the documentation page that lists planc's numeric limits.
+
+Usage: `python -m planc.vocabulary.reference DIRECTORY` writes the page, docs/reference/limits.md.
+"""
 
 from __future__ import annotations
 

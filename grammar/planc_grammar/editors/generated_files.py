@@ -1,4 +1,6 @@
-"""Paths and contents of the generated editor support files."""
+"""Builder of the generated TextMate and tree-sitter files, which maps each output path to its
+content.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""EBNF model of plan.lark, before Lark expands its options and repetitions."""
+"""Reader that converts plan.lark to an EBNF rule tree, from which the editor grammars are
+generated.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Error examples: malformed plans, each with the diagnostic that it must produce.
+"""Loader for the table of malformed example plans and the syntax error message that each must
+produce.
 
 There is one TOML file per range of codes, as in planc.diagnostics.codes. Every entry is a test:
 

@@ -1,4 +1,7 @@
-"""Catalog of the controls, with advice for a scenario that does not detect each one."""
+"""Catalog of the negative controls, the defects that planc injects to verify that a test can fail.
+
+Each has advice for a scenario that does not detect it.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Table of the controls that must break each history property.
+"""Table that maps each consistency property to the injected defects (negative controls) that must
+violate it.
 
 A control is listed only if a system with that defect violates the property. `monotonic-reads`, for
 example, allows writes to be lost, so `dropped-writes` is not listed for it.

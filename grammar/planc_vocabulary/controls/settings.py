@@ -1,4 +1,6 @@
-"""Parser and printer for the argument of `--control`: `NAME` or `NAME:SETTING=VALUE,...`."""
+"""Parser and printer for the `--control NAME:SETTING=VALUE,...` argument, which selects a defect to
+inject.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Validation of schema keywords, and normalization of the spellings of older drafts."""
+"""Validation of JSON Schema keywords, and conversion of those of older drafts to draft 2020-12."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Normal form of a schema: its constants, its keywords, and a map over its subschemas."""
+"""Constants and helpers that define the normalized form of JSON Schema that planc uses
+internally.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Regular expressions of schemas, which follow ECMA-262 and not Python."""
+"""Matcher for JSON Schema `pattern` regular expressions, which follow ECMA-262 and not Python."""
 
 from __future__ import annotations
 

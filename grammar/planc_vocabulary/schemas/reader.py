@@ -1,4 +1,4 @@
-"""Reader that converts a schema of any dialect to the normal form."""
+"""Converter from any supported JSON Schema or OpenAPI dialect to one normalized schema form."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Resolution of `$ref`, `$dynamicRef` and `$recursiveRef` with the `referencing` library.
+"""Resolver for JSON Schema `$ref`, `$dynamicRef` and `$recursiveRef`, built on the `referencing`
+library.
 
 Nothing is fetched. A reference points into the same document, a file that the caller provides, or a
 metaschema.

@@ -1,4 +1,5 @@
-"""Preflight checks, which use the values of a scenario to check limits, ports, nodes and marks.
+"""Static checks that evaluate a scenario's known values to predict run-time failures at compile
+time.
 
 Name resolution sees one expression at a time. These checks follow constants, table cells, loop
 variables and fault parameters to their uses, as a run would. They execute nothing, and they never

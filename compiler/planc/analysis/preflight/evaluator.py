@@ -1,4 +1,6 @@
-"""Partial evaluator, which computes the values of expressions that a plan determines."""
+"""Partial evaluator that computes the value of a plan expression at compile time, where
+possible.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Reporting of predicted run-time failures, with a severity that reflects their certainty."""
+"""Collector that reports predicted run-time failures as errors or warnings, according to their
+certainty.
+"""
 
 from __future__ import annotations
 

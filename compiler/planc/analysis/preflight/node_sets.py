@@ -1,4 +1,6 @@
-"""Sets of nodes that a target may select, and checks of their ports and hooks."""
+"""Compile-time representation of the nodes that a statement may target, with checks that they have
+a port or hook.
+"""
 
 from __future__ import annotations
 

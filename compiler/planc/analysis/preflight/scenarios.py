@@ -1,4 +1,4 @@
-"""Preflight checks of each test of a plan: its table row, its clusters and its statements."""
+"""Driver of the static checks that predict run-time failures in each test case of a plan."""
 
 from __future__ import annotations
 

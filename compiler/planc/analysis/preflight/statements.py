@@ -1,4 +1,6 @@
-"""Preflight checks of the statements of one test, using their statically known values."""
+"""Static checks that predict run-time failures of a test's statements from their compile-time
+values.
+"""
 
 from __future__ import annotations
 

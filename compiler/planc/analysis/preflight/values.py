@@ -1,4 +1,4 @@
-"""Static values of expressions, and the operations on them."""
+"""Types and operations for the values that the partial evaluator computes at compile time."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Preflight checks of workload amounts and their products against the limits."""
+"""Static checks that a workload's rate, operation count and data size are within the supported
+limits.
+"""
 
 from __future__ import annotations
 

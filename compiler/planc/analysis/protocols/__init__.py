@@ -1,4 +1,5 @@
-"""Resolvers for the requests of client operations, with one module per protocol.
+"""Lookup of the module that analyses a client operation's request for its protocol, such as HTTP or
+SQL.
 
 Each module has the name of its row in `planc_vocabulary.protocols` and implements
 `base.ProtocolModule`. Modules are found by that name, so a new one needs no registration.

@@ -1,4 +1,4 @@
-"""Interface of the protocol modules, and the helpers that they share."""
+"""Interface and shared helpers of the modules that analyse client requests for each protocol."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Catalogue of diagnostic codes, with one TOML file per range in this directory.
+"""Registry of the compiler's diagnostic codes, loaded from the TOML files in this directory.
 
 A code is permanent: it is never reused or renumbered. `planc explain` and the manual show the same
 text.

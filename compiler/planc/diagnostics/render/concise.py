@@ -1,4 +1,6 @@
-"""Renderer for the conventional one-line compiler format, which editors can parse."""
+"""Renderer that prints each diagnostic on one line, in the conventional compiler format that
+editors parse.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Terminal renderer that shows the source line, a caret and the fix.
+"""Terminal renderer that prints each diagnostic with its source line, a caret and the suggested
+fix.
 
     error[PLC0301]: `50` is a plain number, but latency is a duration
       --> plans/store.plan:14:27

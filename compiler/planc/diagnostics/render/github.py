@@ -1,4 +1,4 @@
-"""Renderer for GitHub workflow commands, which become annotations in a pull request.
+"""Renderer of diagnostics as GitHub Actions workflow commands, which annotate a pull request.
 
 The runner decodes %25, %0D and %0A everywhere, and also %3A and %2C in properties. Columns are
 valid only for a single-line annotation. See

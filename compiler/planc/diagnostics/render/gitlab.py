@@ -1,4 +1,4 @@
-"""Renderer for GitLab code quality reports, which appear inline in a merge request.
+"""Renderer of diagnostics as a GitLab code quality report, which annotates a merge request.
 
 GitLab compares the reports of two branches by fingerprint and requires paths without `./`. See
 https://docs.gitlab.com/ci/testing/code_quality/#code-quality-report-format

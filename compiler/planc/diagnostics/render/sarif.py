@@ -1,4 +1,4 @@
-"""SARIF 2.1.0 renderer for code scanning services and editors.
+"""Renderer of diagnostics as SARIF 2.1.0, for code scanning services and editors.
 
 Lines and columns start at 1, ends are exclusive, and columns count code points (`columnKind`).
 Paths are relative to the project root, `%SRCROOT%`. See

@@ -1,3 +1,3 @@
-"""Name binding: a tree walk that records what each name in a chunk refers to."""
+"""Name binding for the language server, which records what each identifier in a plan refers to."""
 
 from planc.lsp.binding.declarations import names_of as names_of

@@ -1,4 +1,6 @@
-"""Name binding for top-level declarations."""
+"""Syntax tree visitor that indexes the names defined and used in top-level declarations, for the
+language server.
+"""
 
 from __future__ import annotations
 

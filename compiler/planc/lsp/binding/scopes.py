@@ -1,4 +1,6 @@
-"""Scope tracking and recording of name occurrences during binding."""
+"""Base class that tracks lexical scopes and records name definitions and uses for the language
+server.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Name binding for statements and expressions."""
+"""Syntax tree visitor that indexes the names defined and used in statements and expressions, for
+the language server.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Tree builder methods for calls and requests."""
+"""Parser callbacks that build the syntax tree nodes of calls and requests."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Tree builder methods for headers, declarations and their settings."""
+"""Parser callbacks that build the syntax tree nodes of file headers, declarations and their
+settings.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Tree builder methods for expectations."""
+"""Parser callbacks that build the syntax tree nodes of `expect` assertions."""
 
 from __future__ import annotations
 

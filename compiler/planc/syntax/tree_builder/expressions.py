@@ -1,4 +1,4 @@
-"""Tree builder methods for expressions, strings and targets."""
+"""Parser callbacks that build the syntax tree nodes of expressions, strings and node selectors."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Tree builder methods for built-in faults and calls of declared faults."""
+"""Parser callbacks that build the syntax tree nodes of fault injection statements."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Tree builder methods for statements."""
+"""Parser callbacks that build the syntax tree nodes of statements."""
 
 from __future__ import annotations
 

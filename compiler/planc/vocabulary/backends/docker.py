@@ -1,4 +1,4 @@
-"""Capability table of the `docker` backend, which uses the same test network as `local`."""
+"""Table of the faults and other capabilities that the `docker` backend supports."""
 
 from __future__ import annotations
 

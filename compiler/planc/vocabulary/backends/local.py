@@ -1,4 +1,5 @@
-"""Capability tables of the `local` backend, one for each network mode.
+"""Tables of the faults and other capabilities that the `local` backend supports in each network
+mode.
 
 Faults of processes, clocks and disks need no network isolation and are the same in every mode.
 """

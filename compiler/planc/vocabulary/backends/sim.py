@@ -1,4 +1,4 @@
-"""Capability table of the `sim` backend. "Exact" refers to the simulated hosts."""
+"""Table of the faults and other capabilities that the simulator backend supports."""
 
 from __future__ import annotations
 

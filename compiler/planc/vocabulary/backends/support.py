@@ -1,5 +1,5 @@
-"""Types of the capability tables: how faithfully a backend supports a capability, and by what
-means.
+"""Data types that describe whether a backend supports a capability exactly, approximately or not at
+all.
 
 A backend can have several modes, of which a given host permits some. The table of a mode lists what
 its worlds report in `capabilities`. The conformance tests compare the two, so the table in the
