@@ -16,7 +16,7 @@ from pygments.token import Operator, Token
 from planc.highlight import PlanLexer
 from planc.source.load import from_text
 from planc.syntax.lexer import LITERALS
-from planc.syntax.tokens import read_tokens
+from planc.syntax.token_recorder import read_tokens
 from planc_grammar.terminal_sets import SOFT_NAMES
 
 ROOT = Path(__file__).parents[1]

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from planc import model as m
-from planc.analysis import schema_files
+from planc.analysis import schema_file_loader
 from planc.diagnostics import Diagnostic
 from planc.diff.code_references import code_references, included_files, with_schema_refs
 
@@ -105,8 +105,10 @@ def test_a_reference_leads_to_another_file_of_the_project(plan, tmp_path: Path) 
 
 def test_a_file_is_parsed_once_for_all_its_schemas(plan, tmp_path: Path, monkeypatch) -> None:
     (tmp_path / "api.yaml").write_text(f"{API}# {tmp_path}")
-    parsed, parse = [], schema_files._yaml
-    monkeypatch.setattr(schema_files, "_yaml", lambda data: parsed.append(data) or parse(data))
+    parsed, parse = [], schema_file_loader._yaml
+    monkeypatch.setattr(
+        schema_file_loader, "_yaml", lambda data: parsed.append(data) or parse(data)
+    )
     lets = (
         f'let {n} = schema_file("api.yaml#/components/schemas/{n}")' for n in ("Land", "Person")
     )

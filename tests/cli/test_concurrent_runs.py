@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from planc_runtime.results.merge import add_finished_runs
-from planc_vocabulary.report_dir import ReportDir
+from planc_vocabulary.report_dir_lock import ReportDir
 
 from .conftest import Planc
 

@@ -15,7 +15,7 @@ from planc.mutation.controls.campaign import run_campaign
 from planc.mutation.controls.results import Results
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.run import run_scenario
-from planc_vocabulary.controls.settings import SURVEY
+from planc_vocabulary.controls.argument_parser import SURVEY
 
 
 def create_project(folder: Path) -> Path:

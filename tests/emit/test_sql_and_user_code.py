@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from planc.emit.module import emit
+from planc.emit.module_renderer import emit
 from planc.pipeline import models
 
 PLAN = """plan "x"

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc.emit.units import UNITS, literal, units_of
+from planc.emit.unit_literals import UNITS, literal, units_of
 from planc.pipeline import models
 from planc_runtime import api
 

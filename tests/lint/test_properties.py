@@ -12,7 +12,7 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 from tests.lint.test_cases import CASES, NAMES
 
-from planc.config.catalogue import rows_in
+from planc.config.coverage_catalogue_reader import rows_in
 from planc.diff import Verdict, compare
 from planc.format import format_source
 from planc.lint import all_rules

@@ -14,7 +14,7 @@ from lsprotocol import types as lsp
 
 from planc.lsp.buffers import Buffer
 from planc.lsp.positions import Encoding, PositionMap
-from planc.lsp.project import Project
+from planc.lsp.project_index import Project
 from planc.source.load import from_text
 
 SIGNS = ["a", " ", "é", "🦊", "\n", "\r\n", "\r", "\u2028"]

@@ -13,7 +13,7 @@ pytest.importorskip("pygls", reason="pip install -e '.[lsp]'")
 
 from planc.format import NotFormatted, format_source
 from planc.lsp.formatting import changes
-from planc.lsp.project import Project
+from planc.lsp.project_index import Project
 from planc.source.load import from_text
 
 ROOT = Path(__file__).parents[2]

@@ -9,7 +9,7 @@ import pytest
 pytest.importorskip("pygls", reason="pip install -e '.[lsp]'")
 
 from planc.lsp.hover import hover
-from planc.lsp.project import Project
+from planc.lsp.project_index import Project
 
 PLAN = """plan "x"
 scenario "a" {

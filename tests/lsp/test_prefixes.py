@@ -13,7 +13,7 @@ from planc.lsp.completion import complete
 from planc.lsp.hover import hover
 from planc.lsp.inlay_hints import hints
 from planc.lsp.positions import Encoding, PositionMap
-from planc.lsp.project import Project
+from planc.lsp.project_index import Project
 from planc.lsp.signature_help import signature
 
 ROOT = Path(__file__).parents[2]

@@ -16,7 +16,7 @@ from planc.lsp.document import Document
 from planc.lsp.hover import hover
 from planc.lsp.outline import Outline
 from planc.lsp.positions import Encoding, PositionMap
-from planc.lsp.project import Project
+from planc.lsp.project_index import Project
 from planc.source.load import from_text
 
 ROOT = Path(__file__).parents[2]

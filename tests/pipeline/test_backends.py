@@ -7,7 +7,7 @@ from tests.pipeline.conftest import PLAN, Files
 
 from planc.pipeline import check
 from planc.vocabulary.backends import BACKENDS, Backend, Mode
-from planc.vocabulary.backends.support import exact
+from planc.vocabulary.backends.capability_types import exact
 
 PEERS = 'command """kv {peers "{ip6}" join ","}"""'
 SLOW = PLAN.replace("crash leader(store) for 2s", "slow links of leader(store) by 50ms for 2s")

@@ -9,7 +9,7 @@ from hypothesis import given, settings
 from tests.support.plans import plan_texts
 
 from planc.diagnostics import all_codes
-from planc.emit.allowlist import require_allowed
+from planc.emit.syntax_allowlist import require_allowed
 from planc.pipeline import compile
 
 

@@ -13,7 +13,7 @@ from hypothesis import HealthCheck, assume, example, given, settings
 from hypothesis import strategies as st
 from tests.properties.hostile import file_names, nasty_names, nasty_texts, plan_with, quoted
 
-from planc.emit.allowlist import ForbiddenSyntax, require_allowed
+from planc.emit.syntax_allowlist import ForbiddenSyntax, require_allowed
 from planc.pipeline import Result, compile
 
 NAMES = ["node_service", "store", "kv", "load", "chaos", "reply"]

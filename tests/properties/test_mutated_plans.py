@@ -18,7 +18,7 @@ from hypothesis import strategies as st
 
 from planc.diagnostics import all_codes
 from planc.diff import compare
-from planc.emit.allowlist import require_allowed
+from planc.emit.syntax_allowlist import require_allowed
 from planc.pipeline import compile
 from planc.pipeline.diff_snapshots import snapshot
 from planc.pipeline.lint_driver import apply_fixes, lint_files

@@ -13,7 +13,7 @@ from hypothesis.strategies import DrawFn, SearchStrategy
 
 from planc.vocabulary import CLIENT_PROTOCOLS, DISTRIBUTIONS, HISTORY_PROPERTIES, MODELS
 from planc_grammar.build import build_parser
-from planc_vocabulary.certificates import CLIENT_CERTIFICATES, VERSIONS
+from planc_vocabulary.tls_file_names import CLIENT_CERTIFICATES, VERSIONS
 
 NASTY = [*"'\"\\{}#\n\r\0é\u202e", "{%", "%}", "{#", '"""', "'''", "\\N{DASH}"]
 

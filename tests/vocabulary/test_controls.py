@@ -6,9 +6,9 @@ import pytest
 
 from planc.vocabulary.expectations import HISTORY_PROPERTIES, NO_LOST_WRITES
 from planc_runtime.controls.defects import DEFECTS
+from planc_vocabulary.controls.argument_parser import ControlSettings, parse_control
 from planc_vocabulary.controls.catalog import CONTROLS
-from planc_vocabulary.controls.declarations import PROPERTY_CONTROLS
-from planc_vocabulary.controls.settings import ControlSettings, parse_control
+from planc_vocabulary.controls.controls_by_property import PROPERTY_CONTROLS
 from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.operation_verbs import VERBS
 

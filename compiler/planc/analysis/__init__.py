@@ -1,6 +1,6 @@
 """Semantic analysis, which turns the syntax trees of a project into models and diagnostics."""
 
 from planc.analysis.analyzer import Analyzer
-from planc.analysis.project import Project
+from planc.analysis.project_loader import Project
 
 __all__ = ["Analyzer", "Project"]

@@ -9,15 +9,15 @@ valid only if there are none.
 from __future__ import annotations
 
 from planc import model as m
-from planc.analysis.clients import client
-from planc.analysis.clusters import cluster
-from planc.analysis.dependencies import bare_nodes, dependencies_of, mentioned_clusters
-from planc.analysis.expressions import ExpressionResolver
-from planc.analysis.mocks import mock
+from planc.analysis.client_resolver import client
+from planc.analysis.cluster_resolver import cluster
+from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.mock_resolver import mock
 from planc.analysis.preflight import check_declarations, check_plan
-from planc.analysis.project import Project, SourceTree
-from planc.analysis.python_modules import PythonModules
-from planc.analysis.scenarios import (
+from planc.analysis.project_loader import Project, SourceTree
+from planc.analysis.python_module_checks import PythonModules
+from planc.analysis.scenario_dependencies import bare_nodes, dependencies_of, mentioned_clusters
+from planc.analysis.scenario_resolver import (
     is_in_source,
     resolve_suppressions,
     scenario,
@@ -27,14 +27,14 @@ from planc.analysis.scenarios import (
     title_text,
 )
 from planc.analysis.scope import Local, Scope
-from planc.analysis.services import service
-from planc.analysis.settings_block import SettingsBlock
-from planc.analysis.sql_interleavings import schedule
-from planc.analysis.state_machines import machine
-from planc.analysis.statement_context import StatementContext
-from planc.analysis.statements import StatementResolver
-from planc.analysis.symbols import Declared, FileSymbols, Symbol
-from planc.analysis.workloads import workload
+from planc.analysis.service_resolver import service
+from planc.analysis.settings_reader import SettingsBlock
+from planc.analysis.sql_interleaving_resolver import schedule
+from planc.analysis.state_machine_resolver import machine
+from planc.analysis.statement_placement_rules import StatementContext
+from planc.analysis.statement_resolver import StatementResolver
+from planc.analysis.symbol_tables import Declared, FileSymbols, Symbol
+from planc.analysis.workload_resolver import workload
 from planc.diagnostics import Severity
 from planc.source.span import Span
 from planc.syntax import nodes as n

@@ -5,10 +5,10 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 
 from planc import model as m
-from planc.analysis import numbers
+from planc.analysis import constant_folding
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.scope import Scope
-from planc.analysis.types import EXAMPLES, describe_type, fits, replace, with_unit
+from planc.analysis.type_compatibility import EXAMPLES, describe_type, fits, replace, with_unit
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc_vocabulary.limits import BY_TYPE
@@ -67,8 +67,8 @@ class ExpressionChecks(ABC):
     def constant(self, node: n.Expr, scope: Scope, want: str, what: str) -> m.Scalar:
         """Return the value of an expression that must be constant, or None if it is invalid."""
         found = self.typed(node, scope, want, what)
-        if numbers.known(found):
-            return numbers.value_of(found)
+        if constant_folding.known(found):
+            return constant_folding.value_of(found)
         self.problems.report(
             "not-constant",
             node.span,
@@ -111,7 +111,7 @@ class ExpressionChecks(ABC):
         """Resolve a number that need not be constant. Check its range if its value is known."""
         found = self.typed(node, scope, want, what)
         for end in _ends(found):
-            value = numbers.number_of(end)
+            value = constant_folding.number_of(end)
             if value is not None:
                 self.in_range(
                     value, node.span, want, what, least=least, positive=positive, most=most

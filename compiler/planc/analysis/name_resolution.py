@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 
 from planc import model as m
-from planc.analysis import numbers
+from planc.analysis import constant_folding
 from planc.analysis.diagnostic_sink import MAX_DIAGNOSTICS, DiagnosticSink
 from planc.analysis.expression_checks import ExpressionChecks
 from planc.analysis.scope import Scope
-from planc.analysis.symbols import FileSymbols, Symbol
+from planc.analysis.symbol_tables import FileSymbols, Symbol
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc_vocabulary.limits import CONSTANT_SIZE
@@ -138,14 +138,14 @@ class NameResolver:
             return self.resolver.placeholder(span)
         if isinstance(model, m.Let):
             value = model.value
-            known = numbers.known(value)
+            known = constant_folding.known(value)
             return m.Reference(
                 span=span,
                 type=value.type,
                 name=symbol.name,
                 means="let",
                 key=symbol.key,
-                value=numbers.value_of(value) if known else None,
+                value=constant_folding.value_of(value) if known else None,
                 known=known,
             )
         return m.Reference(

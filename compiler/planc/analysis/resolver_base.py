@@ -7,8 +7,8 @@ from __future__ import annotations
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.expression_checks import ExpressionChecks
 from planc.analysis.name_resolution import NameResolver
-from planc.analysis.python_modules import PythonModules
-from planc.analysis.symbols import Symbol
+from planc.analysis.python_module_checks import PythonModules
+from planc.analysis.symbol_tables import Symbol
 
 
 class ResolverBase(ExpressionChecks):

@@ -5,11 +5,11 @@ uses are valid.
 from __future__ import annotations
 
 from planc import model as m
-from planc.analysis import numbers
-from planc.analysis.dependencies import dependencies_of
-from planc.analysis.expressions import ExpressionResolver
-from planc.analysis.settings_block import SettingsBlock
-from planc.analysis.symbols import FileSymbols
+from planc.analysis import constant_folding
+from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.scenario_dependencies import dependencies_of
+from planc.analysis.settings_reader import SettingsBlock
+from planc.analysis.symbol_tables import FileSymbols
 from planc.diagnostics import Severity
 from planc.syntax import nodes as n
 from planc.vocabulary import BACKENDS, FAULTS
@@ -167,7 +167,7 @@ class _Checks:
     def check_time(self) -> None:
         timeout = self.scenario.timeout
         lengths = [
-            numbers.number_of(each.duration) or 0.0
+            constant_folding.number_of(each.duration) or 0.0
             for each in self.scenario.body
             if isinstance(each, m.Run | m.Over | m.Wait)
         ]
@@ -183,8 +183,8 @@ class _Checks:
     def check_marks(self) -> None:
         """Check that the marks of `between A and B` are set."""
         marks = [each.name for each in self.items if isinstance(each, m.Mark)]
-        known = {numbers.value_of(mark) for mark in marks if numbers.known(mark)}
-        if any(not numbers.known(mark) for mark in marks):
+        known = {constant_folding.value_of(mark) for mark in marks if constant_folding.known(mark)}
+        if any(not constant_folding.known(mark) for mark in marks):
             return
         for window in self.items:
             if isinstance(window, m.Window) and window.form == "between":

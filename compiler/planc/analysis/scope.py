@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Literal
 from planc.source.span import Span
 
 if TYPE_CHECKING:
-    from planc.analysis.symbols import FileSymbols
+    from planc.analysis.symbol_tables import FileSymbols
 
 Means = Literal["let", "variable", "parameter", "column", "loop", "word"]
 

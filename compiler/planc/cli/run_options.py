@@ -10,9 +10,9 @@ from planc.cli.arguments import Parser, expression, factor, one_of, whole_number
 from planc.errors import UsageError, suggestion
 from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE, SKIPPED
 from planc_vocabulary import limits
+from planc_vocabulary.controls.argument_parser import parse_control
 from planc_vocabulary.controls.catalog import CONTROLS
-from planc_vocabulary.controls.settings import parse_control
-from planc_vocabulary.plant_option import AddPlant
+from planc_vocabulary.planted_bug_option import AddPlant
 from planc_vocabulary.severities import SEVERITIES
 from planc_vocabulary.simulator_versions import CURRENT, FIRST
 

@@ -6,7 +6,7 @@ from typing import Annotated, Any
 
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field
 
-from planc.config.percentages import Share
+from planc.config.percentage_type import Share
 from planc_vocabulary import limits
 from planc_vocabulary.severities import SEVERITIES
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 
 from planc import model as m
-from planc.analysis.numbers import number_of
+from planc.analysis.constant_folding import number_of
 from planc_vocabulary.measures import MEASURES
 
 Parts = Sequence[m.Part]

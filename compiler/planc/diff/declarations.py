@@ -7,7 +7,7 @@ from math import inf
 from typing import Any
 
 from planc import model as m
-from planc.analysis.numbers import number_of
+from planc.analysis.constant_folding import number_of
 from planc.diff import caveats, clients, strictness, workloads
 from planc.diff.blocks import compare_blocks
 from planc.diff.change import (

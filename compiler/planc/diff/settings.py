@@ -13,7 +13,7 @@ from typing import Any
 
 from planc import model as m
 from planc.config import CONFIG
-from planc.config.catalogue import Catalogue
+from planc.config.coverage_catalogue_reader import Catalogue
 from planc.diff.change import (
     DIFFERENT,
     NEUTRAL,

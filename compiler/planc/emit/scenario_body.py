@@ -5,16 +5,16 @@ from __future__ import annotations
 import re
 
 from planc import model as m
-from planc.emit.actions import Actions, expectation_arguments
-from planc.emit.calls import condition as observed
-from planc.emit.calls import in_scenario
-from planc.emit.declarations import Declarations
-from planc.emit.expressions import Expressions
+from planc.emit.action_lowering import Actions, expectation_arguments
+from planc.emit.call_lowering import condition as observed
+from planc.emit.call_lowering import in_scenario
+from planc.emit.declaration_lowering import Declarations
+from planc.emit.expression_lowering import Expressions
 from planc.emit.layout import INDENT, Statement, lay_out
 from planc.emit.python_names import Names, identifier
 from planc.emit.python_tree import Argument, Call, Code, Constant, call, keyword
-from planc.emit.source_marks import SourceMarks
-from planc.emit.units import unit_of
+from planc.emit.source_line_comments import SourceMarks
+from planc.emit.unit_literals import unit_of
 
 
 class ScenarioBodyWriter:

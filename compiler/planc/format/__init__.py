@@ -12,7 +12,7 @@ from planc.format.chunk_layout import ChunkLayout, join_chunks
 from planc.source.file import SourceFile
 from planc.source.load import from_text
 from planc.syntax.parser import parse
-from planc.syntax.tokens import RecordingLexer
+from planc.syntax.token_recorder import RecordingLexer
 
 __all__ = ["ChunkLayout", "NotFormatted", "format_file", "format_source", "join_chunks"]
 

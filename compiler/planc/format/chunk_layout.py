@@ -15,7 +15,7 @@ from planc.format.blank_lines import separate_declarations, trim
 from planc.format.columns import in_columns, with_comments
 from planc.format.layout import Layout, Line
 from planc.syntax.nodes import Comment
-from planc.syntax.tokens import Token
+from planc.syntax.token_recorder import Token
 
 
 @dataclass(frozen=True, slots=True)

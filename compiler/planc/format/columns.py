@@ -7,7 +7,7 @@ from itertools import groupby
 
 from planc.format.layout import Line
 from planc.format.spacing import join_tokens
-from planc.syntax.tokens import Token
+from planc.syntax.token_recorder import Token
 from planc_grammar.terminal_sets import kinds
 
 _SETTING_BLOCKS = frozenset({"PLAN", "SERVICE", "CLUSTER", "WORKLOAD", "TEXT"})

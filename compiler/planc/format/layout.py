@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from itertools import zip_longest
 
 from planc.syntax.nodes import Comment
-from planc.syntax.tokens import Token
+from planc.syntax.token_recorder import Token
 
 _OPENING = frozenset({"LBRACE", "_RECORD", "LPAR", "LSQB"})
 _CLOSING = frozenset({"RBRACE", "RPAR", "RSQB"})

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from planc.syntax.tokens import Token
+from planc.syntax.token_recorder import Token
 from planc_grammar.terminal_sets import SOFT_NAMES, kinds
 
 _OPERANDS = SOFT_NAMES | kinds(

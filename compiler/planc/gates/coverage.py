@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Iterable
 
-from planc.config.catalogue import coverable
+from planc.config.coverage_catalogue_reader import coverable
 from planc.gates.inputs import GateInputs
 from planc.gates.thresholds import at_least, gate, percent
 from planc_runtime.results.gates import Gate, GateVerdict

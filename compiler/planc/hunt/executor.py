@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Protocol
 
 from planc.diagnostics import Severity
-from planc.emit.module import emit
+from planc.emit.module_renderer import emit
 from planc.hunt.findings import Finding
 from planc.hunt.plan_printer import print_plan
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial

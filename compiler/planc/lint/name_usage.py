@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from planc.analysis.dependencies import parts
+from planc.analysis.scenario_dependencies import parts
 from planc.lint.rule_inputs import File
 from planc.source import Span
 from planc.syntax import nodes as n

@@ -6,9 +6,9 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from planc import model as m
-from planc.analysis import numbers
+from planc.analysis import constant_folding
 
-number = numbers.number_of
+number = constant_folding.number_of
 Declarations = Mapping[str, m.Declaration]
 Node = tuple[str, str]
 """The key of a cluster and the name of a node."""

@@ -7,7 +7,7 @@ import re
 from lsprotocol import types as lsp
 
 from planc.lsp.positions import Encoding
-from planc.lsp.project import Project
+from planc.lsp.project_index import Project
 
 _LINE = re.compile(r"\r\n|\n|\r")
 

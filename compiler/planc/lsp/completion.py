@@ -26,7 +26,7 @@ from planc.lsp.keyword_docs import (
 )
 from planc.lsp.member_completion import fields_of
 from planc.lsp.positions import PositionMap
-from planc.lsp.project import Project
+from planc.lsp.project_index import Project
 from planc.syntax.expected_tokens import keywords
 from planc.vocabulary import FUNCTIONS, MEASURES, UNITS
 

@@ -6,11 +6,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
 
-from planc.config.catalogue import coverable
+from planc.config.coverage_catalogue_reader import coverable
 from planc.lsp.cursor_context import Cursor
 from planc.lsp.document import Document, PositionedChunk
 from planc.lsp.name_index import Declaration
-from planc.lsp.project import Project, qualified_name
+from planc.lsp.project_index import Project, qualified_name
 from planc.syntax import nodes as n
 from planc.vocabulary import (
     BACKENDS,

@@ -19,7 +19,7 @@ from planc.syntax.lexer import END, OPEN_TEXT, UNCLOSED, TooDeep
 from planc.syntax.parser import TreeBuilder
 from planc.syntax.parser_cache import Row
 from planc.syntax.string_scanner import scan_string
-from planc.syntax.tokens import RecordingLexer, Token
+from planc.syntax.token_recorder import RecordingLexer, Token
 
 _PARTIAL = re.compile(r"[A-Za-z_][\w-]*$|[A-Za-z_]\w*$")
 _NUMBER = re.compile(r"(?<![\w.])\d[\d_]*(?:\.\d+)?[A-Za-zµμ/%]*$")

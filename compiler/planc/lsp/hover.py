@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from planc import model as m
-from planc.lsp.constant_values import Values, format_constant, scalar
+from planc.lsp.constant_evaluation import Values, format_constant, scalar
 from planc.lsp.document import Document, PositionedChunk
 from planc.lsp.keyword_docs import (
     describe_expectations,
@@ -17,8 +17,8 @@ from planc.lsp.keyword_docs import (
 )
 from planc.lsp.lint_diagnostics import describe_rule
 from planc.lsp.navigation import symbol_at
-from planc.lsp.project import Project, ResolvedSymbol
-from planc.syntax.tokens import Token
+from planc.lsp.project_index import Project, ResolvedSymbol
+from planc.syntax.token_recorder import Token
 from planc.vocabulary import FAULTS, MEASURES, UNITS
 
 _MAX_DECLARATION_LINES = 12

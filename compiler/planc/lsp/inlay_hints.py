@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from planc import model as m
-from planc.lsp.constant_values import Values
+from planc.lsp.constant_evaluation import Values
 from planc.lsp.document import Document, PositionedChunk
-from planc.lsp.project import Project
+from planc.lsp.project_index import Project
 from planc.show.source_text import seconds
 from planc.show.timelines import Bar
 

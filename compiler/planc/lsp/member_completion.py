@@ -4,18 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from planc.analysis.calls import EXEC_RESULT, HTTP_RESULT
-from planc.analysis.member_access import MOCK_FIELDS, NODE_FIELDS
-from planc.analysis.services import NODE_WORDS
+from planc.analysis.call_resolver import EXEC_RESULT, HTTP_RESULT
+from planc.analysis.member_access_resolver import MOCK_FIELDS, NODE_FIELDS
+from planc.analysis.service_resolver import NODE_WORDS
 from planc.lsp.completion_candidates import NameInfo, node_names, operations_of
 from planc.lsp.cursor_context import Cursor
 from planc.lsp.document import Document, PositionedChunk
 from planc.lsp.name_index import LocalName
-from planc.lsp.project import Project
+from planc.lsp.project_index import Project
 from planc.syntax import nodes as n
-from planc.syntax.tokens import Token
+from planc.syntax.token_recorder import Token
 from planc.vocabulary import FUNCTIONS
-from planc_vocabulary.certificates import FILES
+from planc_vocabulary.tls_file_names import FILES
 
 _SETS = n.AnyOf | n.EachOf | n.AllOf | n.ZoneOf
 

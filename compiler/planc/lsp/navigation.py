@@ -10,7 +10,7 @@ from lsprotocol import types as lsp
 from planc.lsp.completion_candidates import node_names
 from planc.lsp.document import Document
 from planc.lsp.name_index import Declared, Free
-from planc.lsp.project import Project, ResolvedSymbol, Site
+from planc.lsp.project_index import Project, ResolvedSymbol, Site
 from planc.syntax import nodes as n
 
 

@@ -9,7 +9,7 @@ from lsprotocol import types as lsp
 
 from planc.lsp.document import Document, PositionedChunk
 from planc.lsp.positions import PositionMap
-from planc.lsp.project import Project
+from planc.lsp.project_index import Project
 from planc.syntax import nodes as n
 
 Kind = lsp.SymbolKind

@@ -22,7 +22,7 @@ from planc.syntax.lexer import TooDeep
 from planc.syntax.nodes import Broken, Comment, Header, Node
 from planc.syntax.parser import MAX_ERRORS, TreeBuilder
 from planc.syntax.string_scanner import DECLARATION_START, scan_string
-from planc.syntax.tokens import RecordingLexer, Token
+from planc.syntax.token_recorder import RecordingLexer, Token
 
 _SKIPPED = re.compile(r'#[^\n]*|"')
 

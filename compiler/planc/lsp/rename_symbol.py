@@ -11,7 +11,7 @@ from collections.abc import Mapping
 
 from planc.lsp.document import Document
 from planc.lsp.navigation import symbol_at
-from planc.lsp.project import Project, ResolvedSymbol, Site
+from planc.lsp.project_index import Project, ResolvedSymbol, Site
 from planc.syntax import nodes as n
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.parameter_roles import implied_role

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 
 from planc.lsp.document import Document
 from planc.lsp.positions import PositionMap
-from planc.lsp.project import Project
+from planc.lsp.project_index import Project
 from planc.syntax.lexer import LITERALS
 
 TYPES = (

@@ -27,7 +27,7 @@ from planc.lsp.inlay_hints import hints
 from planc.lsp.navigation import HIGHLIGHT, Location, definition, highlights, references
 from planc.lsp.outline import MAX_SYMBOLS, Outline, folds, project_symbols
 from planc.lsp.positions import Encoding, PositionMap
-from planc.lsp.project import Project
+from planc.lsp.project_index import Project
 from planc.lsp.rename_symbol import RenameError, prepare, rename
 from planc.lsp.semantic_token_deltas import TokenCache
 from planc.lsp.session import Session

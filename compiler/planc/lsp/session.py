@@ -18,7 +18,7 @@ from planc.lsp.diagnostic_conversion import diagnostic
 from planc.lsp.diagnostics_client import CheckFailed, DiagnosticsClient
 from planc.lsp.diagnostics_worker import CheckResult, Request
 from planc.lsp.positions import Encoding, PositionMap
-from planc.lsp.project import Project
+from planc.lsp.project_index import Project
 
 Publish = Callable[[lsp.PublishDiagnosticsParams], None]
 DELAY = 0.15

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from planc.lsp.completion_candidates import operations_of
 from planc.lsp.cursor_context import cursor_at
 from planc.lsp.document import Document
-from planc.lsp.project import Project, qualified_name
+from planc.lsp.project_index import Project, qualified_name
 from planc.syntax import nodes as n
-from planc.syntax.tokens import Token
+from planc.syntax.token_recorder import Token
 from planc.vocabulary import FUNCTIONS
 
 

@@ -7,7 +7,7 @@ themselves. No expensive module is imported if no plan has changed.
 """
 
 from planc.pipeline.compiler import check, compile, models
-from planc.pipeline.generated_files import Drift, OutputError, diff, drift, write
+from planc.pipeline.generated_module_writer import Drift, OutputError, diff, drift, write
 from planc.pipeline.result import PlanResult, Result
 
 __all__ = [

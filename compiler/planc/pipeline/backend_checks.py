@@ -14,7 +14,7 @@ from planc.cache import Inputs
 from planc.config import Config
 from planc.diagnostics import Diagnostic
 from planc.pipeline.build import Build
-from planc.pipeline.prerequisites import Prerequisites
+from planc.pipeline.prerequisite_checks import Prerequisites
 from planc.pipeline.project_diagnostics import HostProbe, check_capabilities
 from planc.pipeline.result import PlanResult
 from planc.vocabulary import BACKENDS

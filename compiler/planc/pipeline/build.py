@@ -7,13 +7,13 @@ from functools import partial
 from pathlib import Path
 
 from planc.analysis import Analyzer, Project
-from planc.analysis.libraries import library
+from planc.analysis.library_model_builder import library
 from planc.cache import Cache, Entry, Inputs
 from planc.config import CONFIGS, Config
 from planc.diagnostics import Diagnostic, Severity
 from planc.model import Library, Plan
 from planc.pipeline.cache_codec import row_of
-from planc.pipeline.generated_files import output_path
+from planc.pipeline.generated_module_writer import output_path
 from planc.source import MAX_BYTES, SourceFile, load
 from planc.source.load import decode
 from planc.syntax import parse
@@ -89,13 +89,13 @@ class Build:
             from planc.emit.python_names import name_all
 
             return {"index": index(plan, name_all(plan)[1])}
-        from planc.emit.module import emit
+        from planc.emit.module_renderer import emit
 
         module = emit(plan, partial(self.place, output_path(self.config, plan.path)))
         return {"module": module.text, "index": index(plan, module.tests)}
 
     def library_module(self, library: Library) -> str:
-        from planc.emit.module import emit_library
+        from planc.emit.module_renderer import emit_library
 
         own = output_path(self.config, library.path, library=True)
         return emit_library(library, partial(self.place, own))

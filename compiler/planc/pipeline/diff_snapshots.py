@@ -14,10 +14,10 @@ from dataclasses import replace
 from pathlib import PurePosixPath
 
 from planc import model as m
-from planc.analysis.scenarios import resolve_suppressions
+from planc.analysis.scenario_resolver import resolve_suppressions
 from planc.cache import Inputs
 from planc.config import CONFIG, FOLDERS, load_config
-from planc.config.catalogue import read_catalogue
+from planc.config.coverage_catalogue_reader import read_catalogue
 from planc.diagnostics import Severity
 from planc.diff import Snapshot
 from planc.diff.code_references import (

@@ -9,7 +9,7 @@ from collections.abc import Iterable
 from shlex import quote
 
 from planc.diagnostics import Diagnostic
-from planc.pipeline.generated_files import Drift, generated_from
+from planc.pipeline.generated_module_writer import Drift, generated_from
 from planc.pipeline.project_diagnostics import code_of, not_generated, whole_file
 from planc.pipeline.result import Result
 

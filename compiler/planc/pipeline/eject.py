@@ -9,7 +9,7 @@ import io
 import tokenize
 
 from planc import model as m
-from planc.emit.module import emit
+from planc.emit.module_renderer import emit
 
 
 def eject(plan: m.Plan, scenario: m.Scenario, path: str) -> str:

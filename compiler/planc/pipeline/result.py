@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from planc.pipeline.generated_files import output_path
+from planc.pipeline.generated_module_writer import output_path
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -81,10 +81,10 @@ def parse_catalogue(text: str, name: str) -> dict[str, str]:
     """Parse the text of a catalogue. Raises UsageError if it is invalid or has no rows."""
     import yaml
 
-    from planc.config import catalogue
+    from planc.config import coverage_catalogue_reader
 
     try:
-        found = catalogue.rows_in(text)
+        found = coverage_catalogue_reader.rows_in(text)
     except yaml.YAMLError as error:
         raise UsageError(f"{name} is not YAML: {getattr(error, 'problem', error)}") from error
     if not found:

@@ -64,7 +64,7 @@ def _tags_in(phase: str) -> list[str]:
 
 def _tags_of(project: Project) -> Iterator[str]:
     """Yield the tags of all plans of a project, including plans with errors."""
-    from planc.analysis.dependencies import parts
+    from planc.analysis.scenario_dependencies import parts
     from planc.pipeline.plan_discovery import find_plans
     from planc.source.file import SourceFile
     from planc.syntax.nodes import Ids

@@ -14,7 +14,7 @@ from typing import IO
 from planc.errors import UsageError
 from planc_runtime.errors import PlancError
 from planc_runtime.request import SessionRequest
-from planc_vocabulary.report_dir import ReportDir
+from planc_vocabulary.report_dir_lock import ReportDir
 
 LOG = "pytest.log"
 _REQUEST = ".request.json"

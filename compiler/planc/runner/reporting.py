@@ -19,7 +19,7 @@ from planc_runtime.results.merge import merge_concurrent_runs
 from planc_runtime.results.progress import ScenarioResult
 from planc_runtime.results.run_summary import RunSummary
 from planc_runtime.results.write_errors import explain_write_errors
-from planc_vocabulary.report_dir import ReportDir
+from planc_vocabulary.report_dir_lock import ReportDir
 
 
 class RunReports:

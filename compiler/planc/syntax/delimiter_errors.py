@@ -6,9 +6,15 @@ import re
 
 from planc.diagnostics.diagnostic import Diagnostic, Edit, Related
 from planc.syntax.error_context import ErrorContext
+from planc.syntax.foreign_syntax_rewrites import (
+    Line,
+    block_kind_at,
+    indented_below,
+    is_valid_in,
+    line_at,
+)
 from planc.syntax.lexer import OPEN_TEXT, UNCLOSED, MissingOpenBrace
 from planc.syntax.string_scanner import DECLARATION_START
-from planc.syntax.suggestions import Line, block_kind_at, indented_below, is_valid_in, line_at
 
 _OPENING = {"LPAR": "(", "LSQB": "[", "_RECORD": "{", "LBRACE": "{"}
 _CLOSING = {"(": ")", "[": "]", "{": "}"}

@@ -8,9 +8,9 @@ import re
 
 from planc.source.file import SourceFile
 from planc.source.span import Span
+from planc.syntax.foreign_syntax_rewrites import Line, line_at
 from planc.syntax.lalr import LalrParser
 from planc.syntax.lexer import END
-from planc.syntax.suggestions import Line, line_at
 from planc_grammar.error_examples import ErrorFacts
 
 _LAST_WORD = re.compile(r'("[^"\n]*"|[\w.%]+(?:/\w+)?|\S)$')

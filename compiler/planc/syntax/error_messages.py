@@ -23,10 +23,10 @@ from planc.syntax.delimiter_errors import (
 )
 from planc.syntax.error_context import ErrorContext
 from planc.syntax.expected_tokens import describe, keywords, line_keywords
+from planc.syntax.foreign_syntax_rewrites import Line, is_valid_in, suggest_rewrite
 from planc.syntax.lalr import LalrParser
 from planc.syntax.similar_examples import examples
 from planc.syntax.single_token_repair import repair_line
-from planc.syntax.suggestions import Line, is_valid_in, suggest_rewrite
 from planc.syntax.unknown_keyword_errors import unknown_word
 from planc_grammar.error_examples import ErrorExample, load_error_examples
 from planc_grammar.foreign_syntax import load_foreign_keywords

@@ -14,7 +14,7 @@ from planc.syntax.tree_builder.declarations import Declarations
 
 if TYPE_CHECKING:
     from planc.syntax.error_recovery import Recovery
-    from planc.syntax.suggestions import Line
+    from planc.syntax.foreign_syntax_rewrites import Line
 
 MAX_ERRORS = 100
 """The number of syntax errors after which the parser stops reading a file."""

@@ -13,11 +13,11 @@ from typing import Any
 from planc.diagnostics.diagnostic import Diagnostic
 from planc.source.file import SourceFile
 from planc.source.span import Span
+from planc.syntax.foreign_syntax_rewrites import Line, indented_below
 from planc.syntax.lalr import Builder, LalrParser, Symbol, map_inlined
 from planc.syntax.lexer import END, UNCLOSED, Lexer, TooDeep
 from planc.syntax.node_base import Node
 from planc.syntax.nodes import Broken
-from planc.syntax.suggestions import Line, indented_below
 from planc.syntax.tree_builder.base import Option
 
 BuilderOf = Callable[[SourceFile], Builder]

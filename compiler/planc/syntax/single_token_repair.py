@@ -6,7 +6,7 @@ import re
 
 from planc.syntax.error_context import ErrorContext
 from planc.syntax.expected_tokens import insertable_tokens
-from planc.syntax.suggestions import is_valid_in
+from planc.syntax.foreign_syntax_rewrites import is_valid_in
 
 _REMOVABLE = frozenset(
     {":", "=", ",", ";", "->", "-", "the", "a", "an", "is", "from", "with", "port"}

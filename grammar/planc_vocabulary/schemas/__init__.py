@@ -19,7 +19,7 @@ from planc_vocabulary.schemas.normal_form import (
     as_type_list,
     is_number,
 )
-from planc_vocabulary.schemas.reader import Document, normalize_schema, part_of
+from planc_vocabulary.schemas.normalizer import Document, normalize_schema, part_of
 
 __all__ = [
     "ANYTHING",

@@ -22,8 +22,8 @@ from planc_runtime.plan.entities import Cluster
 from planc_runtime.plan.expr import Binary, Expr, Field, NamedValue, subexpressions
 from planc_runtime.plan.node_targets import InRole, OneNode
 from planc_runtime.plan.nodeset import NodeSet
+from planc_vocabulary.controls.argument_parser import ControlSettings
 from planc_vocabulary.controls.catalog import DELIVERIES, READS, WRITES
-from planc_vocabulary.controls.settings import ControlSettings
 
 _REMOVALS = frozenset({"delete", "remove"})
 

@@ -31,8 +31,8 @@ from planc_runtime.plan.entities import Client
 from planc_runtime.plan.expectations import RunExpectation
 from planc_runtime.plan.expr import subexpressions
 from planc_runtime.plan.location import SourceLocation
-from planc_vocabulary.controls.declarations import PROPERTY_CONTROLS
-from planc_vocabulary.controls.settings import RECORD, parse_control
+from planc_vocabulary.controls.argument_parser import RECORD, parse_control
+from planc_vocabulary.controls.controls_by_property import PROPERTY_CONTROLS
 
 Exchange = Callable[[], Awaitable[dict[str, Any]]]
 

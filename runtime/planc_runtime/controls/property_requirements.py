@@ -22,11 +22,9 @@ from planc_runtime.plan.expectations import (
 )
 from planc_runtime.plan.expr import Binary, subexpressions, value_of
 from planc_runtime.plan.scope import Missing
+from planc_vocabulary.controls.argument_parser import ControlSettings
 from planc_vocabulary.controls.catalog import CONTROLS
-from planc_vocabulary.controls.declarations import (
-    PROPERTY_CONTROLS,
-)
-from planc_vocabulary.controls.settings import ControlSettings
+from planc_vocabulary.controls.controls_by_property import PROPERTY_CONTROLS
 from planc_vocabulary.measures import MEASURES_BY_LABEL, MeasureControls
 
 _EXPECTS_VIOLATION = Requirements(exempt="it expects a violation, which a defect cannot remove")

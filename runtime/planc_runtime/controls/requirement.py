@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from planc_runtime.controls.defects.base import Effect
 from planc_runtime.history.windows import Intervals, Timeline, Window, WindowKind
-from planc_vocabulary.controls.settings import ControlSettings
+from planc_vocabulary.controls.argument_parser import ControlSettings
 
 
 @dataclass(frozen=True, slots=True)

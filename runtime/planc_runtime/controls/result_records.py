@@ -10,7 +10,7 @@ from planc_runtime.controls.defects.base import Defect
 from planc_runtime.controls.requirement import Requirement, Requirements
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.summary import ExpectationSummary
-from planc_vocabulary.controls.settings import ControlSettings
+from planc_vocabulary.controls.argument_parser import ControlSettings
 
 
 @dataclass(frozen=True, slots=True)

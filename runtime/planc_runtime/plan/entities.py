@@ -184,7 +184,7 @@ class ClientTls:
     """The name in the client certificate. None means the client's own name."""
     version: str | None = None
     shows: str | None = None
-    """The kind of certificate to present; see `planc_vocabulary.certificates`."""
+    """The kind of certificate to present; see `planc_vocabulary.tls_file_names`."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.errors import CannotRun
 from planc_vocabulary.schemas import DEFINED, BadSchema, Shape, normalize_schema
 from planc_vocabulary.schemas.openapi_directions import Direction, for_direction
-from planc_vocabulary.schemas.patterns import matcher
+from planc_vocabulary.schemas.regex_matcher import matcher
 
 if TYPE_CHECKING:
     from planc_runtime.plan.schema_validator import Validator

@@ -13,7 +13,7 @@ from planc_runtime.plan.schema import divides, json_value
 from planc_runtime.plan.string_formats import NOT_STANDARD, has_format
 from planc_vocabulary.schemas import FLOAT32, NOTHING, TEXT_FORMATS, Shape, is_number
 from planc_vocabulary.schemas.normal_form import map_subschemas
-from planc_vocabulary.schemas.patterns import matcher
+from planc_vocabulary.schemas.regex_matcher import matcher
 
 LARGEST_FLOAT32 = 3.4028234663852886e38
 _PATTERN = "x-planc-pattern"

@@ -31,7 +31,7 @@ from planc_runtime.pytest_plugin.execution import (
 from planc_runtime.pytest_plugin.session import SESSION, Session, request_of
 from planc_runtime.request import REQUEST_OPTION, SessionRequest
 from planc_vocabulary.limits import RUNS, STRETCH, Limit
-from planc_vocabulary.plant_option import AddPlant
+from planc_vocabulary.planted_bug_option import AddPlant
 from planc_vocabulary.simulator_versions import VERSIONS
 
 
@@ -131,7 +131,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def _control(text: str) -> str:
-    from planc_vocabulary.controls.settings import SURVEY, parse_control
+    from planc_vocabulary.controls.argument_parser import SURVEY, parse_control
 
     try:
         return text if text == SURVEY else str(parse_control(text))

@@ -16,7 +16,7 @@ from planc_runtime.errors import PlancError
 from planc_runtime.pytest_plugin.scenario_items import declaration_of, strip_repetition, title_of
 from planc_runtime.request import TERMINAL_VARIABLE, SessionRequest
 from planc_runtime.results import progress
-from planc_vocabulary.report_dir import ReportDir
+from planc_vocabulary.report_dir_lock import ReportDir
 
 if TYPE_CHECKING:
     from planc_runtime.plan.scenario import ScenarioDeclaration

@@ -7,7 +7,7 @@ from pathlib import Path
 from pydantic import Field
 
 from planc_runtime.results.record import Record, find_record
-from planc_vocabulary.controls.settings import RECORD
+from planc_vocabulary.controls.argument_parser import RECORD
 
 _VERSION = 1
 

@@ -22,7 +22,7 @@ from planc_runtime.results.manifest import (
     write_manifest,
 )
 from planc_runtime.results.write_errors import explain_write_errors
-from planc_vocabulary.report_dir import ReportDir, finished_private_dirs
+from planc_vocabulary.report_dir_lock import ReportDir, finished_private_dirs
 
 _FILES_WITH_PATHS = ("summary.json", "events.jsonl")
 """The files of a scenario that refer to its other files by path."""

@@ -17,7 +17,7 @@ from planc.cli.output.progress import LineDisplay, LiveDisplay
 from planc.runner.reporting import RunReports
 from planc.runner.result import RunProgress, RunResult, totals
 from planc_runtime.results.progress import ScenarioResult
-from planc_vocabulary.report_dir import ReportDir
+from planc_vocabulary.report_dir_lock import ReportDir
 
 
 def outcome(verdict: str = "passed", seed: int = 0, **fields: str) -> ScenarioResult:

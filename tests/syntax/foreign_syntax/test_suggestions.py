@@ -11,7 +11,7 @@ from planc.diagnostics import Diagnostic
 from planc.lint.fixes import apply
 from planc.pipeline import check
 from planc.source.load import from_text
-from planc.syntax.suggestions import block_kind_at, line_at, suggest_rewrite
+from planc.syntax.foreign_syntax_rewrites import block_kind_at, line_at, suggest_rewrite
 from planc_grammar.reference import read_pages
 
 HERE = Path(__file__).parent

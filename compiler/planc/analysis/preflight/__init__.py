@@ -6,6 +6,6 @@ variables and fault parameters to their uses, as a run would. They execute nothi
 report what only a run can know.
 """
 
-from planc.analysis.preflight.scenarios import check_declarations, check_plan
+from planc.analysis.preflight.scenario_checks import check_declarations, check_plan
 
 __all__ = ["check_declarations", "check_plan"]

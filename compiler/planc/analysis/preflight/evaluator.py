@@ -7,11 +7,11 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from planc import model as m
-from planc.analysis.preflight.findings import Findings, Reach
-from planc.analysis.preflight.member_access import field_of, item_of, node_named
+from planc.analysis.preflight.finding_collector import Findings, Reach
+from planc.analysis.preflight.member_access_evaluator import field_of, item_of, node_named
+from planc.analysis.preflight.node_selector_evaluator import require_nodes, select_nodes
 from planc.analysis.preflight.node_sets import Nodes, require_only_port, require_port
-from planc.analysis.preflight.selectors import require_nodes, select_nodes
-from planc.analysis.preflight.values import (
+from planc.analysis.preflight.static_values import (
     BUILTINS,
     DATA,
     UNKNOWN,

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
 from planc import model as m
-from planc.analysis.preflight.findings import Findings
+from planc.analysis.preflight.finding_collector import Findings
 from planc.source.span import Span
 
 

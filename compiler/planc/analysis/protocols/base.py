@@ -6,9 +6,9 @@ from dataclasses import dataclass
 from typing import Any, NamedTuple, Protocol
 
 from planc import model as m
-from planc.analysis.expressions import ExpressionResolver
+from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.scope import Scope
-from planc.analysis.settings_block import SettingsBlock
+from planc.analysis.settings_reader import SettingsBlock
 from planc.syntax import nodes as n
 
 

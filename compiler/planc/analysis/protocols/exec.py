@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from planc import model as m
-from planc.analysis.calls import CallResolver
+from planc.analysis.call_resolver import CallResolver
 from planc.analysis.protocols.base import ParameterPositions, RequestContext
 from planc.syntax import nodes as n
 

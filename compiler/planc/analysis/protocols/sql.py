@@ -6,13 +6,13 @@ import re
 from collections.abc import Sequence
 
 from planc import model as m
-from planc.analysis.calls import with_words
-from planc.analysis.dependencies import parts
-from planc.analysis.expressions import ExpressionResolver
+from planc.analysis.call_resolver import with_words
+from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.protocols.base import ParameterPositions, RequestContext, parameters_in
+from planc.analysis.scenario_dependencies import parts
 from planc.analysis.scope import Scope
-from planc.analysis.settings_block import SettingsBlock
-from planc.analysis.sql_clients import text_of
+from planc.analysis.settings_reader import SettingsBlock
+from planc.analysis.sql_client_resolver import text_of
 from planc.syntax import nodes as n
 from planc_vocabulary.operation_verbs import STEPS, canonical_verb
 from planc_vocabulary.protocols import PROTOCOLS

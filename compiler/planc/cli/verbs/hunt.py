@@ -18,7 +18,7 @@ from planc.hunt.summary import exit_status, plural, summary_lines
 from planc.project.host_capabilities import require_backend
 from planc.project.project import Project
 from planc_vocabulary import limits
-from planc_vocabulary.plant_option import OnePlant
+from planc_vocabulary.planted_bug_option import OnePlant
 from planc_vocabulary.units import UNITS
 
 

@@ -49,7 +49,7 @@ from planc.runner.session import on_stop_signal
 from planc.runner.stale_results import remove_stale_junit
 from planc.runner.terminal_control import Terminal
 from planc_runtime.results.gates import GateResults
-from planc_vocabulary.report_dir import ReportDir
+from planc_vocabulary.report_dir_lock import ReportDir
 
 if TYPE_CHECKING:
     import argparse

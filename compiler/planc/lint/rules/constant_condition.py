@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from planc import model as m
-from planc.analysis import numbers
+from planc.analysis import constant_folding
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
 from planc.lint.static_values import shape
@@ -57,8 +57,8 @@ def _condition(part: object) -> m.Expression | None:
 
 
 def _constant(condition: m.Expression) -> str:
-    if numbers.known(condition):
-        return f"the condition is always {str(numbers.value_of(condition)).lower()}"
+    if constant_folding.known(condition):
+        return f"the condition is always {str(constant_folding.value_of(condition)).lower()}"
     if isinstance(condition, m.Operator) and condition.op in _COMPARED:
         left, right = map(shape, condition.operands)
         if left == right:

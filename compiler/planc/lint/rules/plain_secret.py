@@ -17,7 +17,7 @@ import re
 from collections import Counter
 from collections.abc import Iterator
 
-from planc.analysis.dependencies import parts
+from planc.analysis.scenario_dependencies import parts
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import File
 from planc.syntax import nodes as n

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from planc.analysis.dependencies import parts
+from planc.analysis.scenario_dependencies import parts
 from planc.diagnostics import Related
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject

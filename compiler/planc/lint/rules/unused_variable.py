@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from planc.analysis.dependencies import parts
+from planc.analysis.scenario_dependencies import parts
 from planc.lint.name_usage import used_names
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import File

@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
-from planc.analysis.symbols import KINDS
+from planc.analysis.symbol_tables import KINDS
 from planc.lsp.binding.statements import StatementBinder
 from planc.lsp.name_index import Alias, Declaration, Declared, Member, NameIndex, Owner, Undeclared
 from planc.syntax import nodes as n

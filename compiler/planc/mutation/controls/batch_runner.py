@@ -22,7 +22,7 @@ from planc.runner.result import NO_TESTS, RunResult, totals
 from planc.runner.session import on_stop_signal
 from planc_runtime.results.gates import GateVerdict
 from planc_runtime.results.progress import ScenarioResult
-from planc_vocabulary.controls.settings import SURVEY
+from planc_vocabulary.controls.argument_parser import SURVEY
 
 FOLDER = "controls"
 """The subfolder of the report directory of `planc mutate`."""

@@ -9,7 +9,7 @@ from planc import model as m
 from planc.cache import Inputs
 from planc.diff.code_references import SUFFIX, code_references, files_of
 from planc.pipeline.diff_snapshots import snapshot
-from planc.pipeline.generated_files import generated_from
+from planc.pipeline.generated_module_writer import generated_from
 from planc.project.project import Compiled
 from planc.runner.request import RunRequest
 from planc_runtime.results.line_coverage import read_line_coverage

@@ -12,8 +12,8 @@ from planc.syntax.tree_builder.base import Children
 from planc.syntax.tree_builder.statements import Statements
 from planc.vocabulary.keywords import CLIENT_PROTOCOLS, DISTRIBUTIONS
 from planc.vocabulary.plugins import plugin_names
-from planc_vocabulary.certificates import CLIENT_CERTIFICATES, VERSIONS
 from planc_vocabulary.protocols import GROUP
+from planc_vocabulary.tls_file_names import CLIENT_CERTIFICATES, VERSIONS
 
 
 class Declarations(Statements):

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from planc.vocabulary.backends.docker import DOCKER
-from planc.vocabulary.backends.local import LOCAL
-from planc.vocabulary.backends.sim import SIM
-from planc.vocabulary.backends.support import CAPABILITIES, Backend, Mode, Support
+from planc.vocabulary.backends.capability_types import CAPABILITIES, Backend, Mode, Support
+from planc.vocabulary.backends.docker_capabilities import DOCKER
+from planc.vocabulary.backends.local_capabilities import LOCAL
+from planc.vocabulary.backends.sim_capabilities import SIM
 
 BACKENDS: dict[str, Backend] = {backend.name: backend for backend in (SIM, LOCAL, DOCKER)}
 LATER_BACKENDS = ("kubernetes",)

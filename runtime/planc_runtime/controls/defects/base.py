@@ -13,8 +13,8 @@ from planc_runtime.controls.run_interface import ControlledNode, Run
 from planc_runtime.faults.active import ActiveFault
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_vocabulary.controls.argument_parser import ControlSettings
 from planc_vocabulary.controls.catalog import CONTROLS
-from planc_vocabulary.controls.settings import ControlSettings
 
 _ROUND_TRIP = 0.001
 """Minimum duration of a synthetic response. A closed loop would otherwise never yield."""

@@ -9,7 +9,7 @@ from planc_runtime.controls.interception import Request
 from planc_runtime.controls.run_interface import Run
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_vocabulary.controls.settings import ControlSettings
+from planc_vocabulary.controls.argument_parser import ControlSettings
 
 _WITHOUT_IDS = frozenset(
     {"read", "write", "cas", "delete", "remove", "contains", "release", "renew", "txn", "read_all"}

@@ -14,7 +14,7 @@ from planc_runtime.controls.run_interface import Run
 from planc_runtime.history.http_not_found import NOT_FOUND
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_vocabulary.controls.settings import ControlSettings
+from planc_vocabulary.controls.argument_parser import ControlSettings
 
 _REAL_WRITES = 3
 """The first writes of a workload are stored, so that its reads can be seen to work."""

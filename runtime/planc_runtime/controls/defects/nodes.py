@@ -27,8 +27,8 @@ from planc_runtime.interfaces.backend import FaultHandle, HasLinks
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_vocabulary.controls.argument_parser import ControlSettings
 from planc_vocabulary.controls.catalog import DELIVERIES, READS
-from planc_vocabulary.controls.settings import ControlSettings
 
 
 def _changes_state(request: Request, reply: Reply) -> bool:

@@ -10,7 +10,7 @@ from planc_runtime.controls.interception import Request
 from planc_runtime.controls.run_interface import Run, injected_faults
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_vocabulary.controls.settings import ControlSettings
+from planc_vocabulary.controls.argument_parser import ControlSettings
 
 _BROWNOUT_SHARE = 0.95
 

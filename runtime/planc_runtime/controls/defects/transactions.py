@@ -13,7 +13,7 @@ from planc_runtime.controls.interception import Request
 from planc_runtime.controls.run_interface import Run
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_vocabulary.controls.settings import ControlSettings
+from planc_vocabulary.controls.argument_parser import ControlSettings
 from planc_vocabulary.operation_verbs import STEPS
 
 _LONGEST_PAUSE = 0.02

@@ -13,7 +13,7 @@ from planc_runtime.faults.active import ActiveFaults
 from planc_runtime.plan.expr import describe, value_of
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing
-from planc_vocabulary.host_names import HOST_HELP, HOST_NAME
+from planc_vocabulary.host_name_pattern import HOST_HELP, HOST_NAME
 
 
 @dataclass(frozen=True, slots=True)

@@ -15,7 +15,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.expr import ErrorExpr
-from planc_vocabulary.certificates import CLIENT_CERTIFICATES, FILES
+from planc_vocabulary.tls_file_names import CLIENT_CERTIFICATES, FILES
 
 if TYPE_CHECKING:
     from planc_runtime.clients.tls.certificate_authority import CertificateAuthority

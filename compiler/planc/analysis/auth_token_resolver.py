@@ -1,0 +1,63 @@
+"""Semantic analysis of a client's token authentication: the login call and the token's header."""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.analysis.call_resolver import CallResolver
+from planc.analysis.scope import Local, Scope
+from planc.analysis.settings_reader import SettingsBlock
+from planc.syntax import nodes as n
+
+Headers = tuple[tuple[m.Expression, m.Expression], ...]
+_AUTHORIZATION = "authorization"
+
+
+def client_token(
+    body: SettingsBlock, calls: CallResolver, scope: Scope, over: str
+) -> m.ClientCall | None:
+    """Resolve `auth call CLIENT.OPERATION(...)`."""
+    node = body.only(n.ClientToken, "auth call")
+    if node is None:
+        return None
+    resolved = calls.client_call(node.call, scope)
+    other = calls.resolver.names.model(resolved.client.key) if resolved else None
+    asked = other.over if isinstance(other, m.Client) else over
+    if over != "http" or asked != "http":
+        calls.problems.report(
+            "no-token",
+            node.span,
+            "tokens are obtained and sent only over http, not over "
+            f"{over if over != 'http' else asked}",
+            help="a client over Python can log in from its own class",
+        )
+        return None
+    if resolved is not None and calls.returns_nothing(resolved):
+        calls.problems.report(
+            "no-token",
+            node.call.span,
+            f"`{resolved.client.name}.{resolved.operation}` returns no value to use as a token",
+            help="add a `returns` clause to the operation, such as `returns json.token`",
+        )
+    return resolved
+
+
+def with_token(scope: Scope) -> Scope:
+    """Return the scope of the headers of a client that has a token."""
+    return scope.inner({"token": Local("word", "text")})
+
+
+def headers_with(token: m.ClientCall | None, headers: Headers) -> Headers:
+    """Add a bearer authorization header, unless another header already sends the token."""
+    if token is None or any(_names_token(value) for _, value in headers):
+        return headers
+    span = token.span
+    name = m.Constant(span=span, type="text", value="Authorization")
+    word = m.Reference(span=span, type="text", name="token", means="word")
+    return (*headers, (name, m.Template(span=span, type="text", parts=("Bearer ", word))))
+
+
+def _names_token(value: m.Expression) -> bool:
+    return any(
+        isinstance(part, m.Reference) and part.means == "word" and part.name == "token"
+        for part in m.walk(value)
+    )

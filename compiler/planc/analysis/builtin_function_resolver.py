@@ -1,0 +1,272 @@
+"""Type checking of built-in function calls and of node selectors such as `any 2 of T`."""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.analysis import constant_folding
+from planc.analysis.comparison_type_checks import report_nothing
+from planc.analysis.diagnostic_sink import DiagnosticSink
+from planc.analysis.resolver_base import ResolverBase
+from planc.analysis.scenario_dependencies import OTHERS
+from planc.analysis.schema_file_loader import schema_file
+from planc.analysis.scope import Scope
+from planc.analysis.type_compatibility import describe_type, fits
+from planc.diagnostics import Severity
+from planc.source.span import Span
+from planc.syntax import nodes as n
+from planc.vocabulary import FUNCTIONS, FunctionDefinition
+from planc.vocabulary.functions import SCHEMA_FILE
+
+_OF_ROLES = {"leader": ("leader",), "leaders": ("leader",), "followers": ("follower", "leader")}
+_COUNTED_BY = ("leaders", "followers", "leader")
+_WITH_PORT = ("endpoint", "url")
+
+
+class FunctionResolver:
+    def __init__(self, resolver: ResolverBase, problems: DiagnosticSink) -> None:
+        self.resolver = resolver
+        self.problems = problems
+
+    def call(self, node: n.Call, scope: Scope) -> m.Expression:
+        """Resolve `f(x, ...)`."""
+        name = node.function.id if isinstance(node.function, n.Name) else ""
+        word = FUNCTIONS.get(name)
+        if word is None:
+            self.unknown(node, scope)
+            return self.resolver.placeholder(node.span)
+        if not self.arity(node, word):
+            return self.resolver.placeholder(node.span)
+        if name == SCHEMA_FILE:
+            return schema_file(self.resolver, node)
+        arguments = self.arguments(node, word, scope)
+        self.check_roles(node, name, arguments)
+        self.check_by(node, word, arguments)
+        return m.Apply(
+            span=node.span,
+            type=self.result(word, arguments),
+            function=name,
+            arguments=arguments,
+            by=node.by,
+        )
+
+    def unknown(self, node: n.Call, scope: Scope) -> None:
+        function = node.function
+        symbol = scope.file.find(function.id) if isinstance(function, n.Name) else None
+        if symbol is not None and symbol.kind == "fault":
+            self.resolver.names.reference(symbol, node.span)
+            return
+        word = function.id if isinstance(function, n.Name) else function.name
+        self.problems.unknown(
+            "unknown-function",
+            function.span,
+            f"there is no function `{word}`",
+            word,
+            FUNCTIONS,
+            help=self.alternative(word),
+        )
+
+    def alternative(self, word: str) -> str:
+        """Suggest an alternative to an unknown function, which may be the name of a role."""
+        role = word.removesuffix("s")
+        if role in self.resolver.names.roles():
+            return (
+                f'test a node\'s role with `n1.role == "{role}"`; only leaders and followers have '
+                "functions"
+            )
+        return 'call your own functions with python "module:name"(...)'
+
+    def arity(self, node: n.Call, word: FunctionDefinition) -> bool:
+        given, wanted = len(node.arguments), len(word.parameters)
+        least = wanted - 1 if word.name in _WITH_PORT else wanted
+        if least <= given <= wanted or (word.variadic and given > wanted):
+            return True
+        self.problems.report(
+            "wrong-arity",
+            node.span,
+            f"`{word.name}` takes {wanted} argument{'s' * (wanted != 1)}, not {given}",
+        )
+        return False
+
+    def arguments(
+        self, node: n.Call, word: FunctionDefinition, scope: Scope
+    ) -> tuple[m.Expression, ...]:
+        resolved: list[m.Expression] = []
+        for position, argument in enumerate(node.arguments):
+            want = word.parameters[min(position, len(word.parameters) - 1)]
+            if word.name in _WITH_PORT and position == 1:
+                resolved.append(self.port(argument, resolved[0], scope))
+            else:
+                what = f"the argument of `{word.name}`"
+                resolved.append(self.resolver.typed(argument, scope, want, what))
+                if resolved[-1].type == "nothing":
+                    report_nothing(self.resolver, argument, scope)
+        return tuple(resolved)
+
+    def port(self, node: n.Expr, target: m.Expression, scope: Scope) -> m.Expression:
+        """Resolve a port name, which is not a variable. Check it if the cluster is known."""
+        if not isinstance(node, n.Name):
+            return self.resolver.text(node, scope, "the name of a port")
+        local = scope.find(node.id)
+        ports = [
+            port
+            for service in self.resolver.names.services(target)
+            for port in service.port_names()
+        ]
+        if (
+            local is not None
+            and local.means in ("loop", "column")
+            and ports
+            and node.id not in ports
+        ):
+            return self.resolver.text(node, scope, "the name of a port")
+        if self.resolver.names.services(target) and node.id not in ports:
+            self.problems.unknown(
+                "unknown-port", node.span, f"there is no port `{node.id}`", node.id, ports
+            )
+        return m.Constant(span=node.span, type="text", value=node.id)
+
+    def check_roles(self, node: n.Call, name: str, arguments: tuple[m.Expression, ...]) -> None:
+        """Check that the service declares the roles or the status that a function needs."""
+        needed = _OF_ROLES.get(name)
+        services = self.resolver.names.services(arguments[0]) if arguments else []
+        if services and needed:
+            roles = {role for service in services for role in service.role_names()}
+            if not roles.intersection(needed):
+                self.problems.report(
+                    "no-such-role",
+                    node.span,
+                    f"`{services[0].name}` does not declare how to recognise a leader",
+                    help=f"declare it in the service: role {needed[0]} when status.role == "
+                    f'"{needed[0]}"',
+                )
+        if services and name == "status":
+            check_status(self.problems, node.span, services)
+
+    def check_by(
+        self, node: n.Call, word: FunctionDefinition, arguments: tuple[m.Expression, ...]
+    ) -> None:
+        if node.by is None:
+            return
+        counted = arguments[0] if arguments else None
+        fine = isinstance(counted, m.Apply) and counted.function in _COUNTED_BY
+        if not word.by or not fine:
+            self.problems.report(
+                "misplaced-by",
+                node.span,
+                f"`by {node.by}` is allowed only in count(leaders(C)) and count(followers(C))",
+            )
+        elif isinstance(counted, m.Apply) and (services := self.resolver.names.services(counted)):
+            check_status(self.problems, node.span, services)
+
+    def result(self, word: FunctionDefinition, arguments: tuple[m.Expression, ...]) -> str:
+        """Return the result type. For min, max, first and last it depends on the arguments."""
+        if word.name in ("min", "max") and len(arguments) > 1:
+            kinds = {argument.type for argument in arguments}
+            return kinds.pop() if len(kinds) == 1 else "any"
+        if word.name in ("first", "last") and arguments[0].type in ("nodes", "cluster"):
+            return "nodes"
+        return word.returns
+
+    # --- node selectors ---------------------------------------------------------------------------
+
+    def target(self, node: n.Expr, scope: Scope) -> m.Expression:
+        """Resolve `any 2 of T`, `each of T`, `all of T`, `zone NAME of T` or `others`."""
+        span = node.span
+        match node:
+            case n.AnyOf(count=count, of=of):
+                one = m.Constant(span=span, type="number", value=1)
+                sample_size = (
+                    self.resolver.amount(
+                        count, scope, "number", "the number of nodes", positive=True
+                    )
+                    if count
+                    else one
+                )
+                return self.some(span, sample_size, self.nodes(of, scope))
+            case n.EachOf(of=of):
+                return self.selector(span, "each", self.nodes(of, scope))
+            case n.AllOf(of=of):
+                return self.selector(span, "all_of", self.nodes(of, scope))
+            case n.ZoneOf(zone=zone, of=of):
+                return self.zone(span, zone, self.nodes(of, scope))
+            case n.Others():
+                return self.others(span, scope)
+        raise TypeError(f"not an expression: {type(node).__name__}")
+
+    def others(self, span: Span, scope: Scope) -> m.Expression:
+        """Resolve `others`: a keyword in a fault with several sides, elsewhere possibly a name."""
+        if scope.declares(OTHERS):
+            if not any(each.has_sides for each in scope.chain()):
+                return self.resolver.names.name(n.Name(span, OTHERS), scope)
+            self.problems.report(
+                "name-is-a-word",
+                span,
+                "`others` is the keyword for the remaining nodes here, not the name that the "
+                "plan declares",
+                help="rename the plan's `others`",
+                severity=Severity.WARNING,
+            )
+        return m.Apply(span=span, type="nodes", function=OTHERS)
+
+    def nodes(self, node: n.Expr, scope: Scope) -> m.Expression:
+        """Resolve an expression that must be nodes. A list of nodes becomes a group."""
+        found = self.resolver.analyse(node, scope)
+        if isinstance(found, m.ListOf):
+            bad = [item for item in found.items if not fits(item.type, "nodes")]
+            for item in bad:
+                self.problems.report(
+                    "not-nodes", item.span, f"{describe_type(item.type)} is not a node"
+                )
+            return self.selector(node.span, "group", *found.items)
+        if not fits(found.type, "nodes"):
+            self.problems.report(
+                "not-nodes",
+                node.span,
+                f"{describe_type(found.type)} is not a node or a set of nodes",
+                help="to run a workload, write `run WORKLOAD for 30s`"
+                if found.type == "workload"
+                else "select nodes, for example n1, any 2 of store, or leader(store)",
+            )
+            return self.resolver.placeholder(node.span)
+        return found
+
+    def selector(self, span: Span, function: str, *arguments: m.Expression) -> m.Apply:
+        return m.Apply(span=span, type="nodes", function=function, arguments=arguments)
+
+    def some(self, span: Span, sample_size: m.Expression, population: m.Expression) -> m.Expression:
+        wanted = constant_folding.number_of(sample_size)
+        cluster = self.resolver.names.cluster(population)
+        if wanted and cluster and cluster.counted and wanted > len(cluster.node_names):
+            self.problems.report(
+                "too-many-nodes",
+                span,
+                f"`{cluster.name}` has {len(cluster.node_names)} nodes, not {wanted:g}",
+            )
+        return self.selector(span, "any_of", sample_size, population)
+
+    def zone(self, span: Span, zone: str, population: m.Expression) -> m.Expression:
+        cluster = self.resolver.names.cluster(population)
+        if cluster is not None:
+            zones = sorted({member.zone for member in cluster.members if member.zone})
+            if zone not in zones:
+                self.problems.unknown(
+                    "unknown-zone",
+                    span,
+                    f"`{cluster.name}` has no nodes in the zone `{zone}`",
+                    zone,
+                    zones,
+                    help="assign nodes to a zone with `nodes 3 of SERVICE in zone NAME`",
+                )
+        name = m.Constant(span=span, type="text", value=zone)
+        return self.selector(span, "zone", name, population)
+
+
+def check_status(problems: DiagnosticSink, span: Span, services: list[m.Service]) -> None:
+    """Report a use of the status of nodes whose services declare no status request."""
+    if not any(service.status for service in services):
+        problems.report(
+            "no-status",
+            span,
+            f"`{services[0].name}` does not declare a status request",
+            help='declare it in the service: status GET "/status" on PORT',
+        )

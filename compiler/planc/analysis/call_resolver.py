@@ -1,0 +1,267 @@
+"""Semantic analysis of the calls in a plan: client operations, HTTP requests, commands and
+Python.
+"""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.operator_type_rules import check_pattern
+from planc.analysis.scope import Local, Scope
+from planc.analysis.settings_reader import SettingsBlock
+from planc.source.span import Span
+from planc.syntax import nodes as n
+from planc.vocabulary import HTTP_METHODS
+from planc_vocabulary.host_name_pattern import HOST_HELP, HOST_NAME
+from planc_vocabulary.protocols import get_protocol
+
+HTTP_RESULT = ("status", "headers", "json", "text", "latency")
+EXEC_RESULT = ("exit", "output", "errors")
+HTTP_TYPES = {"status": "number", "text": "text"}
+EXEC_TYPES = {"exit": "number", "output": "text", "errors": "text"}
+_TYPES = {
+    "text": "text", "output": "text", "code": "number", "exit": "number", "changed": "number",
+}  # fmt: skip
+
+
+def with_words(scope: Scope, words: tuple[str, ...]) -> Scope:
+    return scope.inner({word: Local("word", _type_of(word)) for word in words})
+
+
+def _type_of(word: str) -> str:
+    return _TYPES.get(word, "any")
+
+
+class CallResolver:
+    def __init__(self, resolver: ExpressionResolver, *, unsure: bool = False) -> None:
+        self.resolver = resolver
+        self.unsure = unsure
+        """Whether the target service may have ports that were lost to a syntax error."""
+        self.problems = resolver.problems
+
+    def call(self, node: n.AnyCall, scope: Scope) -> m.Call | None:
+        """Resolve a call in a scenario or a fault."""
+        match node:
+            case n.ClientCall():
+                return self.client_call(node, scope)
+            case n.HttpCall():
+                self.check_url(node)
+                return self.http(node, scope)
+            case n.ExecCall():
+                return self.exec(node, scope)
+            case n.PythonCall():
+                return self.python(node, scope)
+
+    def result(self, node: n.AnyCall, resolved: m.Call | None) -> Local:
+        """Return the local variable that `let x = CALL` defines."""
+        match node:
+            case n.HttpCall():
+                return Local("variable", "any", node.span, HTTP_RESULT, types=HTTP_TYPES)
+            case n.ExecCall():
+                return Local("variable", "any", node.span, EXEC_RESULT, types=EXEC_TYPES)
+        if isinstance(resolved, m.ClientCall) and self.returns_nothing(resolved):
+            of = f"{resolved.client.name}.{resolved.operation}"
+            return Local("variable", "nothing", node.span, what=of)
+        return Local("variable", "any", node.span)
+
+    def returns_nothing(self, call: m.ClientCall) -> bool:
+        """Return whether an operation has no return value. Python clients may always return one."""
+        client = self.resolver.names.model(call.client.key)
+        if not isinstance(client, m.Client) or not get_protocol(client.over).answers:
+            return False
+        operation = client.operation(call.operation)
+        return (
+            operation is not None
+            and operation.returns is None
+            and not isinstance(operation.action, m.SqlTransaction)
+        )
+
+    # --- clients --------------------------------------------------------------------------------
+
+    def client_call(self, node: n.ClientCall, scope: Scope) -> m.ClientCall | None:
+        arguments = tuple(self.resolver.analyse(each, scope) for each in node.arguments)
+        on = self.resolver.functions.nodes(node.on, scope) if node.on else None
+        reference = self.resolver.names.declared(node.client, scope, "client")
+        client = self.resolver.names.model(reference.key) if reference else None
+        if reference is None or not isinstance(client, m.Client):
+            return None
+        self.check_operation(client, node.operation, len(node.arguments))
+        if on is not None:
+            self.check_client_port(client, self.resolver.names.services(on), node.client.span)
+        return m.ClientCall(
+            span=node.span,
+            client=reference,
+            operation=node.operation.id,
+            arguments=arguments,
+            on=on,
+            origin=self.origin(node.origin, scope),
+        )
+
+    def origin(self, node: n.Expr | None, scope: Scope) -> m.Expression | None:
+        """Resolve the origin after `from`."""
+        if node is None:
+            return None
+        found = self.resolver.analyse(node, scope)
+        misnamed = isinstance(found, m.Constant) and not HOST_NAME.fullmatch(str(found.value))
+        if misnamed or found.type not in ("text", "nodes", "cluster", "any"):
+            self.problems.report(
+                "wrong-type", node.span, "this is not a valid origin for a call", help=HOST_HELP
+            )
+        return found
+
+    def check_client_port(self, client: m.Client, services: list[m.Service], span: Span) -> None:
+        """Report a client whose port none of the services has."""
+        ports = list(dict.fromkeys(port for each in services for port in each.port_names()))
+        if client.port is None or not services or client.port in ports:
+            return
+        names = " or ".join(f"`{each.name}`" for each in services)
+        self.problems.report(
+            "client-port",
+            span,
+            f"`{client.name}` uses the port `{client.port}`, which {names} does not have",
+            help=f"available ports: {', '.join(ports) or 'none'}",
+        )
+
+    def check_operation(self, client: m.Client, name: n.Name, given: int | None) -> None:
+        """Report an unknown operation or a wrong number of arguments."""
+        operation = client.operation(name.id)
+        if operation is None:
+            if client.operations and self.resolver.names.is_complete(client.key):
+                self.problems.unknown(
+                    "unknown-operation",
+                    name.span,
+                    f"the client `{client.name}` has no operation `{name.id}`",
+                    name.id,
+                    [each.name for each in client.operations],
+                )
+            return
+        wanted = len(operation.parameters)
+        if given is not None and given != wanted:
+            listed = ", ".join(operation.parameters)
+            self.problems.report(
+                "wrong-arity",
+                name.span,
+                f"`{name.id}` takes {wanted} argument{'s' * (wanted != 1)}, not {given}",
+                help=f"write {client.name}.{name.id}({listed})",
+            )
+
+    # --- requests -------------------------------------------------------------------------------
+
+    def http(self, node: n.HttpCall, scope: Scope, ports: tuple[str, ...] = ()) -> m.HttpCall:
+        """Resolve an HTTP request. `ports` are those of the implied service, if any."""
+        resolver = self.resolver
+        if node.port is not None:
+            self.check_port(node.port, ports)
+        timeout = (
+            resolver.amount(node.timeout, scope, "duration", "the timeout", positive=True)
+            if node.timeout
+            else None
+        )
+        return m.HttpCall(
+            span=node.span,
+            method=self.method(node, scope),
+            url=resolver.text(node.url, scope, "the URL"),
+            headers=self.headers(node.headers, scope),
+            json_body=resolver.analyse(node.json, scope) if node.json else None,
+            body=resolver.text(node.body, scope, "the body") if node.body else None,
+            timeout=timeout,
+            port=node.port.id if node.port else None,
+            origin=self.origin(node.origin, scope),
+        )
+
+    def headers(
+        self, headers: tuple[tuple[n.Text, n.Text], ...], scope: Scope
+    ) -> tuple[tuple[m.Expression, m.Expression], ...]:
+        return tuple(
+            (
+                self.resolver.text(name, scope, "the name of a header"),
+                self.resolver.text(value, scope, "the value of a header"),
+            )
+            for name, value in headers
+        )
+
+    def method(self, node: n.HttpCall, scope: Scope) -> m.Expression:
+        """Resolve an HTTP method, or the name of a column that holds one."""
+        if node.method in HTTP_METHODS:
+            return m.Constant(span=node.span, type="text", value=node.method)
+        if scope.find(node.method) is not None:
+            return self.resolver.names.name(n.Name(node.span, node.method), scope)
+        self.problems.unknown(
+            "unknown-method",
+            node.span,
+            f"there is no HTTP method `{node.method}`",
+            node.method,
+            HTTP_METHODS,
+        )
+        return self.resolver.placeholder(node.span)
+
+    def check_url(self, node: n.HttpCall) -> None:
+        """Require an absolute URL, because a scenario's request has no implied node."""
+        first = node.url.parts[0] if node.url.parts else ""
+        if isinstance(first, str) and not first.startswith(("http://", "https://")):
+            self.problems.report(
+                "relative-url",
+                node.url.span,
+                "a request in a scenario needs an absolute URL",
+                help='write "{url(CLUSTER, PORT)}/path" or "http://..."',
+            )
+
+    def check_port(self, name: n.Name, ports: tuple[str, ...]) -> None:
+        if name.id not in ports and not self.unsure:
+            self.problems.unknown(
+                "unknown-port",
+                name.span,
+                f"there is no port `{name.id}`",
+                name.id,
+                ports,
+                help="declare it: ports NAME NUMBER",
+            )
+
+    def exec(self, node: n.ExecCall, scope: Scope) -> m.ExecCall:
+        return m.ExecCall(
+            span=node.span,
+            command=self.resolver.text(node.command, scope, "a command"),
+            on=self.resolver.functions.nodes(node.on, scope) if node.on else None,
+        )
+
+    def python(self, node: n.PythonCall, scope: Scope) -> m.PythonCall:
+        body = SettingsBlock(self.resolver, "the call", ())
+        return m.PythonCall(
+            span=node.span,
+            reference=body.python(node.reference, "the Python reference"),
+            arguments=tuple(self.resolver.analyse(each, scope) for each in node.arguments or ()),
+        )
+
+    def request(
+        self, node: n.HttpCall | n.ExecCall | n.PythonCall, scope: Scope, ports: tuple[str, ...]
+    ) -> m.Request:
+        """Resolve a request that a service declares for its own nodes."""
+        match node:
+            case n.HttpCall():
+                self.needs_port(node, ports)
+                return self.http(node, scope, ports)
+            case n.ExecCall():
+                return self.exec(node, scope)
+            case n.PythonCall():
+                return self.python(node, scope)
+
+    def needs_port(self, node: n.HttpCall, ports: tuple[str, ...]) -> None:
+        if node.port is None and len(ports) != 1 and not self.unsure:
+            self.problems.report(
+                "missing-port",
+                node.span,
+                "the request does not specify a port",
+                help="write `on PORT` after the path",
+            )
+
+    def probe(self, node: n.Probe, scope: Scope, ports: tuple[str, ...]) -> m.Probe:
+        match node:
+            case n.TcpCheck(port=port):
+                self.check_port(port, ports)
+                return m.TcpOpen(span=node.span, port=port.id)
+            case n.LogCheck(pattern=pattern):
+                text = self.resolver.plain(pattern, "the pattern")
+                resolved = m.Constant(span=pattern.span, type="text", value=text)
+                check_pattern(self.resolver, resolved, pattern)
+                return m.LogLine(span=node.span, pattern=text)
+        return self.request(node, scope, ports)

@@ -1,0 +1,278 @@
+"""Semantic analysis of `client` declarations, which define the operations sent to a service."""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+from planc import model as m
+from planc.analysis import sql_client_resolver
+from planc.analysis.auth_token_resolver import client_token, headers_with, with_token
+from planc.analysis.call_resolver import CallResolver, with_words
+from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.http_status_resolver import declared_statuses
+from planc.analysis.operation_checks import check_verbs_and_roles
+from planc.analysis.operation_role_inference import infer_semantics, shape
+from planc.analysis.operator_type_rules import condition
+from planc.analysis.outcome_override_checks import check_overrides
+from planc.analysis.protocols import module_for
+from planc.analysis.protocols.base import ParameterPositions, RequestContext
+from planc.analysis.scope import Local, Scope
+from planc.analysis.settings_reader import SettingsBlock
+from planc.analysis.symbol_tables import Symbol
+from planc.analysis.tls_settings_resolver import client_tls, tls_words
+from planc.syntax import nodes as n
+from planc.vocabulary import OUTCOME_WORDS, ROUTES
+from planc.vocabulary.plugins import plugin_names
+from planc_vocabulary.protocols import GROUP, PROTOCOLS, get_protocol
+
+_TARGET_WORDS = ("name", "ip", "ip6", "port")
+_TARGET = {"node": Local("word", "any", fields=_TARGET_WORDS, what="field of the target node")}
+"""The fields of the target node that a command can use."""
+
+
+def _positions(line: n.Operation, request: m.Action | None) -> ParameterPositions:
+    if line.action is None or request is None:
+        return ParameterPositions()
+    return module_for(line.action.form).parameter_positions(request)
+
+
+def client(resolver: ExpressionResolver, symbol: Symbol) -> m.Client:
+    assert isinstance(symbol.node, n.Client)
+    return _Client(resolver, symbol, symbol.node).model()
+
+
+class _Client:
+    def __init__(self, resolver: ExpressionResolver, symbol: Symbol, node: n.Client) -> None:
+        self.resolver = resolver
+        self.problems = resolver.problems
+        self.symbol = symbol
+        self.node = node
+        self.body = SettingsBlock(resolver, f"the client `{symbol.name}`", node.body)
+        self.calls = CallResolver(resolver)
+        # An unknown protocol has been reported already, and its operations cannot be checked.
+        self.unknown_protocol = (
+            node.protocol not in PROTOCOLS and node.protocol not in plugin_names(GROUP)
+        )
+        self.protocol = get_protocol(node.protocol)
+        self.scope = Scope(symbol.file, {}, incomplete=self.body.broken or self.unknown_protocol)
+
+    def model(self) -> m.Client:
+        node = self.node
+        fail, unknown = self.outcomes()
+        statuses = declared_statuses(self.body, node)
+        token = client_token(self.body, self.calls, self.scope, node.protocol)
+        operations = self.operations()
+        return m.Client(
+            span=node.span,
+            key=self.symbol.key,
+            name=self.symbol.name,
+            folder=self.symbol.file.folder,
+            over=node.protocol,
+            port=node.port.id if node.port else None,
+            python=self.python(),
+            operations=operations,
+            fail_on=fail,
+            unknown_on=unknown,
+            ok_on=statuses["ok_on"],
+            absent_on=statuses["absent_on"],
+            absent_when=self.absent_when(),
+            lease=self.lease(operations),
+            timeout=self.timeout(),
+            route=self.route(),
+            headers=headers_with(token, (*self.headers(token), *self.basic())),
+            token=token,
+            tls=client_tls(self.body, self.scope),
+            **self.of_sql(),
+        )
+
+    def of_sql(self) -> dict[str, Any]:
+        """Return the SQL-specific fields. Report SQL settings in a client of another protocol."""
+        if self.node.protocol == "sql":
+            return {
+                "connect": sql_client_resolver.connect(self.body, self.node, self.scope),
+                "isolation": sql_client_resolver.isolation(self.body, self.scope),
+            }
+        for line in self.body.every(n.Setting):
+            owner = next((p.name for p in PROTOCOLS.values() if line.word in p.settings), None)
+            if owner is not None and not self.unknown_protocol:
+                self.problems.report(
+                    "foreign-setting",
+                    line.span,
+                    f"`{line.word}` applies only to clients over {owner}, but this client is over "
+                    f"{self.node.protocol}",
+                )
+        return {}
+
+    def headers(self, token: m.ClientCall | None) -> tuple[tuple[m.Expression, m.Expression], ...]:
+        pairs = (line.arguments for line in self.body.settings("header"))
+        texts = tuple(
+            (name, value)
+            for name, value in pairs
+            if isinstance(name, n.Text) and isinstance(value, n.Text)
+        )
+        return self.calls.headers(texts, with_token(self.scope) if token else self.scope)
+
+    def basic(self) -> tuple[tuple[m.Expression, m.Expression], ...]:
+        """Convert `auth USER PASSWORD` to an HTTP Basic authorization header (RFC 7617)."""
+        found = []
+        for line in self.body.settings("auth"):
+            span = line.span
+            user, password = (
+                self.resolver.text(each, self.scope, "`auth`") for each in line.arguments
+            )
+            pair = m.Template(span=span, type="text", parts=(user, ":", password))
+            coded = m.Apply(span=span, type="text", function="base64", arguments=(pair,))
+            value = m.Template(span=span, type="text", parts=("Basic ", coded))
+            found.append((m.Constant(span=span, type="text", value="Authorization"), value))
+        return tuple(found)
+
+    def python(self) -> str | None:
+        if self.node.protocol == "sql":
+            return sql_client_resolver.driver(self.body, self.node)
+        reference = self.node.reference
+        if self.node.protocol == "python" and reference is None:
+            self.body.missing(
+                "bad-python-reference",
+                self.node.span,
+                "a client over Python must name its class",
+                'write `over python "module:Class"`',
+            )
+        if reference is None:
+            return None
+        named = self.body.python(reference, "the class of a client")
+        if ":" in named and self.resolver.modules is not None and not self.unknown_protocol:
+            self.resolver.modules.check(named, reference.span)
+        return named
+
+    # --- operations -----------------------------------------------------------------------------
+
+    def operations(self) -> tuple[m.Operation, ...]:
+        lines = self.body.every(n.Operation)
+        self.body.unique([line.name for line in lines], f"{self.body.what} declares the operation")
+        if (
+            not lines and not self.unknown_protocol and self.node.protocol != "sql"
+        ):  # `play` needs none
+            self.body.missing(
+                "no-operations",
+                self.node.name.span,
+                f"{self.body.what} has no operations",
+                f"add an operation, which is {self.protocol.operation}: {self.protocol.example}",
+            )
+        resolved = [self.operation(line) for line in lines]
+        check_verbs_and_roles(self.problems, lines)
+        shapes = [
+            shape(line, _positions(line, each.action))
+            for line, each in zip(lines, resolved, strict=True)
+        ]
+        semantics = infer_semantics(shapes)
+        return tuple(
+            each.changed(means=str(means)) for each, means in zip(resolved, semantics, strict=True)
+        )
+
+    def operation(self, line: n.Operation) -> m.Operation:
+        self.body.unique(line.parameters, f"`{line.name.id}` declares the parameter")
+        names = {each.id: Local("parameter", "any", each.span) for each in line.parameters}
+        scope = self.scope.inner(names)
+        if self.node.protocol == "exec":
+            scope = self.scope.inner({**_TARGET, **tls_words(self.symbol.file)}).inner(names)
+        answer = with_words(scope, self.protocol.answer)
+        return m.Operation(
+            span=line.span,
+            name=line.name.id,
+            parameters=tuple(each.id for each in line.parameters),
+            action=self.action(line, scope),
+            returns=self.resolver.analyse(line.returns, answer) if line.returns else None,
+            fails_when=self.when(line.fails_when, answer),
+            unknown_when=self.when(line.unknown_when, answer),
+        )
+
+    def when(self, node: n.Expr | None, scope: Scope) -> m.Expression | None:
+        return condition(self.resolver, node, scope, "the condition after `when`") if node else None
+
+    def action(self, line: n.Operation, scope: Scope) -> m.Action | None:
+        action, protocol = line.action, self.node.protocol
+        given = action.form if action is not None else ""
+        if not self.unknown_protocol and given not in self.protocol.actions:
+            self.problems.report(
+                "wrong-action",
+                line.span,
+                f"an operation over {protocol} must be {self.protocol.operation}",
+                help=f"for example, {self.protocol.example}",
+            )
+            return None
+        if action is None:
+            return None
+        return module_for(action.form).resolve(action, RequestContext(self.body, line, scope))
+
+    # --- classification of responses ------------------------------------------------------------
+
+    def outcomes(self) -> tuple[tuple[str, ...], tuple[str, ...]]:
+        fail, unknown = self.body.ids("fail on"), self.body.ids("unknown on")
+        wrong = []
+        for name in (*fail, *unknown):
+            if name.id not in OUTCOME_WORDS and not re.fullmatch(
+                self.protocol.error_codes, name.id
+            ):
+                wrong.append(name)
+                self.problems.unknown(
+                    "unknown-outcome",
+                    name.span,
+                    f"`{name.id}` is not a possible outcome of a request",
+                    name.id,
+                    OUTCOME_WORDS,
+                )
+        if not wrong:
+            check_overrides(self.problems, self.node, fail, unknown)
+        both = {name.id for name in fail} & {name.id for name in unknown}
+        for name in unknown:
+            if name.id in both:
+                self.problems.report(
+                    "outcome-twice",
+                    name.span,
+                    f"`{name.id}` cannot be in both `fail on` and `unknown on`",
+                    help="`unknown on` is the safe choice: checkers then assume neither "
+                    "success nor failure",
+                )
+        return tuple(name.id for name in fail), tuple(name.id for name in unknown)
+
+    def absent_when(self) -> m.Expression | None:
+        node = self.body.setting("absent")
+        if node is not None and not self.protocol.answers:
+            self.problems.report(
+                "foreign-setting",
+                node.span,
+                f"a client over {self.node.protocol} has no response for `absent when` to test",
+                help="return None from its method for a key that does not exist",
+            )
+            return None
+        return self.when(node, with_words(self.scope, self.protocol.answer))
+
+    def lease(self, operations: tuple[m.Operation, ...]) -> float | None:
+        node = self.body.setting("lease")
+        if node is None:
+            return None
+        if not self.body.broken and not any(o.means.startswith("acquire(") for o in operations):
+            self.problems.report(
+                "foreign-setting",
+                node.span,
+                f"`lease` sets the lifetime of a lock, but {self.body.what} acquires no lock",
+                help="write `as acquire` after the operation that takes the lock",
+            )
+        return self.resolver.number(node, self.scope, "duration", "the lease", positive=True)
+
+    def timeout(self) -> float | None:
+        node = self.body.setting("timeout")
+        if node is None:
+            return None
+        return self.resolver.number(node, self.scope, "duration", "the timeout", positive=True)
+
+    def route(self) -> str | None:
+        node = self.body.setting("route")
+        if not isinstance(node, n.Name):
+            return None
+        if node.id not in ROUTES:
+            self.problems.unknown(
+                "unknown-choice", node.span, f"there is no route `{node.id}`", node.id, ROUTES
+            )
+        return node.id

@@ -1,0 +1,91 @@
+"""Type checks for comparisons of values that are known only at run time.
+
+A response has the type `any`, but some of its fields have fixed types: an HTTP status is always a
+number, and an operation without `returns` has no value. Comparing such a value with one of another
+type would give a condition that is true or false by accident.
+"""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.analysis.resolver_base import ResolverBase
+from planc.analysis.scope import Scope
+from planc.analysis.type_compatibility import describe_type, fits
+from planc.syntax import nodes as n
+
+NODE_FIELD_TYPES = {
+    "name": "text", "ip": "text", "zone": "text", "cluster": "text", "role": "text",
+    "index": "number", "running": "bool", "spare": "bool",
+}  # fmt: skip
+_ONE_NODE = ("leader", "first", "last")
+
+
+def comparable(
+    resolver: ResolverBase,
+    node: n.Binary,
+    left: m.Expression,
+    right: m.Expression,
+    scope: Scope,
+) -> bool:
+    """Return whether two values are comparable, and report them if they are not."""
+    sides = ((node.left, left), (node.right, right))
+    if any(isinstance(written, n.NoneLiteral) for written, _ in sides):
+        return True
+    for written, found in sides:
+        if found.type == "nothing":
+            report_nothing(resolver, written, scope)
+            return False
+    if not _compatible(left.type, right.type) and not isinstance(right, m.ListOf):
+        return True  # Both types are static, so the operator's own check reports the mismatch.
+    kinds = [_kind(written, found, scope) for written, found in sides]
+    if node.op in ("in", "contains"):
+        part, whole = (0, right) if node.op == "in" else (1, left)
+        return not isinstance(whole, m.ListOf) or _may_hold(resolver, node, kinds[part], whole)
+    if node.op in ("==", "!=") and not _compatible(*kinds):
+        resolver.problems.report(
+            "not-comparable",
+            node.span,
+            f"{describe_type(kinds[0])} is never equal to {describe_type(kinds[1])}",
+        )
+        return False
+    return True
+
+
+def report_nothing(resolver: ResolverBase, node: n.Expr, scope: Scope) -> None:
+    """Report a use of the result of an operation that returns nothing."""
+    local = scope.find(node.id) if isinstance(node, n.Name) else None
+    operation = f"`{local.what}`" if local and local.what else "the called operation"
+    resolver.problems.report(
+        "not-comparable",
+        node.span,
+        f"this has no value: {operation} does not declare what it returns",
+        help="add a `returns` clause to the operation, such as `returns json.value`",
+    )
+
+
+def _may_hold(resolver: ResolverBase, node: n.Binary, part: str, whole: m.ListOf) -> bool:
+    if not whole.items or any(_compatible(part, item.type) for item in whole.items):
+        return True
+    resolver.problems.report(
+        "not-comparable",
+        node.span,
+        f"{describe_type(part)} is never in a list in which "
+        f"each item is {describe_type(whole.items[0].type)}",
+    )
+    return False
+
+
+def _kind(node: n.Expr, found: m.Expression, scope: Scope) -> str:
+    """Return the type of a value, including the fixed types of response and node fields."""
+    match node, found:
+        case n.Attribute(value=n.Name(id=name), name=field), _ if local := scope.find(name):
+            return local.types.get(field, found.type)
+        case _, m.Member(value=m.NodeReference(), field=field):
+            return NODE_FIELD_TYPES.get(field, found.type)
+        case _, m.Member(value=m.Apply(function=function), field=field) if function in _ONE_NODE:
+            return NODE_FIELD_TYPES.get(field, found.type)
+    return found.type
+
+
+def _compatible(left: str, right: str) -> bool:
+    return "none" in (left, right) or fits(left, right) or fits(right, left)

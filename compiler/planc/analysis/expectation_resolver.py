@@ -1,0 +1,179 @@
+"""Semantic analysis of `expect` statements, the assertions on histories, metrics, logs and
+conditions.
+"""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.analysis.call_outcome_resolver import resolve_condition
+from planc.analysis.call_resolver import CallResolver
+from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.operator_type_rules import check_pattern
+from planc.analysis.scope import Scope
+from planc.analysis.type_compatibility import COMPUTABLE, describe_type, fits, replace, with_unit
+from planc.syntax import nodes as n
+from planc.vocabulary import HISTORY_PROPERTIES, MEASURES
+from planc_vocabulary.windowed_properties import WINDOWED_PROPERTIES
+
+
+class ExpectationResolver:
+    def __init__(self, resolver: ExpressionResolver) -> None:
+        self.resolver = resolver
+        self.problems = resolver.problems
+
+    def expectation(self, node: n.Expectation, scope: Scope) -> m.Expectation:
+        match node:
+            case n.ExpectCondition():
+                return m.ExpectCondition(
+                    span=node.span,
+                    condition=resolve_condition(
+                        CallResolver(self.resolver), node.condition, scope, "an expectation"
+                    ),
+                    window=self.window(node.window) if node.window else None,
+                )
+            case n.ExpectHistory():
+                return self.history(node, scope)
+            case n.ExpectMeasure():
+                return self.measure(node, scope)
+            case n.ExpectTransitions():
+                return m.ExpectTransitions(span=node.span)
+            case n.ExpectSchema(value=value, schema=schema):
+                return m.ExpectSchema(
+                    span=node.span,
+                    value=self.resolver.analyse(value, scope),
+                    json_schema=self.resolver.analyse(schema, scope),
+                )
+            case n.ExpectNoLogLine():
+                return self.log(node, scope)
+            case n.ExpectReached():
+                return self.reached(node, scope)
+            case n.ExpectPython(call=call):
+                resolved = CallResolver(self.resolver).python(call, scope)
+                return m.ExpectPython(span=node.span, call=resolved)
+
+    def history(self, node: n.ExpectHistory, scope: Scope) -> m.ExpectHistory:
+        workload = (
+            self.resolver.names.declared(node.workload, scope, "workload")
+            if node.workload
+            else None
+        )
+        own = (
+            CallResolver(self.resolver).python(node.python, scope).reference
+            if node.python
+            else None
+        )
+        if node.window and node.property in HISTORY_PROPERTIES.keys() - WINDOWED_PROPERTIES:
+            self.problems.report(
+                "needs-whole-history",
+                node.window.span,
+                f"`{node.property}` cannot be checked over a part of the run",
+                help="remove the window, or move that part into its own scenario",
+            )
+        return m.ExpectHistory(
+            span=node.span,
+            property=node.property,
+            negated=node.negated,
+            model=own or node.model,
+            workload=workload,
+            window=self.window(node.window) if node.window else None,
+        )
+
+    def log(self, node: n.ExpectNoLogLine, scope: Scope) -> m.ExpectNoLogLine:
+        pattern = self.resolver.analyse(node.pattern, scope)
+        check_pattern(self.resolver, pattern, node.pattern)
+        target = node.target
+        return m.ExpectNoLogLine(
+            span=node.span,
+            pattern=pattern,
+            target=self.resolver.typed(target, scope, "nodes", "the source of the log")
+            if target
+            else None,
+            ignoring_case=node.ignoring_case,
+            window=self.window(node.window) if node.window else None,
+            excepted=tuple(self.window(each) for each in node.excepted),
+        )
+
+    def reached(self, node: n.ExpectReached, scope: Scope) -> m.ExpectReached:
+        target = node.target
+        return m.ExpectReached(
+            span=node.span,
+            name=self.resolver.analyse(node.name, scope),
+            target=self.resolver.typed(target, scope, "nodes", "the target of `reached`")
+            if target
+            else None,
+            window=self.window(node.window) if node.window else None,
+        )
+
+    def window(self, node: n.Window) -> m.Window:
+        start = self.resolver.plain(node.start, "the name of a mark") if node.start else None
+        end = self.resolver.plain(node.end, "the name of a mark") if node.end else None
+        return m.Window(span=node.span, form=node.kind, start=start, end=end)
+
+    # --- measures ---------------------------------------------------------------------------------
+
+    def measure(self, node: n.ExpectMeasure, scope: Scope) -> m.ExpectMeasure:
+        measure = self.resolver.measure(node.measure, scope)
+        if node.window:
+            measure = measure.changed(window=self.window(node.window))
+        self.check_operation(node.measure)
+        value = self.limit(node.value, measure, scope) if node.value is not None else None
+        amount = node.amount
+        return m.ExpectMeasure(
+            span=node.span,
+            measure=measure,
+            form=node.form,
+            value=value,
+            amount=self.resolver.amount(amount, scope, "percent", "the tolerance")
+            if amount
+            else None,
+        )
+
+    def check_operation(self, node: n.Measure) -> None:
+        word = MEASURES.get(node.name)
+        if node.of is not None and word is not None and not word.per_operation:
+            self.problems.report(
+                "measure-of-operation",
+                node.span,
+                f"{node.name} is not measured per operation",
+                help=f"remove `of {node.of}`",
+            )
+
+    def limit(self, node: n.Expr, measure: m.Measure, scope: Scope) -> m.Expression:
+        """Resolve the bound of a measure, which must have the measure's type."""
+        found = self.resolver.analyse(node, scope)
+        if measure.name == "metric":
+            return self.limit_of_metric(found, node)
+        if fits(found.type, measure.type):
+            if measure.type == "percent":
+                return self.resolver.amount(node, scope, "percent", measure.name)
+            return found
+        if found.type == "bandwidth" and (in_bytes := MEASURES.get(f"{measure.name} in bytes")):
+            self.problems.report(
+                "not-comparable",
+                node.span,
+                f"{measure.name} counts operations, but this is a bandwidth",
+                help=f"write `{in_bytes.form}`",
+            )
+            return self.resolver.placeholder(node.span)
+        proposed = with_unit(node, measure.type, small=MEASURES[measure.name].sub_second)
+        self.problems.report(
+            "missing-unit" if proposed else "not-comparable",
+            node.span,
+            f"{measure.name} is {describe_type(measure.type)}, "
+            f"but this is {describe_type(found.type)}",
+            help=f"did you mean `{proposed}`?" if proposed else "",
+            fix=replace(node.span, proposed),
+        )
+        return self.resolver.placeholder(node.span)
+
+    def limit_of_metric(self, found: m.Expression, node: n.Expr) -> m.Expression:
+        """Check the bound of a metric. Metrics use base units: seconds, bytes, counts and rates."""
+        if found.type in COMPUTABLE - {"bandwidth"} or found.type == "any":
+            return found
+        self.problems.report(
+            "not-comparable",
+            node.span,
+            f"a metric is a number, but this is {describe_type(found.type)}",
+            help="write a number, or a quantity with its unit: 64MiB, 50ms, 10/s",
+        )
+        return self.resolver.placeholder(node.span)

@@ -1,0 +1,216 @@
+"""Resolver and type checker for expressions."""
+
+from __future__ import annotations
+
+import re
+
+from planc import model as m
+from planc.analysis import constant_folding, member_access_resolver, operator_type_rules
+from planc.analysis.builtin_function_resolver import FunctionResolver
+from planc.analysis.diagnostic_sink import DiagnosticSink
+from planc.analysis.python_module_checks import PythonModules
+from planc.analysis.resolver_base import ResolverBase
+from planc.analysis.scope import Local, Scope
+from planc.analysis.symbol_tables import Symbol
+from planc.analysis.type_compatibility import describe_type, fits
+from planc.source.span import Span
+from planc.syntax import nodes as n
+from planc.vocabulary import MEASURES, UNITS
+from planc_vocabulary.measures import STATISTICS
+from planc_vocabulary.units import to_si
+
+PERCENTILE = re.compile(r"p(\d{1,2}(\.\d+)?|100)")
+PEER_WORDS = ("name", "ip", "ip6", "index", "zone")
+"""The fields of each node that `{peers "..."}` can use, in addition to its ports."""
+_NOT_INTERPOLATED = ("cluster", "client", "service", "workload", "machine", "schedule", "history")
+
+
+class ExpressionResolver(ResolverBase):
+    """Resolves the expressions of all files, and reports to one diagnostic sink."""
+
+    def __init__(
+        self,
+        problems: DiagnosticSink,
+        registry: dict[str, Symbol],
+        modules: PythonModules | None = None,
+    ) -> None:
+        super().__init__(problems, registry, modules)
+        self.functions = FunctionResolver(self, problems)
+
+    def analyse(self, node: n.Expr, scope: Scope) -> m.Expression:
+        """Resolve an expression and infer its type."""
+        span = node.span
+        match node:
+            case n.Number(value=value):
+                return self.literal(node, "number", value, f"{value}")
+            case n.Quantity(value=value, unit=unit):
+                return self.quantity(node, value, unit)
+            case n.Bool(value=value):
+                return m.Constant(span=span, type="bool", value=value, written=str(value).lower())
+            case n.NoneLiteral():
+                return m.Constant(span=span, type="none", value=None, written="none")
+            case n.Text():
+                return self.template(node, scope)
+            case n.PeersText(template=template, separator=separator):
+                return self.peers(node, template, separator, scope)
+            case n.Name():
+                return self.names.name(node, scope)
+            case n.Attribute():
+                return member_access_resolver.attribute(self, node, scope)
+            case n.Index(value=value, index=index):
+                return self.element(span, value, index, scope)
+            case n.Call():
+                return self.functions.call(node, scope)
+            case n.ListLiteral(items=items):
+                resolved = tuple(self.analyse(item, scope) for item in items)
+                return m.ListOf(span=span, type="list", items=resolved)
+            case n.Record(fields=fields):
+                return self.record(span, fields, scope)
+            case n.Range(low=low, high=high):
+                return self.interval(span, low, high, scope)
+            case n.Spread(center=center, spread=spread):
+                return self.spread(span, center, spread, scope)
+            case n.Unary():
+                return operator_type_rules.unary(self, node, scope)
+            case n.Binary():
+                return operator_type_rules.binary(self, node, scope)
+            case n.Conditional():
+                return operator_type_rules.conditional(self, node, scope)
+            case n.Measure():
+                return self.measure(node, scope)
+        return self.functions.target(node, scope)
+
+    def literal(self, node: n.Expr, type_name: str, value: float, written: str) -> m.Expression:
+        if not constant_folding.is_sane(value):
+            self.problems.report("number-too-large", node.span, f"`{written[:20]}` is too large")
+            return self.placeholder(node.span)
+        return m.Constant(span=node.span, type=type_name, value=value, written=written)
+
+    def quantity(self, node: n.Quantity, value: float, unit: str) -> m.Expression:
+        if unit not in UNITS:
+            known = [word for word in UNITS if word[0].isalpha()]
+            self.problems.unknown(
+                "unknown-unit", node.span, f"there is no unit `{unit}`", unit, known
+            )
+            return self.placeholder(node.span)
+        if not constant_folding.is_sane(value):
+            return self.literal(node, UNITS[unit].type, value, f"{value}{unit}")
+        found = to_si(value, unit)
+        return self.literal(node, UNITS[unit].type, found, f"{value}{unit}")
+
+    def template(self, node: n.Text, scope: Scope) -> m.Expression:
+        if all(isinstance(part, str) for part in node.parts):
+            whole = "".join(part for part in node.parts if isinstance(part, str))
+            return m.Constant(span=node.span, type="text", value=whole)
+        parts = tuple(
+            part if isinstance(part, str) else self.interpolation(part, scope)
+            for part in node.parts
+            if part != ""
+        )
+        return m.Template(span=node.span, type="text", parts=parts)
+
+    def interpolation(self, node: n.Expr, scope: Scope) -> m.Expression:
+        found = self.analyse(node, scope)
+        if found.type in _NOT_INTERPOLATED:
+            self.problems.report(
+                "wrong-type",
+                node.span,
+                f"a {found.type} cannot be interpolated into a string",
+                help="interpolate a node's name, ip or url instead"
+                if found.type == "cluster"
+                else "",
+            )
+        return found
+
+    def peers(
+        self, node: n.PeersText, template: n.Text, separator: str, scope: Scope
+    ) -> m.Expression:
+        if scope.find("node") is None or scope.find("param") is None:
+            self.problems.report(
+                "peers-outside-service",
+                node.span,
+                "`peers` lists the nodes of a node's cluster, so it is allowed only in a service",
+            )
+            return self.placeholder(node.span)
+        words = {word: Local("word", "any") for word in PEER_WORDS}
+        inner = scope.inner({**words, "port": scope.find("port") or Local("word")})
+        resolved = self.template(template, inner)
+        return m.PeersTemplate(span=node.span, type="text", template=resolved, separator=separator)
+
+    def element(self, span: Span, value: n.Expr, index: n.Expr, scope: Scope) -> m.Expression:
+        owner, place = self.analyse(value, scope), self.analyse(index, scope)
+        if owner.type not in ("any", "list", "record", "text", "nodes"):
+            self.problems.report(
+                "not-indexable", value.span, f"{describe_type(owner.type)} cannot be indexed"
+            )
+        elif place.type not in ("any", "number", "text"):
+            self.problems.report(
+                "wrong-type",
+                index.span,
+                f"an index must be a number or a string, not {describe_type(place.type)}",
+            )
+        return m.Element(span=span, type="any", value=owner, index=place)
+
+    def record(
+        self, span: Span, fields: tuple[tuple[str, n.Expr], ...], scope: Scope
+    ) -> m.Expression:
+        seen: set[str] = set()
+        for key, value in fields:
+            if key in seen:
+                self.problems.report(
+                    "duplicate-field", value.span, f"the record has two fields named `{key}`"
+                )
+            seen.add(key)
+        resolved = tuple((key, self.analyse(value, scope)) for key, value in fields)
+        return m.RecordOf(span=span, type="record", fields=resolved)
+
+    def interval(self, span: Span, low: n.Expr, high: n.Expr, scope: Scope) -> m.Expression:
+        start, end = self.analyse(low, scope), self.analyse(high, scope)
+        if not fits(end.type, start.type):
+            self.mismatch(high, end.type, start.type, "the end of this range")
+        first, last = constant_folding.number_of(start), constant_folding.number_of(end)
+        if first is not None and last is not None and first > last:
+            self.problems.report("empty-range", span, "the range ends before it begins")
+        return m.Interval(span=span, type=start.type, low=start, high=end)
+
+    def spread(self, span: Span, center: n.Expr, spread: n.Expr, scope: Scope) -> m.Expression:
+        middle, around = self.analyse(center, scope), self.analyse(spread, scope)
+        if not fits(around.type, middle.type):
+            self.mismatch(spread, around.type, middle.type, "the amount after `+/-`")
+        width, value = constant_folding.number_of(around), constant_folding.number_of(middle)
+        if width is not None and (width < 0 or (value is not None and 0 < value < width)):
+            self.problems.report(
+                "spread-too-wide",
+                spread.span,
+                "the spread must be between zero and the value before `+/-`",
+            )
+        return m.Spread(span=span, type=middle.type, center=middle, spread=around)
+
+    def measure(self, node: n.Measure, scope: Scope) -> m.Measure:
+        word = MEASURES.get(node.name)
+        stat = node.stat
+        is_percentile = word is not None and word.has_percentiles and stat not in STATISTICS
+        if stat and is_percentile and not PERCENTILE.fullmatch(stat):
+            self.problems.report(
+                "unknown-percentile",
+                node.span,
+                f"`{stat}` is not a percentile",
+                help="write p50, p99 or p99.9, up to p100",
+            )
+        workload = self.names.declared(node.workload, scope, "workload") if node.workload else None
+        target = (
+            self.typed(node.target, scope, "nodes", "the target of a measure")
+            if node.target
+            else None
+        )
+        return m.Measure(
+            span=node.span,
+            type=word.type if word else "any",
+            name=node.name,
+            stat=stat,
+            of=node.of,
+            workload=workload,
+            target=target,
+            metric=self.text(node.metric, scope, "the metric") if node.metric else None,
+            labels=self.analyse(node.labels, scope) if node.labels else None,
+        )

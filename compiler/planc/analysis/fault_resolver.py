@@ -1,0 +1,310 @@
+"""Semantic analysis of the statements that inject built-in or user-declared faults."""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.analysis import constant_folding
+from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.fault_parameter_inference import parameter_types
+from planc.analysis.scenario_dependencies import dependencies_of, has_sides, parts
+from planc.analysis.scope import Scope
+from planc.analysis.statement_placement_rules import StatementContext
+from planc.analysis.type_compatibility import fits
+from planc.syntax import nodes as n
+from planc.vocabulary import FAULTS, FaultDefinition
+from planc_vocabulary.faults import SENDABLE_SIGNALS
+
+FOR_GOOD = "good"
+"""`for good` makes a fault outlast its block, unless the plan has a duration named `good`."""
+_WORDS_OF_SIGNALS = {
+    "KILL": "crash", "TERM": "stop", "INT": "stop", "QUIT": "stop", "STOP": "pause",
+    "TSTP": "pause", "CONT": "resume",
+}  # fmt: skip
+"""The signals for which the language has a dedicated fault."""
+
+
+class FaultResolver:
+    def __init__(self, resolver: ExpressionResolver) -> None:
+        self.resolver = resolver
+        self.problems = resolver.problems
+
+    def injection(self, node: n.Fault, scope: Scope) -> m.FaultInjection:
+        """Resolve the injection of a built-in fault."""
+        definition = FAULTS[node.kind]
+        scope = scope.with_sides() if has_sides(node) else scope
+        resolve = (
+            self.end if definition.category == "link" and node.kind != "bridge" else self.nodes
+        )
+        targets = tuple(resolve(target, scope) for target in node.targets)
+        self.check_sides(node, targets)
+        self.check_hooks(node, definition, targets)
+        pattern = node.pattern
+        return m.FaultInjection(
+            span=node.span,
+            name=node.kind,
+            targets=targets,
+            links=self.links(node.links, scope) if node.links else None,
+            amount=self.amount(node, definition, scope),
+            pattern=self.resolver.text(pattern, scope, "the file pattern") if pattern else None,
+            duration=self.duration(node, definition, scope),
+            every=self.every(node, targets, scope),
+            capability=None if definition.capability == "hooks" else definition.capability,
+        )
+
+    def links(self, node: n.Links, scope: Scope) -> m.Links:
+        a = self.end(node.a, scope)
+        b = self.end(node.b, scope) if node.b else None
+        return m.Links(span=node.span, form=node.form, a=a, b=b)
+
+    def nodes(self, node: n.Expr, scope: Scope) -> m.Expression:
+        return self.resolver.functions.nodes(node, scope)
+
+    def end(self, node: n.Expr, scope: Scope) -> m.Expression:
+        """Resolve a link endpoint, which is a set of nodes or a mock."""
+        symbol = scope.file.find(node.id) if isinstance(node, n.Name) else None
+        if symbol is not None and symbol.kind == "mock" and scope.find(symbol.name) is None:
+            return self.resolver.names.reference(symbol, node.span)
+        return self.nodes(node, scope)
+
+    # --- amounts and durations --------------------------------------------------------------------
+
+    def amount(
+        self, node: n.Fault, definition: FaultDefinition, scope: Scope
+    ) -> m.Expression | None:
+        if node.amount is None or definition.amount is None:
+            return None
+        if definition.amount == "signal":
+            return self.signal(node.amount)
+        what = f"the amount of `{definition.form}`"
+        if isinstance(node.amount, n.Spread) and not definition.spread:
+            message = f"`{definition.form}` does not accept `+/-`"
+            self.problems.report("needless-spread", node.amount.span, message)
+        if definition.negative:
+            least = -1.0 if definition.amount == "percent" else None
+            return self.resolver.amount(node.amount, scope, definition.amount, what, least=least)
+        found = self.resolver.amount(node.amount, scope, definition.amount, what, positive=True)
+        if constant_folding.number_of(found) == 0 and definition.amount == "percent":
+            self.problems.report(
+                "fault-of-nothing", node.amount.span, f"{what} is zero, so the fault has no effect"
+            )
+        return found
+
+    def signal(self, node: n.Expr) -> m.Expression:
+        """Resolve a signal name such as HUP or SIGHUP."""
+        written = "".join(map(str, node.parts)) if isinstance(node, n.Text) else ""
+        name = written.upper().removeprefix("SIG")
+        if name in _WORDS_OF_SIGNALS:
+            self.problems.report(
+                "unknown-choice",
+                node.span,
+                f"`send` is for signals that leave a node running normally, and {name} has its "
+                "own fault",
+                help=f"write `{_WORDS_OF_SIGNALS[name]} T`",
+            )
+        elif name not in SENDABLE_SIGNALS:
+            self.problems.unknown(
+                "unknown-choice",
+                node.span,
+                f"there is no signal `{written}` to send",
+                name,
+                SENDABLE_SIGNALS,
+            )
+        return m.Constant(span=node.span, type="text", value=name)
+
+    def duration(
+        self, node: n.Fault, definition: FaultDefinition, scope: Scope
+    ) -> m.Expression | None:
+        if node.duration is None:
+            return None
+        if not definition.lasts:
+            self.problems.report(
+                "cannot-last",
+                node.duration.span,
+                f"`{definition.form}` is instantaneous and cannot have a duration",
+                help="remove `for`",
+            )
+        if self.is_for_good(node.duration, scope):
+            if node.kind == "restart":
+                message = (
+                    "a restart ends when the node is running again, so it cannot last `for good`"
+                )
+                self.problems.report(
+                    "cannot-last", node.duration.span, message, help="write `stop T for good`"
+                )
+            return m.Apply(span=node.duration.span, type="duration", function="for_good")
+        return self.resolver.amount(
+            node.duration, scope, "duration", "the duration of a fault", positive=True
+        )
+
+    def is_for_good(self, node: n.Expr, scope: Scope) -> bool:
+        if not isinstance(node, n.Name) or node.id != FOR_GOOD:
+            return False
+        if (local := scope.find(FOR_GOOD)) is not None:
+            return not fits(local.type, "duration")
+        symbol = scope.file.find(FOR_GOOD)
+        model = symbol.model if symbol is not None and symbol.kind == "let" else None
+        return not (isinstance(model, m.Let) and fits(model.value.type, "duration"))
+
+    def every(
+        self, node: n.Fault, targets: tuple[m.Expression, ...], scope: Scope
+    ) -> m.Expression | None:
+        if node.every is None:
+            return None
+        first = targets[0] if targets else None
+        if not (isinstance(first, m.Apply) and first.function == "each"):
+            self.problems.report(
+                "every-without-each",
+                node.every.span,
+                "`every` is the interval between nodes, so it needs `each of`",
+                help=f"write `{node.kind} each of CLUSTER every 2s`",
+            )
+        return self.resolver.amount(node.every, scope, "duration", "`every`", positive=True)
+
+    # --- targets ----------------------------------------------------------------------------------
+
+    def check_sides(self, node: n.Fault, targets: tuple[m.Expression, ...]) -> None:
+        """Check that `others` is one of several sides, and that no node is on two sides."""
+        others = [target for target in targets if _is_others(target)]
+        if others and (len(others) > 1 or len(targets) == 1):
+            self.problems.report(
+                "others-alone",
+                others[-1].span,
+                "`others` must be exactly one of several sides",
+            )
+        if not node.kind.startswith("partition"):
+            return
+        if len(targets) == 1 and not others:
+            self.problems.report(
+                "one-sided-partition",
+                node.span,
+                "a partition needs at least two sides",
+                help="write `partition A | others`, or `partition A | B`; `isolate A` also "
+                "disconnects nodes from clients",
+            )
+        seen: dict[tuple[str, str], m.NodeReference] = {}
+        for target in targets:
+            for reference in _named(target):
+                context = (reference.cluster.key, reference.name)
+                if context in seen:
+                    self.problems.report(
+                        "node-on-two-sides",
+                        reference.span,
+                        f"`{reference.name}` is on two sides of the partition",
+                        first=seen[context].span,
+                    )
+                seen.setdefault(context, reference)
+
+    def check_hooks(
+        self, node: n.Fault, definition: FaultDefinition, targets: tuple[m.Expression, ...]
+    ) -> None:
+        """Check that the service implements a byzantine fault with a hook."""
+        if definition.capability != "hooks":
+            return
+        for target in targets:
+            services = self.resolver.names.services(target)
+            offered = {hook.name for service in services for hook in service.hooks}
+            if services and definition.kind not in offered:
+                self.problems.report(
+                    "no-such-hook",
+                    target.span,
+                    f"the service `{services[0].name}` has no hook `{definition.kind}`, which "
+                    f"`{definition.form}` needs",
+                    help=f"declare it in the service: hook {definition.kind} ...",
+                )
+
+    # --- declared faults ------------------------------------------------------------------------
+
+    def use(self, node: n.FaultCall, scope: Scope, context: StatementContext) -> m.FaultUse | None:
+        """Resolve the invocation of a declared fault."""
+        symbol = self.resolver.names.symbol(node.name, scope, "fault")
+        if symbol is not None and len(node.arguments) > 1 and _may_have_sides(symbol.node):
+            scope = scope.with_sides()
+        arguments = tuple(self.resolver.analyse(each, scope) for each in node.arguments)
+        if symbol is None:
+            return None
+        if symbol.kind != "fault":
+            self.problems.report(
+                "wrong-kind", node.name.span, f"`{symbol.name}` is a {symbol.kind}, not a fault"
+            )
+            return None
+        model = symbol.model
+        if not isinstance(model, m.FaultDeclaration):
+            return None
+        self.check_arity(node, model)
+        self.check_arguments(node, arguments, model)
+        resolved = m.FaultUse(
+            span=node.span,
+            key=symbol.key,
+            name=symbol.name,
+            parameters=model.parameters,
+            arguments=arguments,
+        )
+        if node.duration is not None:
+            self.problems.report(
+                "declared-fault-for",
+                node.duration.span,
+                f"`{symbol.name}` is a declared fault, which sets its own duration",
+                help=self.hint_without_for(resolved, context),
+            )
+        return resolved
+
+    def hint_without_for(self, use: m.FaultUse, context: StatementContext) -> str:
+        """Return the fix for a `for` after a declared fault."""
+        if not self.repeats(use):
+            return "remove `for` here, and add it to the statements in the fault"
+        if context.ends:
+            return "remove `for`: the fault repeats until the enclosing `run` or `over` ends"
+        return (
+            "remove `for`, and put the fault inside `over D { }`: it repeats until that block ends"
+        )
+
+    def repeats(self, use: m.FaultUse) -> bool:
+        """Return whether a declared fault repeats until the enclosing block ends."""
+        declared = [
+            self.resolver.names.model(use.key),
+            *dependencies_of([use.key], self.resolver.names.registry),
+        ]
+        items = (item for each in declared for item in m.walk(each))
+        return any(isinstance(item, m.RepeatEvery) for item in items)
+
+    def check_arity(self, node: n.FaultCall, model: m.FaultDeclaration) -> None:
+        wanted, given = len(model.parameters), len(node.arguments)
+        if wanted != given:
+            listed = ", ".join(model.parameters)
+            self.problems.report(
+                "wrong-arity",
+                node.span,
+                f"`{model.name}` takes {wanted} argument{'s' * (wanted != 1)}, not {given}",
+                help=f"write {model.name}({listed})",
+            )
+
+    def check_arguments(
+        self, node: n.FaultCall, arguments: tuple[m.Expression, ...], model: m.FaultDeclaration
+    ) -> None:
+        """Check the arguments of a declared fault against its inferred parameter types."""
+        wanted = parameter_types(model)
+        for name, written, given in zip(model.parameters, node.arguments, arguments, strict=False):
+            want = wanted.get(name, "any")
+            if not fits(given.type, want):
+                what = f"the parameter `{name}` of `{model.name}`"
+                self.resolver.mismatch(written, given.type, want, what)
+
+
+def _may_have_sides(declaration: n.Node) -> bool:
+    return any(
+        isinstance(part, n.FaultCall) or (isinstance(part, n.Fault) and has_sides(part))
+        for part in parts(declaration)
+    )
+
+
+def _is_others(target: m.Expression) -> bool:
+    return isinstance(target, m.Apply) and target.function == "others"
+
+
+def _named(target: m.Expression) -> list[m.NodeReference]:
+    match target:
+        case m.NodeReference():
+            return [target]
+        case m.Apply(function="group", arguments=arguments):
+            return [each for each in arguments if isinstance(each, m.NodeReference)]
+    return []

@@ -1,0 +1,32 @@
+"""Semantic analysis of the source of property-test inputs: a JSON Schema or a Python generator."""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.analysis.call_resolver import CallResolver
+from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.scope import Scope
+from planc.analysis.type_compatibility import describe_type, fits
+from planc.syntax import nodes as n
+from planc_vocabulary.schemas import TYPES
+
+
+def resolve_value_source(
+    resolver: ExpressionResolver, values: n.Expr, form: str, scope: Scope
+) -> m.Expression:
+    if form == "python" and isinstance(values, n.Text):
+        call = CallResolver(resolver).python(n.PythonCall(values.span, values, None), scope)
+        return m.Constant(span=values.span, type="text", value=call.reference)
+    found = resolver.analyse(values, scope)
+    if not fits(found.type, "record") and not fits(found.type, "text"):
+        message = (
+            f"a schema must be a record or a type name, but this is {describe_type(found.type)}"
+        )
+        help = 'for example, { name: "string", age: { type: "integer", minimum: 0 } }'
+        resolver.problems.report("wrong-type", values.span, message, help=help)
+    elif isinstance(found, m.Constant) and found.type == "text" and found.value not in TYPES:
+        help = f'the types are {", ".join(TYPES)}; to read a file, write schema_file("order.json")'
+        resolver.problems.report(
+            "bad-schema", values.span, f"there is no type `{found.value}`", help=help
+        )
+    return found

@@ -1,0 +1,99 @@
+"""Name resolution and type checking of `x.y`: a library member, a cluster's node or a field."""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.analysis.builtin_function_resolver import check_status
+from planc.analysis.name_resolution import is_another_node, name_span, resolve_qualified
+from planc.analysis.resolver_base import ResolverBase
+from planc.analysis.scope import Scope
+from planc.analysis.type_compatibility import describe_type
+from planc.syntax import nodes as n
+
+NODE_FIELDS = (
+    "name", "ip", "ip6", "zone", "index", "cluster", "running", "role", "status", "data", "log",
+    "spare",
+)  # fmt: skip
+MOCK_FIELDS = ("url", "requests")
+WITH_FIELDS = ("any", "record", "list")
+RESULT_FIELDS = ("outcome", "error", "status", "headers", "text", "json")
+"""The fields of a call's result that exist even if the operation returns nothing."""
+
+
+def attribute(resolver: ResolverBase, node: n.Attribute, scope: Scope) -> m.Expression:
+    """Resolve `value.name`."""
+    owner = node.value
+    if isinstance(owner, n.Name):
+        local = scope.find(owner.id)
+        if local is None and owner.id in scope.file.aliases and not scope.owners(owner.id):
+            symbol = resolve_qualified(resolver.problems, node, scope, "name")
+            return (
+                resolver.names.reference(symbol, node.span)
+                if symbol
+                else resolver.placeholder(node.span)
+            )
+        if local is not None and local.fields is not None and node.name not in local.fields:
+            what = local.what or "field"
+            message = f"there is no {what} `{node.name}`"
+            resolver.problems.unknown(
+                "unknown-field", name_span(node), message, node.name, local.fields
+            )
+            return resolver.placeholder(node.span)
+    return _field(resolver, node, resolver.analyse(owner, scope))
+
+
+def _field(resolver: ResolverBase, node: n.Attribute, owner: m.Expression) -> m.Expression:
+    span, name = node.span, node.name
+    if owner.type == "cluster" and isinstance(owner, m.Reference):
+        return _of_cluster(resolver, node, owner)
+    if owner.type == "nodes":
+        _known(resolver, node, "node", NODE_FIELDS)
+        if name == "status" and (services := resolver.names.services(owner)):
+            check_status(resolver.problems, span, services)
+    elif owner.type == "mock":
+        _known(resolver, node, "mock", MOCK_FIELDS)
+    elif owner.type not in WITH_FIELDS and not (owner.type == "nothing" and name in RESULT_FIELDS):
+        resolver.problems.report(
+            "no-such-field",
+            span,
+            f"{describe_type(owner.type)} has no fields",
+            label=f"`.{name}` does not exist",
+        )
+    return m.Member(span=span, type="any", value=owner, field=name)
+
+
+def _of_cluster(resolver: ResolverBase, node: n.Attribute, owner: m.Reference) -> m.Expression:
+    cluster = resolver.names.model(owner.key)
+    if not isinstance(cluster, m.Cluster):
+        return resolver.placeholder(node.span)
+    if node.name in cluster.node_names or (
+        not cluster.counted and resolver.names.may_be_node(node.name)
+    ):
+        return m.NodeReference(span=node.span, type="nodes", cluster=owner, name=node.name)
+    if node.name in ("url", "endpoint"):
+        return m.Apply(span=node.span, type="text", function=node.name, arguments=(owner,))
+    if node.name not in NODE_FIELDS:
+        misspelt = [each for each in cluster.node_names if not is_another_node(node.name, each)]
+        listed = ", ".join(f"`{each}`" for each in cluster.node_names[:8])
+        resolver.problems.unknown(
+            "unknown-node",
+            name_span(node),
+            f"the cluster `{cluster.name}` has no node `{node.name}`",
+            node.name,
+            (*misspelt, *NODE_FIELDS) if len(cluster.node_names) > 8 else misspelt,
+            help=f"its nodes are {listed}{', ...' * (len(cluster.node_names) > 8)}",
+        )
+    return m.Member(span=node.span, type="any", value=owner, field=node.name)
+
+
+def _known(resolver: ResolverBase, node: n.Attribute, what: str, fields: tuple[str, ...]) -> None:
+    if node.name not in fields:
+        help = "write `ready(NODE)`" if (what, node.name) == ("node", "ready") else ""
+        resolver.problems.unknown(
+            "unknown-field",
+            name_span(node),
+            f"a {what} has no field `{node.name}`",
+            node.name,
+            fields,
+            help,
+        )

@@ -1,0 +1,103 @@
+"""Semantic analysis of `mock` declarations, which define fake HTTP servers and their responses."""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.analysis.call_resolver import CallResolver
+from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.scope import Local, Scope
+from planc.analysis.settings_reader import SettingsBlock
+from planc.analysis.symbol_tables import Symbol
+from planc.syntax import nodes as n
+from planc.vocabulary import HTTP_METHODS
+
+_REQUEST_FIELDS = ("method", "path", "query", "headers", "text", "json")
+"""The request fields that a response can use. The plan's own names take precedence."""
+
+
+def mock(resolver: ExpressionResolver, symbol: Symbol) -> m.Mock:
+    """Resolve a mock, with its routes and their responses."""
+    node = symbol.node
+    assert isinstance(node, n.Mock)
+    body = SettingsBlock(resolver, f"the mock `{symbol.name}`", node.body)
+    scope = Scope(symbol.file, {}, incomplete=body.broken)
+    lines = body.every(n.MockRoute)
+    if not lines:
+        body.missing(
+            "no-routes", node.name.span, f"{body.what} has no routes", 'add `GET "/path" -> 200`'
+        )
+    port = body.setting("port")
+    number = (
+        resolver.number(port, scope, "number", "the port", least=1, most=65535) if port else None
+    )
+    return m.Mock(
+        span=node.span,
+        key=symbol.key,
+        name=symbol.name,
+        port=int(number) if number else None,
+        routes=tuple(_route(resolver, line, scope) for line in lines),
+    )
+
+
+def _route(resolver: ExpressionResolver, line: n.MockRoute, scope: Scope) -> m.MockRoute:
+    if line.method not in HTTP_METHODS:
+        resolver.problems.unknown(
+            "unknown-method",
+            line.span,
+            f"there is no HTTP method `{line.method}`",
+            line.method,
+            HTTP_METHODS,
+        )
+    path, names = _path(resolver, line.path)
+    if path and not path.startswith("/"):
+        resolver.problems.report(
+            "relative-path", line.path.span, "the path of a route must begin with `/`"
+        )
+    asked = {word: Local("word") for word in _REQUEST_FIELDS if scope.file.find(word) is None}
+    inside = scope.inner({**asked, **{name.id: Local("word", "text", name.span) for name in names}})
+    replies = tuple(_reply(resolver, reply, inside) for reply in line.replies)
+    chances = sum(reply.probability or 0.0 for reply in replies)
+    if chances > 1 + 1e-6:
+        resolver.problems.report(
+            "mix-not-whole",
+            line.span,
+            f"the probabilities of the responses add up to {chances * 100:g}%, which is more than "
+            "100%",
+        )
+    return m.MockRoute(
+        span=line.span,
+        method=line.method,
+        path=m.Constant(span=line.path.span, type="text", value=path),
+        replies=replies,
+    )
+
+
+def _path(resolver: ExpressionResolver, node: n.Text) -> tuple[str, list[n.Name]]:
+    """Return a route's path in the runtime's form, `/orders/:id`, and its parameters."""
+    pieces, names = [], []
+    for part in node.parts:
+        if isinstance(part, n.Name):
+            names.append(part)
+            pieces.append(f":{part.id}")
+        elif isinstance(part, str):
+            pieces.append(part)
+        else:
+            return resolver.plain(node, "the path of a route"), []
+    SettingsBlock(resolver, "the path", ()).unique(names, "the path has the parameter")
+    return "".join(pieces), names
+
+
+def _reply(resolver: ExpressionResolver, reply: n.MockReply, scope: Scope) -> m.MockReply:
+    chance, after, cut = reply.probability, reply.after, reply.cut
+    return m.MockReply(
+        span=reply.span,
+        probability=resolver.number(chance, scope, "percent", "a probability") if chance else None,
+        status=m.Constant(span=reply.status.span, type="nothing", value=None)
+        if isinstance(reply.status, n.NoneLiteral)
+        else resolver.amount(reply.status, scope, "number", "a status", least=100, most=599),
+        json_body=resolver.analyse(reply.json, scope) if reply.json else None,
+        text=resolver.text(reply.text, scope, "the body") if reply.text else None,
+        headers=CallResolver(resolver).headers(reply.headers, scope),
+        after=resolver.amount(after, scope, "duration", "the delay", least=0) if after else None,
+        cut=resolver.number(cut, scope, "percent", "the share of the body") if cut else None,
+    )

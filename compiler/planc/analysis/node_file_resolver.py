@@ -1,0 +1,85 @@
+"""Semantic analysis of a service's `file` settings, which define the files created on each node."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from pathlib import PurePosixPath
+
+from planc import model as m
+from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.file_path_resolver import PathError, resolve
+from planc.analysis.scope import Scope
+from planc.analysis.settings_reader import SettingsBlock
+from planc.syntax import nodes as n
+
+_MODE = re.compile(r"[0-7]{3,4}")
+
+
+@dataclass(frozen=True, slots=True)
+class NodeFiles:
+    texts: tuple[tuple[str, m.Expression], ...]
+    copies: tuple[tuple[str, str], ...]
+    modes: tuple[tuple[str, str], ...]
+
+
+def node_files(resolver: ExpressionResolver, body: SettingsBlock, scope: Scope) -> NodeFiles:
+    """Resolve every `file` line of a service."""
+    lines = [(resolver.plain(line.path, "the name"), line) for line in body.every(n.FileLine)]
+    body.unique([n.Name(line.path.span, name) for name, line in lines], f"{body.what} sets `file`")
+    for name, line in lines:
+        check_place(resolver, name, line)
+    return NodeFiles(
+        tuple(
+            (name, resolver.text(line.text, scope, f"`file {name}`"))
+            for name, line in lines
+            if line.text is not None
+        ),
+        tuple(
+            (name, source(resolver, line.source)) for name, line in lines if line.source is not None
+        ),
+        tuple((name, mode(resolver, line.mode)) for name, line in lines if line.mode is not None),
+    )
+
+
+def check_place(resolver: ExpressionResolver, name: str, line: n.FileLine) -> None:
+    pure = PurePosixPath(name)
+    if pure.is_absolute() or ".." in pure.parts or not pure.parts:
+        resolver.problems.report(
+            "file-outside-data",
+            line.path.span,
+            "a service's file must be inside the node's data directory",
+            help='write a path without ".." that is relative to {node.data}',
+        )
+
+
+def source(resolver: ExpressionResolver, node: n.Text) -> str:
+    """Return the path of a project file, relative to the project root."""
+    text = resolver.plain(node, "the path")
+    if resolver.modules is None or node.span.path not in resolver.modules.project.files:
+        return text  # The span is in an editor buffer that has no file.
+    found = resolve(resolver.modules.project.root, node.span.path, text)
+    resolver.modules.project.files[node.span.path].tried.update(found.tried)
+    if isinstance(found, PathError):
+        resolver.problems.report(
+            "missing-file",
+            node.span,
+            f"`{text}` is not a file in this project",
+            help="a path is relative to this file or to the project root, and must stay "
+            "inside the project",
+        )
+        return text
+    return found.path
+
+
+def mode(resolver: ExpressionResolver, node: n.Number) -> str:
+    """Return the octal digits of a file mode."""
+    written = str(node.value)
+    if not _MODE.fullmatch(written):
+        resolver.problems.report(
+            "bad-mode",
+            node.span,
+            f"`{written}` is not a valid file mode",
+            help="write it as for `chmod`: 600, 644, 755",
+        )
+    return written

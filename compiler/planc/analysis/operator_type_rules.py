@@ -1,0 +1,286 @@
+"""Type rules and constant folding for unary, binary and conditional operators."""
+
+from __future__ import annotations
+
+import re
+
+from planc import model as m
+from planc.analysis import constant_folding
+from planc.analysis.comparison_type_checks import comparable
+from planc.analysis.resolver_base import ResolverBase
+from planc.analysis.scope import Scope
+from planc.analysis.type_compatibility import (
+    COMPUTABLE,
+    QUANTITIES,
+    describe_type,
+    fits,
+    replace,
+    with_unit,
+)
+from planc.syntax import nodes as n
+from planc_vocabulary.measures import MEASURES
+
+COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
+_LONGEST_FOLDED = 4096
+"""Longer strings are joined at run time, so that repeated doubling cannot exhaust the compiler."""
+_PRODUCTS = {
+    frozenset({"rate", "duration"}): "number",
+    frozenset({"bandwidth", "duration"}): "number",
+}
+_QUOTIENTS = {("number", "duration"): "rate", ("number", "rate"): "duration"}
+
+
+def unary(resolver: ResolverBase, node: n.Unary, scope: Scope) -> m.Expression:
+    """Resolve `not x` or `-x`."""
+    if node.op == "not":
+        inner = condition(resolver, node.operand, scope, "the operand of `not`")
+        return m.Operator(span=node.span, type="bool", op="not", operands=(inner,))
+    value = resolver.analyse(node.operand, scope)
+    if value.type not in COMPUTABLE and value.type != "any":
+        resolver.problems.report(
+            "wrong-operand", node.span, f"{describe_type(value.type)} cannot be negated"
+        )
+        return resolver.placeholder(node.span)
+    if (number := constant_folding.number_of(value)) is not None:
+        written = f"-{value.written}" if isinstance(value, m.Constant) and value.written else ""
+        return m.Constant(span=node.span, type=value.type, value=-number, written=written)
+    return m.Operator(span=node.span, type=value.type, op="negate", operands=(value,))
+
+
+def condition(resolver: ResolverBase, node: n.Expr, scope: Scope, what: str) -> m.Expression:
+    """Resolve an expression that must be true or false."""
+    found = resolver.analyse(node, scope)
+    if not fits(found.type, "bool"):
+        resolver.problems.report(
+            "not-a-condition",
+            node.span,
+            f"{what} must be true or false, but this is {describe_type(found.type)}",
+            help="compare it with a value" if found.type in COMPUTABLE else "",
+        )
+        return resolver.placeholder(node.span)
+    return found
+
+
+def binary(resolver: ResolverBase, node: n.Binary, scope: Scope) -> m.Expression:
+    """Resolve a binary operator."""
+    op = node.op
+    if op in ("and", "or"):
+        return _logic(resolver, node, scope)
+    left, right = resolver.analyse(node.left, scope), resolver.analyse(node.right, scope)
+    if op != "matches" and op not in "+-*/" and not comparable(resolver, node, left, right, scope):
+        return resolver.placeholder(node.span)
+    if op in COMPARISONS:
+        return _comparison(resolver, node, left, right)
+    if op in ("in", "contains", "matches"):
+        return _search(resolver, node, left, right)
+    return _arithmetic(resolver, node, left, right)
+
+
+def _logic(resolver: ResolverBase, node: n.Binary, scope: Scope) -> m.Expression:
+    """Resolve `a and b`, `a or b`, or `x or none`, which is none if x is missing."""
+    if node.op == "or" and isinstance(node.right, n.NoneLiteral):
+        value = resolver.analyse(node.left, scope)
+        return m.Operator(span=node.span, type="any", op="or_none", operands=(value,))
+    sides = (node.left, node.right)
+    resolved = tuple(
+        condition(resolver, side, scope, f"each side of `{node.op}`") for side in sides
+    )
+    return m.Operator(span=node.span, type="bool", op=node.op, operands=resolved)
+
+
+def _comparison(
+    resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
+) -> m.Expression:
+    if not _comparable(node.op, left.type, right.type):
+        _not_comparable(resolver, node, left, right)
+        return resolver.placeholder(node.span)
+    if node.op not in ("==", "!=") and "text" not in (left.type, right.type):
+        for side, value in ((node.left, left), (node.right, right)):
+            if value.type not in COMPUTABLE and value.type != "any":
+                resolver.problems.report(
+                    "wrong-operand",
+                    side.span,
+                    f"{describe_type(value.type)} cannot be compared by size",
+                    help="count(...) returns a number" if fits(value.type, "list") else "",
+                )
+                return resolver.placeholder(node.span)
+    _check_role(resolver, node, left, right)
+    return _folded(resolver, node, "bool", left, right)
+
+
+def _check_role(
+    resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
+) -> None:
+    """Check that a role is compared only with a role that the service declares."""
+    match left:
+        case m.Apply(function="role", arguments=(target,)) | m.Member(field="role", value=target):
+            services = resolver.names.services(target)
+        case _:
+            return
+    roles = [role for service in services for role in service.role_names()]
+    word = constant_folding.value_of(right) if constant_folding.known(right) else None
+    if services and isinstance(word, str) and word not in roles:
+        resolver.problems.unknown(
+            "unknown-role",
+            node.right.span,
+            f"`{services[0].name}` has no role `{word}`",
+            word,
+            roles,
+        )
+
+
+def _comparable(op: str, left: str, right: str) -> bool:
+    if "none" in (left, right) and op in ("==", "!="):
+        return True
+    return fits(left, right) or fits(right, left)
+
+
+def _not_comparable(
+    resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
+) -> None:
+    small = isinstance(left, m.Measure) and MEASURES[left.name].sub_second
+    for bare, other in ((node.right, left), (node.left, right)):
+        proposed = with_unit(bare, other.type, small=small)
+        if proposed:
+            resolver.problems.report(
+                "missing-unit",
+                bare.span,
+                f"{describe_type(other.type)} is compared with a number that has no unit",
+                help=f"did you mean `{proposed}`?",
+                fix=replace(bare.span, proposed),
+            )
+            return
+    resolver.problems.report(
+        "not-comparable",
+        node.span,
+        f"{describe_type(left.type)} cannot be compared with {describe_type(right.type)}",
+    )
+
+
+def _search(
+    resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
+) -> m.Expression:
+    whole, side = (right, node.right) if node.op == "in" else (left, node.left)
+    allowed = ("text",) if node.op == "matches" else ("list", "text", "record", "nodes", "cluster")
+    if whole.type != "any" and whole.type not in allowed:
+        resolver.problems.report(
+            "wrong-operand",
+            side.span,
+            f"`{node.op}` searches {' or '.join(map(describe_type, allowed[:2]))}, but this is "
+            f"{describe_type(whole.type)}",
+        )
+        return resolver.placeholder(node.span)
+    if node.op == "matches":
+        check_pattern(resolver, right, node.right)
+    return m.Operator(span=node.span, type="bool", op=node.op, operands=(left, right))
+
+
+def check_pattern(resolver: ResolverBase, pattern: m.Expression, node: n.Expr) -> None:
+    """Report a pattern that is not a string, or a constant one that does not compile."""
+    if not fits(pattern.type, "text"):
+        resolver.problems.report("wrong-type", node.span, "a pattern must be a string")
+        return
+    if not constant_folding.known(pattern) or not isinstance(
+        text := constant_folding.value_of(pattern), str
+    ):
+        return
+    try:
+        re.compile(text)
+    except (re.error, OverflowError, RecursionError) as error:
+        resolver.problems.report("bad-pattern", node.span, f"this pattern is invalid: {error}")
+
+
+def _arithmetic(
+    resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
+) -> m.Expression:
+    result = _result(node.op, left.type, right.type)
+    if result is None:
+        _wrong_operands(resolver, node, left, right)
+        return resolver.placeholder(node.span)
+    return _folded(resolver, node, result, left, right)
+
+
+def _wrong_operands(
+    resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
+) -> None:
+    for bare, other in ((node.right, left), (node.left, right)):
+        proposed = with_unit(bare, other.type)
+        if proposed and node.op in "+-":
+            resolver.problems.report(
+                "missing-unit",
+                bare.span,
+                f"`{node.op}` combines {describe_type(other.type)} with a number that has no unit",
+                help=f"did you mean `{proposed}`?",
+                fix=replace(bare.span, proposed),
+            )
+            return
+    resolver.problems.report(
+        "wrong-operand",
+        node.span,
+        f"`{node.op}` cannot be applied to {describe_type(left.type)} "
+        f"and {describe_type(right.type)}",
+    )
+
+
+def _result(op: str, left: str, right: str) -> str | None:
+    """Return the type of `left op right`, or None if the operation is invalid."""
+    if "any" in (left, right):
+        return "any"
+    if (
+        op in "+-"
+        and left == right
+        and (left in COMPUTABLE or (op == "+" and left in ("text", "list")))
+    ):
+        return left
+    if op == "*":
+        return _product(left, right)
+    if op == "/":
+        if left == right and left in COMPUTABLE:
+            return "number"
+        if left in QUANTITIES and right in ("number", "percent"):
+            return left
+        return _QUOTIENTS.get((left, right))
+    return None
+
+
+def _product(left: str, right: str) -> str | None:
+    for factor, other in ((left, right), (right, left)):
+        if factor in ("number", "percent") and other in COMPUTABLE:
+            return other
+    return _PRODUCTS.get(frozenset({left, right}))
+
+
+def _folded(
+    resolver: ResolverBase,
+    node: n.Binary,
+    type_name: str,
+    left: m.Expression,
+    right: m.Expression,
+) -> m.Expression:
+    """Fold the operation if both operands are constant."""
+    if constant_folding.known(left) and constant_folding.known(right):
+        try:
+            value = constant_folding.fold(
+                node.op, constant_folding.value_of(left), constant_folding.value_of(right)
+            )
+        except ZeroDivisionError:
+            resolver.problems.report(
+                "division-by-zero", node.right.span, "this is a division by zero"
+            )
+            return resolver.placeholder(node.span)
+        except (ArithmeticError, TypeError):
+            return resolver.placeholder(node.span)
+        if isinstance(value, int | float) and not constant_folding.is_sane(value):
+            resolver.problems.report("number-too-large", node.span, "the result is too large")
+            return resolver.placeholder(node.span)
+        if not isinstance(value, str) or len(value) <= _LONGEST_FOLDED:
+            return m.Constant(span=node.span, type=type_name, value=value)
+    return m.Operator(span=node.span, type=type_name, op=node.op, operands=(left, right))
+
+
+def conditional(resolver: ResolverBase, node: n.Conditional, scope: Scope) -> m.Expression:
+    """Resolve `if A then B else C`."""
+    test = condition(resolver, node.condition, scope, "the condition after `if`")
+    then, otherwise = resolver.analyse(node.then, scope), resolver.analyse(node.otherwise, scope)
+    same = then.type if then.type == otherwise.type else "any"
+    return m.Conditional(span=node.span, type=same, condition=test, then=then, otherwise=otherwise)

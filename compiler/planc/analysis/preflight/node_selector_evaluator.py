@@ -1,0 +1,80 @@
+"""Static evaluation of node selectors such as `leader(C)` and `any 2 of T`."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from planc import model as m
+from planc.analysis.preflight.finding_collector import Findings
+from planc.analysis.preflight.node_sets import Nodes
+from planc.analysis.preflight.static_values import DATA, SCALARS, UNKNOWN, Record, Value, as_nodes
+from planc.source.span import Span
+
+
+def select_nodes(
+    findings: Findings, started: Mapping[str, Value], apply: m.Apply, first: Value, nodes: Nodes
+) -> Value:
+    """Apply a selector to nodes. `first` is its first argument; `started` are the clusters."""
+    match apply.function:
+        case "each" | "all_of":
+            return Nodes(nodes.members, nodes.exact)
+        case "nodes":
+            return Nodes(nodes.members, nodes.exact and not any(n.spare for n in nodes.members))
+        case "spares":
+            return nodes.where(lambda node: node.spare)
+        case "zone":
+            return nodes.where(lambda node: node.zone == first)
+        case "any_of":
+            return nodes.some(single=first == 1)
+        case "running" | "minority" | "majority" | "changed":
+            return nodes.some()
+        case "leader" | "leaders" | "followers":
+            return _nodes_in_role(findings, started, apply, nodes)
+        case "status":
+            require_status(findings, nodes, apply.span)
+    return UNKNOWN
+
+
+def _nodes_in_role(
+    findings: Findings, started: Mapping[str, Value], apply: m.Apply, nodes: Nodes
+) -> Value:
+    """Return the nodes that may have a role, from the whole clusters of the given nodes."""
+    clusters = dict.fromkeys(node.cluster for node in nodes.members)
+    everyone = as_nodes(tuple(started.get(name, UNKNOWN) for name in clusters))
+    if everyone is None or not everyone.members:
+        return UNKNOWN
+    roles = {"leader", "follower"} if apply.function == "followers" else {"leader"}
+    able = everyone.where(lambda node: not roles.isdisjoint(node.service.role_names()))
+    if not able.members:
+        findings.failure(
+            "no-such-role",
+            apply.span,
+            f"`{nodes.members[0].service.name}` does not declare how to recognise a leader",
+            'declare it in the service: role leader when status.role == "leader"',
+        )
+        return UNKNOWN
+    return everyone.some() if len(roles) > 1 else able.some(single=apply.function == "leader")
+
+
+def require_status(findings: Findings, nodes: Nodes, span: Span) -> None:
+    silent = nodes.where(lambda node: node.service.status is None).members
+    if silent and (nodes.exact or silent == nodes.members) and findings.strict:
+        findings.failure(
+            "no-status",
+            span,
+            f"`{silent[0].service.name}` does not declare a status request",
+            'declare it in the service: status GET "/status" on PORT',
+        )
+
+
+def require_nodes(findings: Findings, target: Value, span: Span) -> bool:
+    """Report a target that is definitely empty or not a node, and return False for it."""
+    if target is DATA or isinstance(target, (*SCALARS, Record)):
+        help = "select nodes, for example n1, any 2 of store, or leader(store)"
+        findings.failure("not-nodes", span, "this value is not a node", help)
+    elif isinstance(target, Nodes) and not target.members:
+        help = "check the zone, and that the cluster has `spare` nodes if it selects spares"
+        findings.failure("empty-target", span, "this selects no node", help)
+    else:
+        return True
+    return False

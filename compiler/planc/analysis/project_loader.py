@@ -1,0 +1,142 @@
+"""Loader that parses the plan files of a project and follows their `use` imports."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from planc.analysis.diagnostic_sink import DiagnosticSink
+from planc.analysis.file_path_resolver import PathError, ResolvedPath, resolve
+from planc.diagnostics import Diagnostic
+from planc.source.span import Span
+from planc.syntax import nodes as n
+
+Read = Callable[[str], tuple[n.File, list[Diagnostic]]]
+"""A function that parses the file at a path relative to the project root."""
+
+
+@dataclass(frozen=True, slots=True)
+class ResolvedUse:
+    """A resolved `use` declaration."""
+
+    node: n.Use
+    file: SourceTree
+
+
+@dataclass(eq=False)
+class SourceTree:
+    """A parsed file and the libraries that it uses."""
+
+    path: str
+    tree: n.File
+    diagnostics: list[Diagnostic]
+    uses: list[ResolvedUse] = field(default_factory=list)
+    incomplete: bool = False
+    """Whether a `use` could not be resolved, so that names may be missing."""
+    tried: set[str] = field(default_factory=set)
+    """The paths that affect resolution: missing files that would be used if they existed, and
+    symbolic links to used files.
+    """
+
+    def reach(self) -> list[SourceTree]:
+        """Return this file and its transitive dependencies, in order of first use."""
+        found: dict[str, SourceTree] = {}
+        pending: list[SourceTree] = [self]
+        while pending:
+            current = pending.pop()
+            if current.path not in found:
+                found[current.path] = current
+                pending.extend(used.file for used in reversed(current.uses))
+        return list(found.values())
+
+
+class Project:
+    """Loads plans and their libraries. Each file is parsed once, however many plans use it."""
+
+    def __init__(self, root: Path, read: Read) -> None:
+        self.root = root
+        self.read = read
+        self.problems = DiagnosticSink(self.explain_foreign_syntax)
+        self.files: dict[str, SourceTree] = {}
+        self._open: list[str] = []
+
+    def explain_foreign_syntax(self, span: Span) -> Diagnostic | None:
+        """Return a diagnostic if the line is written in another language's syntax."""
+        source = self.files[span.path].tree.source if span.path in self.files else None
+        if source is None:
+            return None
+        from planc.syntax.foreign_syntax_rewrites import block_kind_at, line_at, suggest_rewrite
+
+        return suggest_rewrite(line_at(source, span.start), block_kind_at(source, span.start))
+
+    def load(self, path: str) -> SourceTree:
+        """Return the file at `path` (relative to the root) with its uses resolved."""
+        if path in self.files:
+            return self.files[path]
+        tree, diagnostics = self.read(path)
+        file = SourceTree(path, tree, diagnostics)
+        self.files[path] = file
+        self.problems.add(diagnostics)
+        self._open.append(path)
+        seen: dict[str, n.Use] = {}
+        for node in tree.declarations:
+            if isinstance(node, n.Use):
+                self._use(file, node, seen)
+        self._open.pop()
+        return file
+
+    def _use(self, file: SourceTree, node: n.Use, seen: dict[str, n.Use]) -> None:
+        text = "".join(part for part in node.path.parts if isinstance(part, str))
+        if any(not isinstance(part, str) for part in node.path.parts):
+            self._reject(
+                file,
+                node,
+                PathError("interpolation-not-allowed", "a path cannot contain interpolations"),
+            )
+            return
+        found = resolve(self.root, file.path, text)
+        file.tried.update(found.tried)
+        if isinstance(found, PathError):
+            self._reject(file, node, found)
+        elif found.path in seen:
+            self.problems.report(
+                "duplicate-use",
+                node.span,
+                f"`{found.path}` is used twice",
+                first=seen[found.path].span,
+            )
+        elif found.path in self._open:
+            self._cycle(file, node, found)
+        else:
+            seen[found.path] = node
+            self._add(file, node, self.load(found.path))
+
+    def _reject(self, file: SourceTree, node: n.Use, why: PathError) -> None:
+        file.incomplete = True
+        self.problems.report(why.problem, node.path.span, why.message, help=why.help)
+
+    def _cycle(self, file: SourceTree, node: n.Use, found: ResolvedPath) -> None:
+        file.incomplete = True
+        chain = [*self._open[self._open.index(found.path) :], found.path]
+        self.problems.report(
+            "use-cycle",
+            node.span,
+            "this file uses itself" if len(chain) == 2 else "these files use each other",
+            help=" uses ".join(f"`{path}`" for path in chain),
+        )
+
+    def _add(self, file: SourceTree, node: n.Use, library: SourceTree) -> None:
+        header = library.tree.header
+        if header is not None and header.kind == "plan":
+            file.incomplete = True
+            self.problems.report(
+                "use-of-plan",
+                node.path.span,
+                f"`{library.path}` is a plan: only libraries can be used",
+                help='move shared declarations into a file that begins with `library "name"`',
+            )
+            return
+        if header is None:
+            file.incomplete = True
+        file.uses.append(ResolvedUse(node, library))

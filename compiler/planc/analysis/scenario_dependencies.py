@@ -1,0 +1,109 @@
+"""Dependency analysis: the clusters, mocks and declarations that a scenario needs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any
+
+from planc import model as m
+from planc.analysis.symbol_tables import FileSymbols, Symbol
+from planc.syntax import nodes as n
+
+OTHERS = "others"
+_NAMES: dict[type[n.Node], tuple[str, ...]] = {}
+
+
+def _names(kind: type[n.Node]) -> tuple[str, ...]:
+    if kind not in _NAMES:
+        _NAMES[kind] = tuple(name for name in kind.__match_args__ if name != "span")
+    return _NAMES[kind]
+
+
+def parts(node: Any) -> Iterator[n.Node]:
+    """Yield `node` and all of its descendants."""
+    pending = [node]
+    while pending:
+        current = pending.pop()
+        if isinstance(current, n.Node):
+            yield current
+            pending.extend(getattr(current, name) for name in _names(type(current)))
+        elif type(current) is tuple:
+            pending.extend(current)
+
+
+def mentioned_clusters(node: n.Node, file: FileSymbols) -> list[str]:
+    """Return the keys of the clusters that a scenario or fault mentions.
+
+    A workload or state machine counts as a mention of its cluster. The nodes of these clusters can
+    be referred to by bare names such as `n1`.
+    """
+    found: dict[str, None] = {}
+    for name in _used_names(node, file):
+        if symbol := file.find(name):
+            if symbol.kind == "cluster":
+                found.setdefault(symbol.key)
+            elif symbol.kind in ("workload", "machine"):
+                model = symbol.model
+                if isinstance(model, m.Workload | m.StateMachine) and model.cluster:
+                    found.setdefault(model.cluster.key)
+    if not found:
+        return [file.clusters[0].key] if len(file.clusters) == 1 else []
+    return list(found)
+
+
+def has_sides(fault: n.Fault) -> bool:
+    """Return whether a fault has several sides, so that `others` can be one of them."""
+    return len(fault.targets) > 1 or bool(fault.links and fault.links.b)
+
+
+def _used_names(node: n.Node, file: FileSymbols) -> Iterator[str]:
+    """Yield the names used in a subtree, including `others` where it is not the keyword."""
+    words: set[int] = set()
+    declared = file.find(OTHERS) is not None
+    for part in parts(node):
+        if isinstance(part, n.Name):
+            yield part.id
+        elif declared and isinstance(part, n.Fault) and has_sides(part):
+            words.update(map(id, parts(part)))
+        elif declared and isinstance(part, n.Others) and id(part) not in words:
+            yield OTHERS
+
+
+def bare_nodes(
+    direct: Iterable[str], file: FileSymbols, registry: Mapping[str, Symbol]
+) -> dict[str, list[str]]:
+    """Return the nodes that can be named without their cluster, each with the keys of its clusters.
+
+    These are the nodes of the `direct` clusters, and, unless the name is taken, the nodes of the
+    clusters that start because one of those needs them.
+    """
+    keys = list(direct)
+    near: dict[str, list[str]] = {}
+    far: dict[str, list[str]] = {}
+    for cluster in dependencies_of(keys, registry):
+        if isinstance(cluster, m.Cluster):
+            for name in cluster.node_names:
+                (near if cluster.key in keys else far).setdefault(name, []).append(cluster.key)
+    for owners in near.values():
+        owners.sort(key=keys.index)
+    return {name: owners for name, owners in far.items() if file.find(name) is None} | near
+
+
+def dependencies_of(keys: Iterable[str], registry: Mapping[str, Symbol]) -> list[m.Declaration]:
+    """Return the transitive dependencies of `keys`, including those keys, in dependency order."""
+    done: dict[str, m.Declaration] = {}
+    seen: set[str] = set()
+    pending = list(keys)[::-1]
+    while pending:
+        key = pending.pop()
+        symbol = registry.get(key)
+        if symbol is None or symbol.model is None or key in done:
+            continue
+        further = () if key in seen else symbol.links
+        seen.add(key)
+        missing = [link for link in further if link not in seen]
+        if missing:
+            pending += [key, *reversed(missing)]
+        else:
+            done[key] = symbol.model
+    return list(done.values())

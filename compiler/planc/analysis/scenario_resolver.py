@@ -1,0 +1,265 @@
+"""Semantic analysis of `scenario` declarations: their parameter tables, settings and statements."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+
+from planc import model as m
+from planc.analysis import constant_folding
+from planc.analysis.cluster_resolver import cluster
+from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.scenario_checks import check_scenario
+from planc.analysis.scenario_dependencies import bare_nodes, mentioned_clusters
+from planc.analysis.scope import Local, Means, Scope
+from planc.analysis.settings_reader import SettingsBlock
+from planc.analysis.statement_placement_rules import SCENARIO
+from planc.analysis.statement_resolver import StatementResolver, element_type
+from planc.analysis.symbol_tables import FileSymbols, Symbol
+from planc.syntax import nodes as n
+from planc.vocabulary import BACKENDS, LATER_BACKENDS, SEVERITIES
+from planc.vocabulary.backends.plugins import plugin_backends
+from planc_vocabulary.simulator_versions import CURRENT, FIRST, VERSIONS
+
+_COVERED = re.compile(r"[a-z][a-z0-9]*(-[a-z0-9]+)+")
+_SETTINGS = (n.Setting, n.Ids, n.Cases, n.Allow, n.Cluster)
+
+
+def scenario(
+    resolver: ExpressionResolver, node: n.Scenario, file: FileSymbols, position: int
+) -> m.Scenario:
+    """Resolve a scenario. `position` is its index in the file."""
+    return _Scenario(resolver, node, file, position).model()
+
+
+class _Scenario:
+    def __init__(
+        self, resolver: ExpressionResolver, node: n.Scenario, file: FileSymbols, position: int
+    ) -> None:
+        self.resolver = resolver
+        self.problems = resolver.problems
+        self.node = node
+        self.position = position
+        self.body = SettingsBlock(resolver, "the scenario", node.body)
+        self.file = self.with_own_clusters(file)
+        self.scope = Scope(self.file, incomplete=self.body.broken)
+
+    def with_own_clusters(self, file: FileSymbols) -> FileSymbols:
+        """Return the file's symbols, with the scenario's own clusters taking precedence."""
+        lines = self.body.every(n.Cluster)
+        if not lines:
+            return file
+        own = FileSymbols(file.path, dict(file.symbols), file.used, file.aliases, file.incomplete)
+        self.body.unique([line.name for line in lines], "the scenario declares the cluster")
+        for line in lines:
+            key = f"{self.position}/{line.name.id}"
+            symbol = Symbol(line.name.id, line, own, self.problems, self.own_cluster, label=key)
+            own.symbols[line.name.id] = symbol
+            self.resolver.names.registry[symbol.key] = symbol
+        return own
+
+    def own_cluster(self, symbol: Symbol) -> m.Cluster | None:
+        assert isinstance(symbol.node, n.Cluster)
+        return cluster(self.resolver, symbol.node, symbol.key, self.scope, own=True)
+
+    # --- the scenario -----------------------------------------------------------------------------
+
+    def model(self) -> m.Scenario:
+        loops, cases = self.loops(), self.cases()
+        own = [self.file.symbols[line.name.id].model for line in self.body.every(n.Cluster)]
+        self.scope.nodes = self.node_names()
+        steps = tuple(line for line in self.node.body if not isinstance(line, _SETTINGS))
+        resolved = m.Scenario(
+            span=self.node.span,
+            title=self.resolver.template(self.node.title, self.scope),
+            name=title_text(self.node.title),
+            loops=loops,
+            cases=cases,
+            covers=self.covers(),
+            catches=tuple(name.id for name in self.body.ids("catches")),
+            tags=tuple(name.id for name in self.body.ids("tags")),
+            severity=severity(self.resolver, self.body),
+            timeout=self.timeout(),
+            seed=seed(self.resolver, self.body),
+            simulator=simulator(self.resolver, self.body),
+            only_on=tuple(name.id for name, _ in self.backends("only on")),
+            skip_on=tuple((name.id, reason) for name, reason in self.backends("skip on")),
+            mortal=self.body.has_flag("mortal"),
+            allows=resolve_suppressions(self.resolver, self.body.every(n.Allow)),
+            own_clusters=tuple(each for each in own if isinstance(each, m.Cluster)),
+            body=StatementResolver(self.resolver).block(steps, self.scope, SCENARIO),
+        )
+        return check_scenario(self.resolver, self.node, resolved, self.file, self.body)
+
+    def node_names(self) -> dict[str, list[str]]:
+        """Return the nodes of the clusters that the scenario mentions, by their bare names."""
+        own = {
+            line.name.id: self.file.symbols[line.name.id].key for line in self.body.every(n.Cluster)
+        }
+        names = self.resolver.names
+        keys = [
+            key
+            for key in mentioned_clusters(self.node, self.file)
+            if own.get(names.short(key), key) == key
+        ]
+        return bare_nodes(keys, self.file, names.registry)
+
+    # --- the table ------------------------------------------------------------------------------
+
+    def loops(self) -> tuple[m.Loop, ...]:
+        found = []
+        self.body.unique(
+            [loop.name for loop in self.node.loops], "the scenario declares the loop variable"
+        )
+        for loop in self.node.loops:
+            values = self.resolver.typed(
+                loop.values, self.scope, "list", "the values of a scenario's `for`"
+            )
+            if isinstance(values, m.ListOf) and not values.items:
+                self.problems.report(
+                    "no-cases", loop.values.span, "the list is empty, so the scenario has no tests"
+                )
+            items = values.items if isinstance(values, m.ListOf) else ()
+            kind = element_type(values)
+            self.scope.names[loop.name.id] = self.local("loop", loop.name, kind, items)
+            found.append(m.Loop(span=loop.span, name=loop.name.id, values=values))
+        return tuple(found)
+
+    def local(self, means: Means, name: n.Name, kind: str, items: Iterable[m.Expression]) -> Local:
+        known = [
+            number for item in items if (number := constant_folding.number_of(item)) is not None
+        ]
+        return Local(means, kind, name.span, values=tuple(known))
+
+    def cases(self) -> m.Cases | None:
+        table = self.body.only(n.Cases)
+        if table is None:
+            return None
+        self.body.unique(table.columns, "the table has the column")
+        for column in table.columns:
+            if column.id in self.scope.names:
+                self.body.unique(
+                    [n.Name(self.node.span, column.id), column], "the scenario declares"
+                )
+        if not table.rows:
+            self.problems.report(
+                "no-cases", table.span, "the table has no rows, so the scenario has no tests"
+            )
+        rows = tuple(tuple(self.cell(cell) for cell in row) for row in table.rows)
+        for index, column in enumerate(table.columns):
+            cells = [row[index] for row in rows if len(row) > index]
+            kinds = {cell.type for cell in cells}
+            kind = kinds.pop() if len(kinds) == 1 else "any"
+            self.scope.names[column.id] = self.local("column", column, kind, cells)
+        return m.Cases(
+            span=table.span, columns=tuple(column.id for column in table.columns), rows=rows
+        )
+
+    def cell(self, cell: n.Expr) -> m.Expression:
+        """Resolve a table cell. A bare word that is not a declared name is a string."""
+        if isinstance(cell, n.Name) and self.file.find(cell.id) is None:
+            return m.Constant(span=cell.span, type="text", value=cell.id)
+        return self.resolver.analyse(cell, self.scope)
+
+    # --- settings -------------------------------------------------------------------------------
+
+    def covers(self) -> tuple[str, ...]:
+        names = self.body.ids("covers")
+        for name in names:
+            if not _COVERED.fullmatch(name.id):
+                self.problems.report(
+                    "bad-cover",
+                    name.span,
+                    f"`{name.id}` is not a valid name for a catalogue row",
+                    help="row names are words joined by dashes, such as con-failover",
+                )
+        return tuple(name.id for name in names)
+
+    def timeout(self) -> float | None:
+        node = self.body.setting("timeout")
+        if node is None:
+            return None
+        return self.resolver.number(node, self.scope, "duration", "the timeout", positive=True)
+
+    def backends(self, word: str) -> list[tuple[n.Name, str]]:
+        """Read the names after `only on` or `skip on`, with the reason."""
+        known = (*BACKENDS, *LATER_BACKENDS)
+        found = []
+        for line in self.body.every(n.Ids):
+            if line.word != word:
+                continue
+            reason = self.resolver.plain(line.reason, "the reason") if line.reason else ""
+            for name in line.ids:
+                if name.id not in known and name.id not in (brought := plugin_backends()):
+                    message = f"there is no backend `{name.id}`"
+                    there = (*known, *brought)
+                    self.problems.unknown("unknown-backend", name.span, message, name.id, there)
+                found.append((name, reason))
+        return found
+
+
+def title_text(title: n.Text) -> str:
+    """Return a title as written, including the names that it interpolates."""
+    return "".join(
+        part
+        if isinstance(part, str)
+        else "{" + (part.id if isinstance(part, n.Name) else "…") + "}"
+        for part in title.parts
+    )
+
+
+def is_in_source(title: n.Text) -> bool:
+    """Return whether a title is in the source, and is not a placeholder from error recovery."""
+    return title.span.end > title.span.start
+
+
+def severity(resolver: ExpressionResolver, body: SettingsBlock) -> str | None:
+    """Read `severity high`."""
+    node = body.setting("severity")
+    if not isinstance(node, n.Name):
+        return None
+    if node.id not in SEVERITIES:
+        message = f"there is no severity `{node.id}`"
+        resolver.problems.unknown("unknown-choice", node.span, message, node.id, SEVERITIES)
+    return node.id
+
+
+def seed(resolver: ExpressionResolver, body: SettingsBlock) -> int | None:
+    """Read `seed 7`."""
+    node = body.setting("seed")
+    if not isinstance(node, n.Number):
+        return None
+    if not isinstance(node.value, int) or not 0 <= node.value < 2**63:
+        resolver.problems.report(
+            "bad-seed", node.span, "a seed must be a whole number from 0 to 2^63 - 1"
+        )
+        return None
+    return node.value
+
+
+def simulator(resolver: ExpressionResolver, body: SettingsBlock) -> int | None:
+    """Read `simulator 2`."""
+    node = body.setting("simulator")
+    if node is None:
+        return None
+    if isinstance(node, n.Number) and isinstance(node.value, int) and node.value in VERSIONS:
+        return node.value
+    resolver.problems.report(
+        "bad-simulator",
+        node.span,
+        f"the simulator version must be a whole number from {FIRST} to {CURRENT}",
+        help=f"write `simulator {CURRENT}`, or update planc if a newer release wrote this plan",
+    )
+    return None
+
+
+def resolve_suppressions(
+    resolver: ExpressionResolver, lines: Iterable[n.Allow]
+) -> tuple[m.Suppression, ...]:
+    """Read `allow RULE "reason"`."""
+    return tuple(
+        m.Suppression(
+            span=line.span, rule=line.rule.id, reason=resolver.plain(line.reason, "the reason")
+        )
+        for line in lines
+    )

@@ -1,0 +1,165 @@
+"""Compile-time loader for `schema_file("openapi.yaml#/components/schemas/Order")`.
+
+The schema is embedded in the generated module, so a change to the file is a change to the plan.
+"""
+
+from __future__ import annotations
+
+import json
+import math
+import re
+from collections.abc import Mapping
+from functools import partial
+from pathlib import Path
+from typing import Any, cast, get_args
+from urllib.parse import quote, unquote
+
+from planc import model as m
+from planc.analysis.file_path_resolver import PathError, resolve
+from planc.analysis.resolver_base import ResolverBase
+from planc.diagnostics import Severity
+from planc.source.span import Span
+from planc.syntax import nodes as n
+from planc_vocabulary.schemas import BadSchema, Document
+from planc_vocabulary.schemas.openapi_directions import Direction, for_direction
+
+_SCALARS = {
+    "null": "~|null|Null|NULL|",
+    "bool": "true|True|TRUE|false|False|FALSE",
+    "int": "[-+]?(0|[1-9][0-9]*)",
+    "float": r"[-+]?(\.[0-9]+|(0|[1-9][0-9]*)(\.[0-9]*)?)([eE][-+]?[0-9]+)?",
+    "merge": "<<",
+}
+"""The scalars that are not strings in YAML 1.2. PyYAML implements YAML 1.1."""
+_PROJECT = "file:///project/"
+"""The base against which references to other files are resolved."""
+_CACHED = 32
+_documents: dict[tuple[str, bytes], Any] = {}
+"""Parsed files by suffix and content. A plan can name hundreds of schemas of one large file."""
+_DIRECTIONS = get_args(Direction)
+
+
+def schema_file(resolver: ResolverBase, node: n.Call) -> m.Expression:
+    span = node.arguments[0].span
+    text = resolver.plain(node.arguments[0], "the path")
+    if resolver.modules is None or span.path not in resolver.modules.project.files:
+        return resolver.placeholder(node.span)  # The span is in an editor buffer that has no file.
+    name, _, pointer = text.partition("#")
+    project = resolver.modules.project
+    tried = project.files[span.path].tried
+    found = resolve(project.root, span.path, name)
+    tried.update(found.tried)
+    if isinstance(found, PathError):
+        help = (
+            "a path is relative to this file or to the project root, and must stay inside "
+            "the project"
+        )
+        resolver.problems.report(
+            "missing-file", span, f"`{name}` is not a file in this project", help=help
+        )
+        return resolver.placeholder(node.span)
+    try:
+        contents = _document(project.root / found.path)
+        if not pointer and isinstance(contents, dict) and {"openapi", "swagger"} & set(contents):
+            raise BadSchema("the file describes a whole API", _schema_hint(name, contents))
+        retrieve = partial(_load_referenced, project.root, tried)
+        shape, ignored = Document(contents, _PROJECT + quote(found.path), retrieve).part(pointer)
+        if direction := _direction(resolver, node):
+            shape = for_direction(shape, direction)
+        literal = _literal(shape, node.span)
+    except BadSchema as bad:
+        resolver.problems.report("bad-schema", span, f"`{name}`: {bad}", help=bad.help)
+        return resolver.placeholder(node.span)
+    if ignored:
+        message = f"`{name}`: planc does not know {', '.join(ignored)}, and accepts any value there"
+        help = "JSON Schema treats it as an annotation; to check values, add a `pattern` or bounds"
+        resolver.problems.report(
+            "ignored-in-schema", span, message, help=help, severity=Severity.WARNING
+        )
+    return literal
+
+
+def _direction(resolver: ResolverBase, node: n.Call) -> Direction | None:
+    text = [resolver.plain(each, "the direction") for each in node.arguments[1:]]
+    if len(text) > 1 or not set(text) <= set(_DIRECTIONS):
+        raise BadSchema(
+            "the only argument allowed after the path is a direction", 'write "request"'
+        )
+    return cast(Direction, text[0]) if text else None
+
+
+def _load_referenced(root: Path, tried: set[str], uri: str) -> Any:
+    """Return the file of the project that a `$ref` names."""
+    if not uri.startswith(_PROJECT):
+        raise BadSchema(
+            f"the schema refers to {uri}, but planc does not fetch remote files",
+            "copy that file into the project, and refer to it by a relative path",
+        )
+    name = unquote(uri.removeprefix(_PROJECT))
+    found = resolve(root, "", name)
+    tried.update(found.tried)
+    if isinstance(found, PathError):
+        raise BadSchema(f"the schema refers to `{name}`, which is not a file in this project")
+    return _document(root / found.path)
+
+
+def _schema_hint(name: str, document: Mapping[str, Any]) -> str:
+    place = "definitions" if "swagger" in document else "components/schemas"
+    return f'name one of its schemas: "{name}#/{place}/NAME"'
+
+
+def _document(path: Path) -> Any:
+    import yaml
+
+    try:
+        key = path.suffix, path.read_bytes()
+        if key not in _documents:
+            if len(_documents) >= _CACHED:
+                _documents.clear()
+            _documents[key] = _yaml(key[1]) if key[0] in (".yaml", ".yml") else json.loads(key[1])
+        return _documents[key]
+    except (OSError, ValueError, yaml.YAMLError, RecursionError) as error:
+        text = " ".join(str(error).split())
+        raise BadSchema(
+            f"the file cannot be read: {text}",
+            "it must be JSON, or YAML with the suffix .yaml or .yml",
+        ) from None
+
+
+def _yaml(data: bytes) -> Any:
+    import yaml
+
+    class Loader(yaml.SafeLoader):
+        """Reads YAML as OpenAPI requires: `NO` and `2024-01-01` are strings, 1e3 is a number."""
+
+        yaml_implicit_resolvers: dict[Any, Any] = {}  # noqa: RUF012
+
+        def construct_mapping(self, node: Any, deep: bool = False) -> dict[Any, Any]:
+            # A pointer names the response `200:` by a string.
+            found = super().construct_mapping(node, deep)
+            return {k if isinstance(k, str) else json.dumps(k): v for k, v in found.items()}
+
+    for kind, pattern in _SCALARS.items():
+        Loader.add_implicit_resolver(
+            f"tag:yaml.org,2002:{kind}", re.compile(f"(?:{pattern})$"), None
+        )
+    return yaml.load(data, Loader)
+
+
+def _literal(value: Any, span: Span) -> m.Expression:
+    match value:
+        case Mapping():
+            fields = tuple((str(name), _literal(each, span)) for name, each in value.items())
+            return m.RecordOf(span=span, type="record", fields=fields)
+        case list():
+            items = tuple(_literal(each, span) for each in value)
+            return m.ListOf(span=span, type="list", items=items)
+        case None:
+            return m.Constant(span=span, type="none", value=None)
+        case bool():
+            return m.Constant(span=span, type="bool", value=value)
+        case str():
+            return m.Constant(span=span, type="text", value=value)
+        case int() | float() if abs(value) < math.inf:
+            return m.Constant(span=span, type="number", value=value)
+    raise BadSchema(f"{value!r} is not a JSON value")

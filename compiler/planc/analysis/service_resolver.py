@@ -1,0 +1,317 @@
+"""Semantic analysis of `service` declarations, which define how to run and probe a program under
+test.
+"""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.analysis.after_ready_resolver import after_ready
+from planc.analysis.call_resolver import CallResolver, with_words
+from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.node_file_resolver import node_files
+from planc.analysis.operator_type_rules import condition
+from planc.analysis.scope import Local, Scope
+from planc.analysis.settings_reader import SettingsBlock, key_of
+from planc.analysis.symbol_tables import Symbol
+from planc.analysis.tls_settings_resolver import tls_words
+from planc.syntax import nodes as n
+from planc.vocabulary import HOOKS, SIGNALS
+from planc_vocabulary.protocols import PROTOCOLS
+
+NODE_WORDS = ("name", "ip", "ip6", "data", "index", "zone", "cluster", "log")
+Pairs = tuple[tuple[str, m.Expression], ...]
+
+
+def service(resolver: ExpressionResolver, symbol: Symbol) -> m.Service | None:
+    """Resolve a service. Invalid parts are reported and omitted."""
+    assert isinstance(symbol.node, n.Service)
+    return _Service(resolver, symbol, symbol.node).model()
+
+
+class _Service:
+    def __init__(self, resolver: ExpressionResolver, symbol: Symbol, node: n.Service) -> None:
+        self.resolver = resolver
+        self.problems = resolver.problems
+        self.symbol = symbol
+        self.node = node
+        self.body = SettingsBlock(resolver, f"the service `{symbol.name}`", node.body)
+        self.calls = CallResolver(resolver, unsure=self.body.broken)
+        self.declared = [port for line in self.body.every(n.Ports) for port in line.ports]
+        self.ports = self.read_ports()
+        self.port_names = tuple(name for name, _ in self.ports)
+        self.params = self.read_params()
+        self.scope = self.words()
+
+    def words(self) -> Scope:
+        names = None if self.body.broken else tuple(name for name, _ in self.params)
+        ports = None if self.body.broken else self.port_names
+        found = {
+            "node": Local("word", "any", fields=NODE_WORDS, what="field of a node"),
+            "port": Local("word", "any", fields=ports, what="port"),
+            "param": Local("word", "any", fields=names, what="parameter"),
+            **tls_words(self.symbol.file),
+        }
+        return Scope(self.symbol.file, dict(found), incomplete=self.body.broken)
+
+    def model(self) -> m.Service:
+        self.check_program()
+        body, node = self.body, self.node
+        files = node_files(self.resolver, body, self.scope)
+        python = body.setting("python")
+        return m.Service(
+            span=node.span,
+            key=self.symbol.key,
+            name=self.symbol.name,
+            folder=self.symbol.file.folder,
+            command=self.text("command"),
+            python=body.python(python, "the program of a service") if python else None,
+            cwd=self.text("cwd"),
+            setup=self.text("setup"),
+            user=self.text("user"),
+            env=self.pairs("env", body.settings("env")),
+            files=files.texts,
+            copies=files.copies,
+            modes=files.modes,
+            ports=self.ports,
+            tls=tuple(port.name.id for port in self.declared if port.tls),
+            params=self.params,
+            needs=tuple(self.need(each) for each in body.every(n.Needs)),
+            ready=self.ready(),
+            status=self.status(),
+            metrics=self.metrics(),
+            roles=self.roles(),
+            stop=self.stop(),
+            plants=self.plants(),
+            hooks=self.hooks(),
+            after_ready=after_ready(body, Scope(self.symbol.file)),
+            mortal=body.has_flag("mortal"),
+        )
+
+    # --- the program ----------------------------------------------------------------------------
+
+    def check_program(self) -> None:
+        if not self.body.settings("command") and not self.body.settings("python"):
+            self.body.missing(
+                "no-program",
+                self.node.name.span,
+                f"{self.body.what} does not declare a program to run",
+                'add `command "..."` or `python "module:function"`',
+            )
+
+    def text(self, word: str) -> m.Expression | None:
+        node = self.body.setting(word)
+        return self.resolver.text(node, self.scope, f"`{word}`") if node else None
+
+    def pairs(self, word: str, lines: list[n.Setting]) -> Pairs:
+        """Resolve lines such as `env NAME = TEXT`, and report duplicate names."""
+        names = [
+            n.Name(line.arguments[0].span, key_of(line.arguments[0], self.resolver))
+            for line in lines
+        ]
+        self.body.unique(names, f"{self.body.what} sets `{word}`")
+        return tuple(
+            (name.id, self.resolver.text(line.arguments[1], self.scope, f"`{word} {name.id}`"))
+            for name, line in zip(names, lines, strict=True)
+        )
+
+    def read_ports(self) -> tuple[tuple[str, int], ...]:
+        self.body.unique(
+            [port.name for port in self.declared], f"{self.body.what} declares the port"
+        )
+        taken: dict[float, n.Name] = {}
+        for port in self.declared:
+            name, number = port.name, port.number
+            if not 0 < number.value < 65536 or not isinstance(number.value, int):
+                self.problems.report(
+                    "bad-port",
+                    number.span,
+                    f"`{number.value}` is not a port number from 1 to 65535",
+                )
+            elif number.value in taken:
+                self.problems.report(
+                    "duplicate-port",
+                    number.span,
+                    f"`{name.id}` and `{taken[number.value].id}` are the same port",
+                    first=taken[number.value].span,
+                )
+            taken.setdefault(number.value, name)
+        return tuple((port.name.id, int(port.number.value)) for port in self.declared)
+
+    def read_params(self) -> Pairs:
+        lines = self.body.settings("param")
+        names = [line.arguments[0] for line in lines if isinstance(line.arguments[0], n.Name)]
+        self.body.unique(names, f"{self.body.what} declares the parameter")
+        outer = Scope(self.symbol.file, {})
+        return tuple(
+            (name.id, self.resolver.analyse(line.arguments[1], outer))
+            for name, line in zip(names, lines, strict=True)
+        )
+
+    def need(self, node: n.Needs) -> m.Need:
+        sources = tuple(
+            m.Source(
+                span=source.span,
+                form=source.kind,
+                name=self.resolver.plain(source.name, "a source"),
+            )
+            for source in node.sources
+        )
+        return m.Need(span=node.span, form=node.kind, name=node.name, sources=sources)
+
+    def stop(self) -> m.Stop | None:
+        node = self.body.only(n.Stop)
+        if node is None:
+            return None
+        if node.signal not in SIGNALS:
+            self.problems.unknown(
+                "unknown-choice",
+                node.span,
+                f"there is no signal `{node.signal}`",
+                node.signal,
+                SIGNALS,
+            )
+        after = node.kill_after
+        seconds = (
+            self.resolver.number(after, self.scope, "duration", "the stop timeout", positive=True)
+            if after
+            else None
+        )
+        return m.Stop(span=node.span, signal=node.signal, kill_after=seconds)
+
+    # --- probes -----------------------------------------------------------------------------------
+
+    def response_scope(self, node: n.Node) -> Scope:
+        """Return the scope of an expression over a probe's response."""
+        words = PROTOCOLS["http"].answer
+        if isinstance(node, n.ExecCall):
+            words = (*PROTOCOLS["exec"].answer, "json", "text")
+        return with_words(self.scope, words)
+
+    def ready(self) -> m.Ready | None:
+        node = self.body.only(n.Ready)
+        if node is None:
+            return None
+        has = (
+            condition(
+                self.resolver,
+                node.has,
+                self.response_scope(node.probe),
+                "the condition after `has`",
+            )
+            if node.has
+            else None
+        )
+        within = self.resolver.number(
+            node.within, self.scope, "duration", "the readiness timeout", positive=True
+        )
+        probe = self.calls.probe(node.probe, self.scope, self.port_names)
+        return m.Ready(span=node.span, probe=probe, has=has, within=within or 0.0)
+
+    def status(self) -> m.Status | None:
+        node = self.body.only(n.Status)
+        if node is None:
+            return None
+        request = self.calls.request(node.request, self.scope, self.port_names)
+        returns = (
+            self.resolver.analyse(node.returns, self.response_scope(node.request))
+            if node.returns
+            else None
+        )
+        return m.Status(span=node.span, request=request, returns=returns)
+
+    def metrics(self) -> m.Metrics | None:
+        node = self.body.only(n.Metrics)
+        if node is None:
+            return None
+        request = self.calls.request(node.request, self.scope, self.port_names)
+        every = (
+            self.resolver.number(node.every, self.scope, "duration", "the scrape interval",
+                           positive=True)
+            if node.every
+            else None
+        )  # fmt: skip
+        return m.Metrics(span=node.span, request=request, every=every)
+
+    def roles(self) -> tuple[m.Role, ...]:
+        lines = self.body.every(n.Role)
+        self.body.unique([line.name for line in lines], f"{self.body.what} declares the role")
+        if lines and not self.body.every(n.Status):
+            self.body.missing(
+                "role-without-status",
+                lines[0].span,
+                f"{self.body.what} derives roles from its status, but declares no status request",
+                'add `status GET "/status" on PORT`',
+            )
+        scope = self.scope.inner({"status": Local("word", "any")})
+        return tuple(
+            m.Role(
+                span=line.span,
+                name=line.name.id,
+                when=condition(self.resolver, line.when, scope, "the condition after `when`"),
+            )
+            for line in lines
+        )
+
+    # --- planted bugs and hooks -------------------------------------------------------------------
+
+    def plants(self) -> tuple[m.PlantedBug, ...]:
+        lines = self.body.every(n.Plant)
+        self.body.unique(
+            [line.name for line in lines], f"{self.body.what} declares the planted bug"
+        )
+        return tuple(self.plant(line) for line in lines)
+
+    def plant(self, node: n.Plant) -> m.PlantedBug:
+        body = SettingsBlock(self.resolver, f"the planted bug `{node.name.id}`", node.settings)
+        args = body.setting("args")
+        changed = [
+            (name.id, self.changed(name, line.arguments[1]))
+            for line in body.settings("param")
+            if isinstance(name := line.arguments[0], n.Name)
+        ]
+        return m.PlantedBug(
+            span=node.span,
+            name=node.name.id,
+            sentence=self.resolver.plain(node.sentence, "the description of a planted bug"),
+            env=self.pairs("env", body.settings("env")),
+            args=self.resolver.text(args, self.scope, "`args`") if args else None,
+            params=tuple(changed),
+        )
+
+    def changed(self, name: n.Name, value: n.Expr) -> m.Expression:
+        """Resolve the value that a planted bug assigns to a parameter."""
+        declared = dict(self.params)
+        if name.id in declared:
+            return self.resolver.like(
+                value, self.scope, declared[name.id], f"the parameter `{name.id}`"
+            )
+        if not self.body.broken:
+            self.problems.unknown(
+                "unknown-parameter",
+                name.span,
+                f"{self.body.what} has no parameter `{name.id}`",
+                name.id,
+                sorted(declared),
+            )
+        return self.resolver.analyse(value, self.scope)
+
+    def hooks(self) -> tuple[m.Hook, ...]:
+        lines = self.body.every(n.Hook)
+        self.body.unique([line.name for line in lines], f"{self.body.what} declares the hook")
+        for line in lines:
+            if line.name.id not in HOOKS:
+                self.problems.unknown(
+                    "unknown-hook",
+                    line.name.span,
+                    f"no fault uses a hook `{line.name.id}`",
+                    line.name.id,
+                    HOOKS,
+                )
+        return tuple(
+            m.Hook(
+                span=line.span,
+                name=line.name.id,
+                request=self.calls.request(line.request, self.scope, self.port_names),
+            )
+            for line in lines
+        )

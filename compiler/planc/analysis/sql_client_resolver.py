@@ -1,0 +1,90 @@
+"""Semantic analysis of a SQL client's driver, connection arguments, isolation level and query
+strings.
+"""
+
+from __future__ import annotations
+
+import re
+
+from planc import model as m
+from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.scope import Local, Scope
+from planc.analysis.settings_reader import SettingsBlock
+from planc.analysis.tls_settings_resolver import tls_words
+from planc.syntax import nodes as n
+
+_MODULE = re.compile(r"[A-Za-z_]\w*(\.[A-Za-z_]\w*)*", re.ASCII)
+_NODE = Local("word", "any", fields=("name", "ip", "ip6", "port", "data"), what="field of the node")
+"""The fields of the target node that connection arguments can use."""
+
+
+def driver(body: SettingsBlock, node: n.Client) -> str | None:
+    """Return a reference to the `connect` function of a Python DB-API (PEP 249) driver."""
+    if node.reference is None:
+        body.missing(
+            "no-driver",
+            node.span,
+            "a client over SQL must name its driver",
+            'write `over sql "psycopg"`, or name another Python DB-API module',
+        )
+        return None
+    name = body.resolver.plain(node.reference, "the driver")
+    if name and not _MODULE.fullmatch(name):
+        body.problems.report(
+            "no-driver",
+            node.reference.span,
+            f"`{name[:60]}` is not the name of a driver",
+            help='write only the name of its module: `over sql "psycopg"`',
+        )
+    elif name and body.resolver.modules is not None:
+        package = name.partition(".")[0]
+        body.resolver.modules.check(name, node.reference.span, help=f"pip install {package}")
+    return f"{name}:connect"
+
+
+def connect(
+    body: SettingsBlock, node: n.Client, scope: Scope
+) -> tuple[tuple[str, m.Expression], ...]:
+    """Resolve the arguments of the driver's `connect` function."""
+    lines = body.settings("connect")
+    given = [each for line in lines for each in line.arguments if isinstance(each, n.Named)]
+    body.unique([each.name for each in given], "`connect` sets")
+    if not lines:
+        body.missing(
+            "no-connect",
+            node.name.span,
+            f"{body.what} has no `connect` setting",
+            "add the arguments of the driver's connect(): connect host node.ip, port node.port, "
+            'user "postgres"',
+        )
+    inner = scope.inner({"node": _NODE}).inner(tls_words(scope.file))
+    return tuple((each.name.id, body.resolver.analyse(each.value, inner)) for each in given)
+
+
+def isolation(body: SettingsBlock, scope: Scope) -> m.Expression | None:
+    node = body.setting("isolation")
+    if isinstance(node, n.Name) and scope.find(node.id) is None and node.id.isalpha():
+        return m.Constant(span=node.span, type="text", value=node.id)
+    return body.resolver.text(node, scope, "the isolation level") if node else None
+
+
+def text_of(resolver: ExpressionResolver, node: n.Expr, scope: Scope) -> m.Expression:
+    """Resolve the text of one query."""
+    if isinstance(node, n.Text):
+        _check_quotes(resolver, node)
+    return resolver.text(node, scope, "a query")
+
+
+def _check_quotes(resolver: ExpressionResolver, text: n.Text) -> None:
+    """Report a value inside SQL quotes, where the driver's placeholder would be literal text."""
+    quotes = 0
+    for part in text.parts:
+        if isinstance(part, str):
+            quotes += part.count("'")
+        elif quotes % 2:
+            resolver.problems.report(
+                "quoted-value",
+                part.span,
+                "the value is inside quotes, so SQL treats it as literal text",
+                help="remove the quotes: the driver sends values as bound parameters",
+            )

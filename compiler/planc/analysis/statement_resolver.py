@@ -1,0 +1,341 @@
+"""Semantic analysis of the statements in scenarios and fault declarations."""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.analysis import constant_folding
+from planc.analysis.call_outcome_resolver import resolve_condition
+from planc.analysis.call_resolver import CallResolver
+from planc.analysis.expectation_resolver import ExpectationResolver
+from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.fault_resolver import FaultResolver
+from planc.analysis.generator_source_resolver import resolve_value_source
+from planc.analysis.operator_type_rules import condition
+from planc.analysis.scope import Local, Scope
+from planc.analysis.sql_interleaving_resolver import play
+from planc.analysis.statement_placement_rules import ENDLESS, StatementContext, misplaced
+from planc.analysis.type_compatibility import COMPUTABLE, describe_type, fits
+from planc.syntax import nodes as n
+
+Body = tuple[m.Statement, ...]
+_SIMPLE_TYPES = ("number", "duration", "size", "rate", "bandwidth", "percent", "text", "bool")
+
+
+class StatementResolver:
+    def __init__(self, resolver: ExpressionResolver) -> None:
+        self.resolver = resolver
+        self.problems = resolver.problems
+        self.calls = CallResolver(resolver)
+        self.faults = FaultResolver(resolver)
+        self.expectations = ExpectationResolver(resolver)
+
+    def block(self, body: tuple[n.Node, ...], scope: Scope, context: StatementContext) -> Body:
+        """Resolve the statements of a block in a new scope."""
+        inner = scope.inner()
+        inner.incomplete = any(isinstance(node, n.Broken) for node in body)
+        found = (self.statement(node, inner, context) for node in body)
+        return tuple(each for each in found if each is not None)
+
+    def statement(
+        self, node: n.Node, scope: Scope, context: StatementContext
+    ) -> m.Statement | None:
+        """Resolve one statement. Return None if it is too invalid to model."""
+        if wrong := misplaced(node, context):
+            name, message, help = wrong
+            self.problems.report(name, node.span, message, help=help)
+        match node:
+            case n.Fault():
+                return self.faults.injection(node, scope)
+            case n.FaultCall():
+                return self.fault_use(node, scope, context)
+            case n.Let():
+                return self.let(node, scope)
+            case n.CallStatement(call=call):
+                resolved = self.calls.call(call, scope)
+                return m.Invoke(span=node.span, call=resolved) if resolved else None
+            case n.Expect(expectation=expectation):
+                wanted = self.expectations.expectation(expectation, scope)
+                return m.Expect(span=node.span, expectation=wanted)
+            case n.Run() | n.Over() | n.At():
+                return self.timed(node, scope, context)
+            case n.Wait() | n.WaitUntil() | n.Eventually() | n.Always() | n.Never() | n.Stays():
+                return self.monitoring(node, scope)
+        return self.compound(node, scope, context)
+
+    def fault_use(
+        self, node: n.FaultCall, scope: Scope, context: StatementContext
+    ) -> m.FaultUse | None:
+        resolved = self.faults.use(node, scope, context)
+        if resolved is not None and not context.ends and self.faults.repeats(resolved):
+            name, message, help = ENDLESS
+            self.problems.report(name, node.span, message, help=help)
+        return resolved
+
+    # --- steps ----------------------------------------------------------------------------------
+
+    def let(self, node: n.Let, scope: Scope) -> m.Bind | None:
+        name, value = node.name, node.value
+        earlier = scope.names.get(name.id)
+        if earlier is not None:
+            self.problems.report(
+                "duplicate-name",
+                name.span,
+                f"`{name.id}` is already defined",
+                first=earlier.span,
+                help="variables cannot be reassigned; choose another name",
+            )
+        if isinstance(value, n.ClientCall | n.HttpCall | n.ExecCall | n.PythonCall):
+            call = self.calls.call(value, scope)
+            scope.names[name.id] = self.calls.result(value, call)
+            return m.Bind(span=node.span, name=name.id, call=call) if call else None
+        found = self.resolver.analyse(value, scope)
+        scope.names[name.id] = Local(
+            "variable", found.type, name.span, size=self.resolver.names.size(found, scope)
+        )
+        return m.Bind(span=node.span, name=name.id, value=found)
+
+    def monitoring(self, node: n.Node, scope: Scope) -> m.Statement:
+        """Resolve a statement that waits or monitors a condition."""
+        span = node.span
+        match node:
+            case n.Wait(duration=duration):
+                return m.Wait(
+                    span=span,
+                    duration=self.positive_duration(duration, scope, "the duration of `wait`"),
+                )
+            case n.WaitUntil(condition=test, within=within):
+                limit = self.positive_duration(within, scope, "`within`")
+                seen = resolve_condition(self.calls, test, scope, "the condition")
+                return m.WaitUntil(span=span, condition=seen, within=limit)
+            case n.Eventually(within=within, condition=test):
+                limit = self.positive_duration(within, scope, "`within`")
+                seen = resolve_condition(self.calls, test, scope, "the condition")
+                return m.Eventually(span=span, within=limit, condition=seen)
+            case n.Always(condition=test):
+                return m.Always(span=span, condition=self.monitored_condition(test, scope))
+            case n.Never(condition=test):
+                return m.Never(span=span, condition=self.monitored_condition(test, scope))
+            case n.Stays(duration=duration, condition=test):
+                limit = self.positive_duration(duration, scope, "the duration of `stays`")
+                return m.Stays(
+                    span=span, duration=limit, condition=self.monitored_condition(test, scope)
+                )
+        raise TypeError(f"not a statement: {type(node).__name__}")
+
+    def monitored_condition(self, node: n.Expr, scope: Scope) -> m.Expression:
+        return condition(self.resolver, node, scope, "the condition")
+
+    def positive_duration(self, node: n.Expr, scope: Scope, what: str) -> m.Expression:
+        return self.resolver.amount(node, scope, "duration", what, positive=True)
+
+    # --- timelines ------------------------------------------------------------------------------
+
+    def timed(
+        self, node: n.Run | n.Over | n.At, scope: Scope, context: StatementContext
+    ) -> m.Statement:
+        match node:
+            case n.Run():
+                return self.run(node, scope)
+            case n.Over(duration=duration, body=body):
+                length = self.positive_duration(duration, scope, "the duration of `over`")
+                timeline = StatementContext(
+                    "timeline", True, constant_folding.number_of(length), "over"
+                )
+                return m.Over(
+                    span=node.span, duration=length, body=self.block(body, scope, timeline)
+                )
+            case n.At(when=when, body=body):
+                start = self.resolver.amount(
+                    when, scope, "duration", "the time after `at`", least=0
+                )
+                self.check_time(node, start, context)
+                inside = self.block(body, scope, context.action("at"))
+                return m.At(span=node.span, when=start, body=inside)
+
+    def run(self, node: n.Run, scope: Scope) -> m.Run:
+        workloads = [
+            self.resolver.names.declared(name, scope, "workload") for name in node.workloads
+        ]
+        found = tuple(workload for workload in workloads if workload)
+        length = (
+            self.positive_duration(node.duration, scope, "the duration of a run")
+            if node.duration
+            else None
+        )
+        if length is None:
+            self.check_end(node, found)
+        rate, until = node.rate, node.until
+        timeline = StatementContext("timeline", True, constant_folding.number_of(length), "run")
+        return m.Run(
+            span=node.span,
+            workloads=found,
+            duration=length,
+            rate=self.resolver.amount(rate, scope, "rate", "the rate", positive=True)
+            if rate
+            else None,
+            body=self.block(node.body, scope, timeline),
+            until=resolve_condition(self.calls, until, scope, "the condition after `until`")
+            if until
+            else None,
+        )
+
+    def check_end(self, node: n.Run, workloads: tuple[m.Reference, ...]) -> None:
+        """Check that every workload of a run without a duration has a number of operations."""
+        for reference in workloads:
+            model = self.resolver.names.model(reference.key)
+            if isinstance(model, m.Workload) and model.operations is None:
+                self.problems.report(
+                    "endless-run",
+                    node.span,
+                    f"this run never ends: it has no duration, and `{reference.name}` has no "
+                    "number of operations",
+                    help=f"write `run {reference.name} for 30s`, or `operations N` in the workload",
+                )
+
+    def check_time(self, node: n.At, start: m.Expression, context: StatementContext) -> None:
+        when = constant_folding.number_of(start)
+        if when is not None and context.length is not None and when >= context.length:
+            self.problems.report(
+                "at-after-end",
+                node.when.span,
+                f"this is scheduled at {when:g}s, but the {context.block} ends after "
+                f"{context.length:g}s",
+                help=f"schedule it earlier, or make the {context.block} longer than {when:g}s",
+            )
+
+    # --- blocks ---------------------------------------------------------------------------------
+
+    def compound(self, node: n.Node, scope: Scope, context: StatementContext) -> m.Statement | None:
+        span = node.span
+        match node:
+            case n.RepeatTimes(times=times, body=body):
+                count = self.resolver.amount(
+                    times, scope, "number", "the number of repetitions", least=1
+                )
+                inside = self.block(body, scope, context.same())
+                return m.RepeatTimes(span=span, times=count, body=inside)
+            case n.RepeatEvery(every=every, body=body):
+                period = self.positive_duration(every, scope, "the period")
+                inside = self.block(body, scope, context.action("repeat every"))
+                return m.RepeatEvery(span=span, every=period, body=inside)
+            case n.Pick():
+                return self.pick(node, scope, context)
+            case n.For(name=name, values=values, body=body):
+                return self.loop(node, name, values, body, scope, context)
+            case n.When(condition=test, body=body, otherwise=otherwise):
+                return m.When(
+                    span=span,
+                    condition=condition(self.resolver, test, scope, "the condition after `when`"),
+                    body=self.block(body, scope, context.same()),
+                    otherwise=self.block(otherwise or (), scope, context.same()),
+                )
+            case n.Together(body=body):
+                inside = self.block(body, scope, context.action("together"))
+                return m.Together(span=span, body=inside)
+            case n.Mark(name=name):
+                return m.Mark(span=span, name=self.resolver.text(name, scope, "the name of a mark"))
+            case n.Explore():
+                return self.explore(node, scope)
+            case n.Play():
+                return play(self.resolver, node, scope)
+            case n.Heal(target=target):
+                who = self.resolver.functions.nodes(target, scope) if target else None
+                return m.Heal(span=span, target=who)
+        return None
+
+    def pick(self, node: n.Pick, scope: Scope, context: StatementContext) -> m.Pick:
+        count = (
+            self.resolver.amount(
+                node.count, scope, "number", "the number of choices to pick", least=1
+            )
+            if node.count
+            else None
+        )
+        wanted = constant_folding.number_of(count)
+        if wanted is not None and wanted > len(node.choices):
+            self.problems.report(
+                "too-many-picked",
+                node.span,
+                f"cannot pick {wanted:g} of {len(node.choices)} choices",
+            )
+        choices = tuple(
+            m.WeightedChoice(
+                span=choice.span,
+                weight=self.resolver.amount(
+                    choice.weight, scope, "number", "a weight", positive=True
+                ),
+                body=self.block(choice.body, scope, context.action("pick")),
+            )
+            for choice in node.choices
+        )
+        return m.Pick(span=node.span, count=count, choices=choices)
+
+    def loop(
+        self,
+        node: n.For,
+        name: n.Name,
+        values: n.Expr,
+        body: tuple[n.Statement, ...],
+        scope: Scope,
+        context: StatementContext,
+    ) -> m.For:
+        resolved = self.generated(node.generated, scope) if node.generated else None
+        if resolved is not None:
+            found = resolve_value_source(self.resolver, values, resolved.form, scope)
+        elif node.largest:
+            found = self.search_values(values, scope)
+        else:
+            found = self.resolver.typed(values, scope, "list", "the values of a loop")
+        kind = found.type if isinstance(found, m.Interval) else element_type(found)
+        kind = "any" if resolved else kind
+        inner = scope.inner({name.id: Local("loop", kind, name.span)})
+        return m.For(
+            span=node.span,
+            name=name.id,
+            values=found,
+            body=self.block(body, inner, context.same()),
+            largest=node.largest,
+            generated=resolved,
+        )
+
+    def generated(self, node: n.Generated, scope: Scope) -> m.GeneratedValues:
+        count = self.resolver.amount(node.count, scope, "number", "the number of values", least=1)
+        return m.GeneratedValues(span=node.span, count=count, form=node.form)
+
+    def search_values(self, values: n.Expr, scope: Scope) -> m.Expression:
+        """Resolve the values of `find largest`, which must be ordered."""
+        found = self.resolver.analyse(values, scope)
+        if isinstance(found, m.Interval):
+            if found.type not in ("number", "any"):
+                message = (
+                    "the ends of a search range must be whole numbers, but each is "
+                    f"{describe_type(found.type)}"
+                )
+                help = "list the amounts to try: [100/s, 200/s, 400/s]"
+                self.problems.report("wrong-type", values.span, message, help=help)
+        elif not fits(found.type, "list"):
+            self.resolver.mismatch(values, found.type, "list", "the values to search")
+        elif (kind := element_type(found)) not in (*COMPUTABLE, "any"):
+            message = (
+                "`find largest` compares numbers or amounts, "
+                f"but each of these is {describe_type(kind)}"
+            )
+            help = "for example, `[100/s, 200/s, 400/s]`"
+            self.problems.report("wrong-type", values.span, message, help=help)
+        return found
+
+    def explore(self, node: n.Explore, scope: Scope) -> m.Explore | None:
+        machine = self.resolver.names.declared(node.machine, scope, "machine")
+        steps = self.resolver.amount(node.steps, scope, "number", "the number of steps", least=1)
+        return m.Explore(span=node.span, machine=machine, steps=steps) if machine else None
+
+
+def element_type(values: m.Expression) -> str:
+    """Return the type that all elements share, or `any` if they differ."""
+    if values.type in ("nodes", "cluster"):
+        return "nodes"
+    if isinstance(values, m.ListOf):
+        kinds = {item.type for item in values.items}
+        if len(kinds) == 1 and (kind := kinds.pop()) in (*_SIMPLE_TYPES, "nodes"):
+            return kind
+    return "any"

@@ -1,0 +1,304 @@
+"""Semantic analysis of `workload` declarations: request rate, operation mix, keys, values and
+target nodes.
+"""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.analysis import constant_folding
+from planc.analysis.call_resolver import CallResolver
+from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.generator_source_resolver import resolve_value_source
+from planc.analysis.operation_checks import check_workload_settings
+from planc.analysis.scope import Scope
+from planc.analysis.settings_reader import SettingsBlock
+from planc.analysis.symbol_tables import Symbol
+from planc.diagnostics import Severity
+from planc.syntax import nodes as n
+from planc_vocabulary.operation_semantics import GENERATED_ROLES, parse_meaning
+from planc_vocabulary.operation_verbs import STEPS, VERBS, canonical_verb
+from planc_vocabulary.protocols import get_protocol
+
+
+def workload(resolver: ExpressionResolver, symbol: Symbol) -> m.Workload | None:
+    """Resolve a workload. Return None if its cluster or its client is unknown."""
+    assert isinstance(symbol.node, n.Workload)
+    return _Workload(resolver, symbol, symbol.node).model()
+
+
+class _Workload:
+    def __init__(self, resolver: ExpressionResolver, symbol: Symbol, node: n.Workload) -> None:
+        self.resolver = resolver
+        self.problems = resolver.problems
+        self.symbol = symbol
+        self.node = node
+        self.body = SettingsBlock(resolver, f"the workload `{symbol.name}`", node.body)
+        self.scope = Scope(symbol.file, {}, incomplete=self.body.broken)
+
+    def model(self) -> m.Workload | None:
+        cluster = self.resolver.names.declared(self.node.cluster, self.scope, "cluster")
+        client = self.client()
+        mix = self.mix(client)
+        rate, think = self.rate(), self.amount("think", "duration")
+        if rate and think:
+            self.problems.report(
+                "think-in-open-loop",
+                think.span,
+                "`think` does not apply to a workload with a `rate`, which sends requests on a "
+                "schedule",
+                help="remove either `rate` or `think`",
+            )
+        if client and cluster:
+            self.check_client_fits(client, cluster)
+        clients = self.amount("clients", "number", least=1)
+        operations = self.amount("operations", "number", least=1)
+        timeout = self.amount("timeout", "duration")
+        keys, values = self.keys(), self.values()
+        self.check_meanings(client, mix, keys, values)
+        if client is None or cluster is None:
+            return None
+        return m.Workload(
+            span=self.node.span,
+            key=self.symbol.key,
+            name=self.symbol.name,
+            cluster=cluster,
+            client=client,
+            rate=rate,
+            think=think,
+            mix=mix,
+            keys=keys,
+            values=values,
+            steps=self.steps(client),
+            clients=clients,
+            operations=operations,
+            timeout=timeout,
+            nodes=self.nodes(cluster),
+            processes=self.amount("processes", "number", least=1),
+        )
+
+    def nodes(self, cluster: m.Reference) -> m.Expression | None:
+        """Resolve the target nodes. The cluster's nodes can be referred to by bare names."""
+        node = self.body.setting("nodes")
+        model = self.resolver.names.model(cluster.key)
+        if node is None or not isinstance(model, m.Cluster):
+            return None
+        inside = self.scope.inner()
+        inside.nodes = {name: [cluster.key] for name in model.node_names}
+        return self.resolver.functions.nodes(node, inside)
+
+    def client(self) -> m.Reference | None:
+        node = self.body.setting("client")
+        if node is None:
+            self.body.missing(
+                "workload-without-client",
+                self.node.name.span,
+                f"{self.body.what} does not name a client",
+                "add `client NAME`",
+            )
+        if isinstance(node, n.Name | n.Attribute):
+            return self.resolver.names.declared(node, self.scope, "client")
+        return None
+
+    def check_meanings(
+        self,
+        reference: m.Reference | None,
+        mix: tuple[tuple[str, float], ...],
+        keys: m.Keys | None,
+        values: m.Values | None,
+    ) -> None:
+        client = self.resolver.names.model(reference.key) if reference else None
+        if isinstance(client, m.Client) and not self.body.broken:
+            names = {name for name, _ in mix} or {each.name for each in client.operations}
+            done = [each for each in client.operations if each.name in names]
+            lines = [each.span if each else None for each in (keys, values)]
+            if values is not None and values.described is not None:
+                self.check_generated_values_used(done, values)
+                lines[1] = None
+            check_workload_settings(self.problems, done, *lines)
+
+    def check_generated_values_used(self, operations: list[m.Operation], values: m.Values) -> None:
+        """Report generated values that no operation sends, since the test would pass vacuously."""
+        roles = {role for each in operations for role in parse_meaning(each.means).roles}
+        if operations and roles.isdisjoint(GENERATED_ROLES):
+            self.problems.report(
+                "unused-values",
+                values.span,
+                "no operation of this workload takes a generated value",
+                help="mark the parameter with `value NAME`",
+                severity=Severity.ERROR,
+            )
+
+    def check_client_fits(self, reference: m.Reference, cluster: m.Reference) -> None:
+        """Check that the cluster's services have the port and the role that the client needs."""
+        client = self.resolver.names.model(reference.key)
+        services = self.resolver.names.services(cluster)
+        if not isinstance(client, m.Client) or not services:
+            return
+        roles = [role for service in services for role in service.role_names()]
+        if client.route == "leader" and "leader" not in roles:
+            self.problems.report(
+                "no-such-role",
+                reference.span,
+                f"`{client.name}` routes to the leader, but no service of `{cluster.name}` has "
+                "that role",
+                help='declare it in the service: role leader when status.role == "leader"',
+            )
+        self.check_port(client, services, reference, cluster)
+
+    def check_port(
+        self,
+        client: m.Client,
+        services: list[m.Service],
+        reference: m.Reference,
+        cluster: m.Reference,
+    ) -> None:
+        if client.port is None and get_protocol(client.over).needs_port:
+            several = next((each for each in services if len(each.ports) != 1), None)
+            if several is not None:
+                self.problems.report(
+                    "client-port",
+                    reference.span,
+                    f"`{client.name}` does not specify which port of `{several.name}` it uses",
+                    help=f"write `client {client.name} over {client.over} on port NAME`",
+                )
+        CallResolver(self.resolver).check_client_port(client, services, reference.span)
+
+    def amount(self, word: str, want: str, least: float | None = None) -> m.Expression | None:
+        node = self.body.setting(word)
+        if node is None:
+            return None
+        positive = least is None
+        return self.resolver.amount(
+            node, self.scope, want, f"`{word}`", least=least, positive=positive
+        )
+
+    # --- the load -------------------------------------------------------------------------------
+
+    def rate(self) -> m.Rate | None:
+        line = self.body.only(n.Rate)
+        if line is None:
+            return None
+        resolver, scope = self.resolver, self.scope
+        return m.Rate(
+            span=line.span,
+            start=resolver.amount(
+                line.start, scope, "rate", "the rate", positive=line.end is None, least=0
+            ),
+            end=resolver.amount(line.end, scope, "rate", "the rate", positive=True)
+            if line.end
+            else None,
+            over=resolver.amount(
+                line.over, scope, "duration", "the duration of the ramp", positive=True
+            )
+            if line.over
+            else None,
+        )
+
+    def mix(self, client: m.Reference | None) -> tuple[tuple[str, float], ...]:
+        line = self.body.only(n.Mix)
+        if line is None:
+            return self.default_mix(client)
+        self.body.unique([name for name, _ in line.parts], "the mix lists")
+        model = self.resolver.names.model(client.key) if client else None
+        found: list[tuple[str, float]] = []
+        for name, share in line.parts:
+            if isinstance(model, m.Client):
+                CallResolver(self.resolver).check_operation(model, name, None)
+            value = self.resolver.number(share, self.scope, "percent", f"the share of `{name.id}`")
+            if value is not None:
+                found.append((name.id, value))
+        self.check_sum(line, found)
+        return tuple(found)
+
+    def default_mix(self, client: m.Reference | None) -> tuple[tuple[str, float], ...]:
+        """Return the default mix. For SQL it excludes setup queries such as `create()`."""
+        model = self.resolver.names.model(client.key) if client else None
+        if not isinstance(model, m.Client) or model.over != "sql":
+            return ()
+        asked = [op.name for op in model.operations if parse_meaning(op.means).verb in VERBS]
+        return tuple((name, 1 / len(asked)) for name in asked)
+
+    def check_sum(self, line: n.Mix | n.TransactionSteps, found: list[tuple[str, float]]) -> None:
+        total = sum(share for _, share in found)
+        if found and len(found) == len(line.parts) and abs(total - 1) > 1e-6:
+            self.problems.report(
+                "mix-not-whole",
+                line.span,
+                f"the shares of a mix must add up to 100%, but these add up to {total * 100:g}%",
+                help=f"reduce the shares by {(total - 1) * 100:g}%"
+                if total > 1
+                else f"assign the remaining {(1 - total) * 100:g}% to these operations or to "
+                "another one",
+            )
+
+    def steps(self, client: m.Reference | None) -> m.TransactionSteps | None:
+        """Resolve the length and step mix of transactions, using the checkers' verbs."""
+        line = self.body.only(n.TransactionSteps)
+        if line is None:
+            return None
+        count = self.resolver.amount(
+            line.count, self.scope, "number", "the number of steps", least=1
+        )
+        low, high = (count.low, count.high) if isinstance(count, m.Interval) else (count, count)
+        model = self.resolver.names.model(client.key) if client else None
+        shares: list[tuple[str, float]] = []
+        for name, share in line.parts:
+            operation = model.operation(name.id) if isinstance(model, m.Client) else None
+            verb = parse_meaning(operation.means).verb if operation else canonical_verb(name.id)
+            value = self.resolver.number(share, self.scope, "percent", f"the share of `{name.id}`")
+            if verb not in STEPS:
+                self.problems.report(
+                    "strange-step",
+                    name.span,
+                    f"`{name.id}` is not a step that the transaction checkers understand",
+                    help=f"a step is one of {', '.join(STEPS)}",
+                )
+            elif value is not None:
+                shares.append((verb, value))
+        self.check_sum(line, shares)
+        return m.TransactionSteps(span=line.span, low=low, high=high, shares=tuple(shares))
+
+    def keys(self) -> m.Keys | None:
+        line = self.body.only(n.Keys)
+        if line is None:
+            return None
+        parameter = None
+        if line.parameter is not None:
+            parameter = self.resolver.number(
+                line.parameter, self.scope, "number", "the exponent of zipf", positive=True, most=10
+            )
+            if line.distribution != "zipf":
+                self.problems.report(
+                    "needless-parameter",
+                    line.parameter.span,
+                    f"`{line.distribution}` takes no parameter; only zipf has an exponent",
+                )
+        count = self.resolver.amount(
+            line.count, self.scope, "number", "the number of keys", least=1
+        )
+        return m.Keys(
+            span=line.span,
+            count=count,
+            distribution=line.distribution,
+            parameter=parameter,
+            name=line.name.id if line.name else None,
+        )
+
+    def values(self) -> m.Values | None:
+        line = self.body.only(n.Values)
+        if line is None:
+            return None
+        if line.described is not None:
+            by = resolve_value_source(self.resolver, line.described, line.kind, self.scope)
+            return m.Values(span=line.span, form=line.kind, described=by)
+        if line.kind == "unique" or line.size is None:
+            return m.Values(span=line.span, form="unique")
+        size = self.resolver.amount(
+            line.size, self.scope, "size", "the size of a value", positive=True
+        )
+        low, high = (size.low, size.high) if isinstance(size, m.Interval) else (size, None)
+        if constant_folding.number_of(low) is None and size.type != "any":
+            self.problems.report(
+                "not-constant", line.size.span, "the size of a value must be known at compile time"
+            )
+        return m.Values(span=line.span, form="size", low=low, high=high)

@@ -1,0 +1,255 @@
+"""Code generation for the plan statements that run later, such as those in timelines and fault
+bodies.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from planc import model as m
+from planc.emit.call_lowering import condition as observed
+from planc.emit.call_lowering import in_action, python
+from planc.emit.expression_lowering import Expressions, is_expression
+from planc.emit.python_names import Names, identifier
+from planc.emit.python_tree import (
+    Argument,
+    Call,
+    Code,
+    Constant,
+    Lambda,
+    List,
+    Operation,
+    call,
+    keyword,
+    planc,
+    positional,
+)
+from planc.emit.source_line_comments import SourceMarks
+from planc.vocabulary import FAULTS
+
+
+class Actions:
+    """Lowers actions. A nested action gets a source mark if its line differs from its parent's."""
+
+    def __init__(self, exprs: Expressions, marks: SourceMarks) -> None:
+        self.exprs = exprs
+        self.marks = marks
+
+    def arguments(self, body: Iterable[m.Statement], line: m.Item) -> list[Argument]:
+        """Lower the statements of a block whose parent statement is `line`."""
+        return [self.argument(each, line) for each in body]
+
+    def argument(self, node: m.Statement, parent: m.Item) -> Argument:
+        same = node.span.line == parent.span.line and node.span.path == parent.span.path
+        return Argument(self.lower(node), comment=None if same else self.marks.comment(node))
+
+    def lower(self, node: m.Statement) -> Code:
+        match node:
+            case m.FaultInjection():
+                return self.inject(node)
+            case m.FaultUse(key=key, name=name):
+                return call(self.exprs.module.allocate(key, identifier(name)), *self.given(node))
+            case m.Heal(target=target):
+                return planc("heal", *([self.exprs.lower(target)] if target else []))
+            case m.Invoke(call=code):
+                return in_action(self.exprs, code)
+            case m.Expect(expectation=expectation):
+                return planc("do_expect", *expectation_arguments(self.exprs, expectation))
+            case m.Together(body=body):
+                return planc("together", *self.arguments(body, node))
+            case m.RepeatTimes(times=times, body=body):
+                return planc("repeat", self.exprs.number(times), *self.arguments(body, node))
+            case m.RepeatEvery(every=every, body=body):
+                return planc("repeat_every", self.exprs.number(every), *self.arguments(body, node))
+            case m.Pick():
+                return self.pick(node)
+            case m.For():
+                return self.loop(node)
+            case m.When(condition=condition, body=body, otherwise=otherwise):
+                lists = [List(tuple(self.arguments(body, node)))]
+                lists += [List(tuple(self.arguments(otherwise, node)))] if otherwise else []
+                return planc("when", self.exprs.lower(condition), *lists)
+        return self.step(node)
+
+    def step(self, node: m.Statement) -> Code:
+        """Lower a statement that can also be a step of a scenario."""
+        exprs = self.exprs
+        match node:
+            case m.Wait(duration=duration):
+                return planc("do_wait", exprs.number(duration))
+            case m.WaitUntil(condition=condition, within=within):
+                limit = keyword("within", exprs.number(within))
+                return planc("do_wait_until", observed(exprs, condition), limit)
+            case m.Mark(name=name):
+                return planc("do_mark", exprs.lower(name))
+            case m.Eventually(condition=condition, within=within):
+                limit = keyword("within", exprs.number(within))
+                return planc("do_eventually", observed(exprs, condition), limit)
+            case m.Stays(condition=condition, duration=duration):
+                limit = keyword("seconds", exprs.number(duration))
+                return planc("do_stays", exprs.lower(condition), limit)
+        raise TypeError(f"{node.kind} is not an action")
+
+    def given(self, use: m.FaultUse) -> list[Code]:
+        """Lower the arguments of a declared fault. A literal is wrapped in a named expression."""
+        return [
+            self.exprs.lower(value)
+            if is_expression(value)
+            else planc("let", Constant(name), self.exprs.lower(value))
+            for name, value in zip(use.parameters, use.arguments, strict=True)
+        ]
+
+    # --- composites -----------------------------------------------------------------------------
+
+    def pick(self, node: m.Pick) -> Code:
+        count = self.exprs.number(node.count) if node.count else Constant(1)
+        choices = [
+            Argument(
+                planc(
+                    "weight", self.exprs.number(choice.weight), *self.arguments(choice.body, choice)
+                ),
+                comment=self.marks.comment(choice),
+            )
+            for choice in node.choices
+        ]
+        return planc("pick", count, *choices)
+
+    def loop(self, node: m.For) -> Code:
+        local = self.exprs.local.block() if self.exprs.local else Names()
+        name = local.bind(node.name, identifier(node.name))
+        inner = Actions(Expressions(self.exprs.module, local), self.marks)
+        actions = inner.arguments(node.body, node)
+        alone = len(actions) == 1 and actions[0].comment is None
+        body = actions[0].value if alone else planc("sequence", *actions)
+        return planc(
+            "for_each", Constant(node.name), self.exprs.lower(node.values), Lambda(name, body)
+        )
+
+    def after_ready(self, node: m.AfterReady | None) -> list[Argument]:
+        """Return the `after_ready` argument, which is a function of the first node."""
+        if node is None:
+            return []
+        local = (
+            self.exprs.local.block()
+            if self.exprs.local
+            else self.exprs.module.inside(m.references(node))
+        )
+        name = local.bind("node", "node")
+        inner = Actions(Expressions(self.exprs.module, local), self.marks)
+        steps = [
+            Argument(inner.lower(each), comment=self.marks.comment(each)) for each in node.body
+        ]
+        return [keyword("after_ready", Lambda(name, planc("sequence", *steps)))]
+
+    # --- faults -----------------------------------------------------------------------------------
+
+    def inject(self, node: m.FaultInjection) -> Call:
+        arguments = self.fault_arguments(node)
+        if FAULTS[node.name].function:
+            return planc(node.name, *arguments)
+        return planc("inject", Constant(node.name), *arguments)
+
+    def fault_arguments(self, node: m.FaultInjection) -> list[Argument]:
+        found: list[Argument] = []
+        if node.pattern is not None:
+            found += [Argument(self.exprs.lower(node.pattern))]
+        if node.links is not None:
+            found += [Argument(self.links(node.links))]
+        found += [Argument(self.exprs.lower(target)) for target in node.targets]
+        if node.amount is not None:
+            found += self.amount(node)
+        if node.duration is not None:
+            found.append(keyword("seconds", self.exprs.number(node.duration)))
+        if node.every is not None:
+            found.append(keyword("every", self.exprs.number(node.every)))
+        return found
+
+    def amount(self, node: m.FaultInjection) -> list[Argument]:
+        match node.amount:
+            case m.Spread(center=center, spread=spread):
+                jitter = keyword("jitter", self.exprs.number(spread))
+                return [Argument(self.exprs.number(center)), jitter]
+            case None:
+                return []
+            case m.Constant(type="text"):
+                return [Argument(self.exprs.lower(node.amount))]
+        amount = self.exprs.number(node.amount)
+        return [keyword("count", amount) if node.name == "flip_bits" else Argument(amount)]
+
+    def links(self, node: m.Links) -> Call:
+        sides = [self.exprs.lower(node.a)] + ([self.exprs.lower(node.b)] if node.b else [])
+        return planc(f"links_{node.form}", *sides)
+
+
+def expectation_arguments(exprs: Expressions, node: m.Expectation) -> list[Argument]:
+    """Return the expectation and, for a condition or a history, its window."""
+    found = [Argument(expectation(exprs, node))]
+    if isinstance(node, m.ExpectCondition | m.ExpectHistory) and node.window is not None:
+        found.append(keyword("window", exprs.window(node.window)))
+    return found
+
+
+def expectation(exprs: Expressions, node: m.Expectation) -> Code:
+    match node:
+        case m.ExpectCondition(condition=condition):
+            return observed(exprs, condition)
+        case m.ExpectHistory():
+            return history(exprs, node)
+        case m.ExpectMeasure():
+            return measure_expectation(exprs, node)
+        case m.ExpectTransitions():
+            return planc("every_illegal_transition_is_refused")
+        case m.ExpectSchema(value=value, json_schema=schema):
+            return planc("matches_schema", exprs.lower(value), exprs.lower(schema))
+        case m.ExpectNoLogLine():
+            return log(exprs, node)
+        case m.ExpectReached():
+            return reached(exprs, node)
+        case m.ExpectPython(call=code):
+            return python(exprs, code)
+
+
+def history(exprs: Expressions, node: m.ExpectHistory) -> Code:
+    if node.property == "no-lost-writes":
+        some = "some" if node.negated else "no"
+        return planc(f"{some}_acknowledged_write_is_lost")
+    which = planc("history", *([exprs.lower(node.workload)] if node.workload else []))
+    model = [keyword("model", Constant(node.model))] if node.model else []
+    method = "is_not" if node.negated else "is_"
+    return which.method(method, Argument(Constant(node.property)), *model)
+
+
+def log(exprs: Expressions, node: m.ExpectNoLogLine) -> Code:
+    found = [Argument(exprs.lower(node.pattern)), *exprs.options(of=node.target)]
+    found += [keyword("ignoring_case", Constant(True))] if node.ignoring_case else []
+    found += [keyword("window", exprs.window(node.window))] if node.window is not None else []
+    excepted = positional(*map(exprs.window, node.excepted))
+    found += [keyword("excepting", List(excepted))] if node.excepted else []
+    return planc("no_log_line_matches", *found)
+
+
+def reached(exprs: Expressions, node: m.ExpectReached) -> Code:
+    found = [Argument(exprs.lower(node.name)), *exprs.options(of=node.target)]
+    found += [keyword("window", exprs.window(node.window))] if node.window is not None else []
+    return planc("reached", *found)
+
+
+def measure_expectation(exprs: Expressions, node: m.ExpectMeasure) -> Code:
+    measure = exprs.lower(node.measure)
+    value = exprs.lower(node.value) if node.value is not None else Constant(None)
+    if node.measure.type == "bandwidth" and node.value is not None:
+        value = _in_bytes(value)
+    amount = exprs.number(node.amount) if node.amount is not None else Constant(0.1)
+    if node.form == "within":
+        return planc("near", measure, value, amount)
+    if node.form == "baseline":
+        return planc("not_slower_than_baseline", measure, keyword("by", amount))
+    return Operation(node.form, measure, value)
+
+
+def _in_bytes(bandwidth: Code) -> Code:
+    """Convert the language's bits per second to the bytes per second that are measured."""
+    if isinstance(bandwidth, Constant) and isinstance(bandwidth.value, int | float):
+        found = bandwidth.value / 8
+        return Constant(int(found) if found == int(found) else found)
+    return Operation("/", bandwidth, Constant(8))

@@ -1,0 +1,98 @@
+"""Code generation that turns a plan's requests, commands and probes into runtime API calls."""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.emit.expression_lowering import Expressions
+from planc.emit.python_tree import Argument, Call, Code, Constant, Dict, call, entry, keyword, planc
+
+_ENDINGS = {"ok": "succeeds", "has": "answers", "fails": "fails", "late": "times_out"}
+
+
+def request(exprs: Expressions, node: m.Probe | m.Action) -> Code:
+    """Lower a request that a service or an operation sends to one node."""
+    match node:
+        case m.HttpCall():
+            return planc("http", *http_arguments(exprs, node))
+        case m.ExecCall(command=text, on=on):
+            return planc("command", exprs.lower(text), *exprs.options(on=on))
+        case m.PythonCall():
+            return python(exprs, node)
+        case m.TcpOpen(port=port):
+            return planc("tcp_open", Constant(port))
+        case m.LogLine(pattern=pattern):
+            return planc("log_line", Constant(pattern))
+        case m.RedisCommand(words=words):
+            return planc("redis", *map(exprs.lower, words))
+        case m.TcpLine(text=text):
+            return planc("line", exprs.lower(text))
+        case m.SqlQuery(texts=texts):
+            return planc("query", *map(exprs.sql, texts))
+        case m.SqlTransaction(operations=operations):
+            return planc("transaction", *map(Constant, operations))
+        case m.ProtocolRequest(form=form, arguments=arguments):
+            return planc("request", Constant(form), *map(exprs.lower, arguments))
+
+
+def python(exprs: Expressions, node: m.PythonCall) -> Call:
+    return planc("python", Constant(node.reference), *map(exprs.lower, node.arguments))
+
+
+def http_arguments(exprs: Expressions, node: m.HttpCall) -> list[Argument]:
+    """Return the arguments that planc.http, s.http and planc.do_http share."""
+    arguments = [Argument(exprs.lower(node.method)), Argument(exprs.lower(node.url))]
+    if node.port is not None:
+        arguments.append(keyword("port", Constant(node.port)))
+    if node.headers:
+        arguments.append(keyword("headers", headers(exprs, node.headers)))
+    return arguments + exprs.options(
+        json=node.json_body, body=node.body, timeout=node.timeout, origin=node.origin
+    )
+
+
+def headers(exprs: Expressions, pairs: tuple[tuple[m.Expression, m.Expression], ...]) -> Code:
+    """Lower headers, whose names are string literals."""
+    return Dict(tuple(entry(header_name(name), exprs.lower(value)) for name, value in pairs))
+
+
+def header_name(name: m.Expression) -> str:
+    return str(name.value) if isinstance(name, m.Constant) else ""
+
+
+def step(exprs: Expressions, node: m.Call) -> tuple[str, list[Argument]]:
+    """Return the name and the arguments of the scenario method that makes a call."""
+    match node:
+        case m.ClientCall():
+            arguments = [exprs.lower(node.client), Constant(node.operation)]
+            arguments += [exprs.lower(each) for each in node.arguments]
+            return "call", [
+                *map(Argument, arguments),
+                *exprs.options(on=node.on, origin=node.origin),
+            ]
+        case m.HttpCall():
+            return "http", http_arguments(exprs, node)
+        case m.ExecCall(command=text, on=on):
+            return "exec", [Argument(exprs.lower(text)), *exprs.options(on=on)]
+        case m.PythonCall(reference=reference, arguments=given):
+            lowered = [Argument(exprs.lower(each)) for each in given]
+            return "python", [Argument(Constant(reference)), *lowered]
+
+
+def condition(exprs: Expressions, node: m.Condition) -> Code:
+    """Lower an awaited or expected condition, which is an expression or a call outcome."""
+    if not isinstance(node, m.CallOutcome):
+        return exprs.lower(node)
+    if isinstance(node.call, m.PythonCall):
+        return python(exprs, node.call)
+    has = [exprs.lower(node.has)] if node.has else []
+    return planc(_ENDINGS[node.form], in_action(exprs, node.call), *has)
+
+
+def in_scenario(exprs: Expressions, node: m.Call) -> Call:
+    method, arguments = step(exprs, node)
+    return call(f"s.{method}", *arguments)
+
+
+def in_action(exprs: Expressions, node: m.Call) -> Call:
+    method, arguments = step(exprs, node)
+    return planc(f"do_{method}", *arguments)

@@ -1,0 +1,313 @@
+"""Code generation that turns a plan's declarations into Python assignments."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from planc import model as m
+from planc.emit.action_lowering import Actions
+from planc.emit.call_lowering import headers, request
+from planc.emit.expression_lowering import Expressions
+from planc.emit.python_tree import (
+    Argument,
+    Call,
+    Code,
+    Constant,
+    Dict,
+    List,
+    Value,
+    entry,
+    keyword,
+    planc,
+    positional,
+    strings,
+)
+from planc.emit.source_line_comments import SourceMarks
+from planc.emit.unit_literals import literal
+from planc_vocabulary.operation_semantics import infer_from_names
+
+Pairs = tuple[tuple[str, m.Expression], ...]
+Assigned = (
+    m.Let | m.Service | m.Cluster | m.Client | m.Workload | m.Mock | m.StateMachine | m.Schedule
+)
+
+
+class Declarations:
+    def __init__(self, exprs: Expressions, marks: SourceMarks) -> None:
+        self.exprs = exprs
+        self.actions = Actions(exprs, marks)
+
+    def lower(self, node: Assigned) -> Call:
+        """Lower any declaration other than a fault, which becomes a function."""
+        match node:
+            case m.Let(name=name, value=value):
+                return planc("let", Constant(name), self.exprs.lower(value))
+            case m.Service():
+                return planc("service", *self.service(node))
+            case m.Cluster():
+                return planc("cluster", *self.cluster(node))
+            case m.Client():
+                return planc("client", *self.client(node))
+            case m.Workload():
+                return planc("workload", *self.workload(node))
+            case m.Mock():
+                return planc("mock", *self.mock(node))
+            case m.StateMachine():
+                return planc("machine", *self.machine(node))
+            case m.Schedule():
+                code = [self.interleaving(each) for each in node.interleavings]
+                return planc("schedule", Constant(node.name), *code)
+
+    # --- services -------------------------------------------------------------------------------
+
+    def service(self, node: m.Service) -> list[Argument]:
+        found = [Argument(Constant(node.name)), constant("folder", node.folder)]
+        found += self.exprs.options(command=node.command)
+        found += [constant("python", node.python)] if node.python else []
+        found += self.exprs.options(cwd=node.cwd, setup=node.setup, user=node.user)
+        found += self.pairs("env", node.env) + self.pairs("files", node.files)
+        found += self.table("copies", {name: Constant(path) for name, path in node.copies})
+        found += self.table("modes", {name: Constant(mode) for name, mode in node.modes})
+        found += self.table("ports", {name: Constant(port) for name, port in node.ports})
+        found += [keyword("tls", strings(node.tls))] if node.tls else []
+        found += self.pairs("params", node.params)
+        found += self.list_argument("needs", [self.need(need) for need in node.needs])
+        found += [keyword("ready", self.ready(node.ready))] if node.ready else []
+        found += [keyword("status", self.status(node.status))] if node.status else []
+        found += [keyword("metrics", self.metrics(node.metrics))] if node.metrics else []
+        found += self.table("roles", {r.name: self.exprs.lower(r.when) for r in node.roles})
+        found += [keyword("stop", self.stop(node.stop))] if node.stop else []
+        found += self.table("plants", {plant.name: self.plant(plant) for plant in node.plants})
+        found += self.table("hooks", {h.name: request(self.exprs, h.request) for h in node.hooks})
+        found += constants({"mortal": node.mortal or None})
+        return found + self.actions.after_ready(node.after_ready)
+
+    def need(self, need: m.Need) -> Call:
+        sources = {source.form: source.name for source in need.sources}
+        arguments = [constant(form, name) for form, name in sources.items()]
+        return planc(need.form, Constant(need.name), *arguments)
+
+    def ready(self, node: m.Ready) -> Call:
+        has = self.exprs.options(has=node.has)
+        return planc("ready", request(self.exprs, node.probe), *has, *durations(within=node.within))
+
+    def status(self, node: m.Status) -> Call:
+        return planc(
+            "status", request(self.exprs, node.request), *self.exprs.options(returns=node.returns)
+        )
+
+    def metrics(self, node: m.Metrics) -> Call:
+        every = durations(every=node.every)
+        return planc("metrics", request(self.exprs, node.request), *every)
+
+    def stop(self, node: m.Stop) -> Call:
+        after = durations(kill_after=node.kill_after)
+        return planc("stop", Constant(node.signal), *after)
+
+    def plant(self, node: m.PlantedBug) -> Call:
+        arguments = self.pairs("env", node.env) + self.exprs.options(args=node.args)
+        return planc(
+            "plant", Constant(node.sentence), *arguments, *self.pairs("params", node.params)
+        )
+
+    # --- clusters, clients, workloads -------------------------------------------------------------
+
+    def cluster(self, node: m.Cluster) -> list[Argument]:
+        """Return the arguments that planc.cluster and s.cluster share."""
+        found = [Argument(Constant(node.name))]
+        found += [Argument(self.nodes(member)) for member in node.members]
+        found += self.pairs("set", node.settings)
+        if node.links is not None:
+            links = node.links
+            options = durations(jitter=links.jitter or None)
+            options += quantities("percent", loss=links.loss) + quantities(
+                "bandwidth", rate=links.rate
+            )
+            found.append(
+                keyword("links", planc("links", literal(links.delay, "duration"), *options))
+            )
+        found += durations(retransmit=node.retransmit)
+        return found + self.actions.after_ready(node.after_ready)
+
+    def nodes(self, member: m.Nodes) -> Call:
+        options = constants(
+            {"name": member.label, "zone": member.zone, "spare": True if member.spare else None}
+        )
+        return planc(
+            "nodes", self.exprs.number(member.count), self.exprs.lower(member.service), *options
+        )
+
+    def client(self, node: m.Client) -> list[Argument]:
+        found = [Argument(Constant(node.name)), constant("over", node.over)]
+        if node.over in ("python", "exec"):
+            found.append(constant("folder", node.folder))
+        found += constants({"python": node.python, "port": node.port})
+        found += self.list_argument(
+            "operations", [self.operation(each) for each in node.operations]
+        )
+        found += [keyword("fail_on", strings(node.fail_on))] if node.fail_on else []
+        found += [keyword("unknown_on", strings(node.unknown_on))] if node.unknown_on else []
+        for word, statuses in (("ok_on", node.ok_on), ("absent_on", node.absent_on)):
+            found += [keyword(word, strings(tuple(map(str, statuses))))] if statuses else []
+        found += self.exprs.options(absent_when=node.absent_when)
+        found += durations(timeout=node.timeout, lease=node.lease) + constants(
+            {"route": node.route}
+        )
+        found += [keyword("headers", headers(self.exprs, node.headers))] if node.headers else []
+        found += self.pairs("connect", node.connect)
+        found += self.exprs.options(isolation=node.isolation)
+        found += [keyword("token", self.token(node.token))] if node.token else []
+        found += [keyword("tls", self.tls(node.tls))] if node.tls else []
+        return found
+
+    def token(self, node: m.ClientCall) -> Call:
+        arguments = [self.exprs.lower(each) for each in node.arguments]
+        return planc("token", self.exprs.lower(node.client), Constant(node.operation), *arguments)
+
+    def tls(self, node: m.ClientTls) -> Call:
+        options = constants({"version": node.version, "shows": node.shows})
+        return planc("tls", *self.exprs.options(name=node.name), *options)
+
+    def operation(self, node: m.Operation) -> Call:
+        action = [request(self.exprs, node.action)] if node.action else []
+        return planc(
+            "operation",
+            Constant(node.name),
+            strings(node.parameters),
+            *action,
+            *self.exprs.options(
+                returns=node.returns, fails_when=node.fails_when, unknown_when=node.unknown_when
+            ),
+            *([constant("means", node.means)] if self.needs_explicit_semantics(node) else []),
+        )
+
+    def needs_explicit_semantics(self, node: m.Operation) -> bool:
+        """Return whether an operation's semantics differ from what its names imply."""
+        return node.means not in ("", str(infer_from_names(node.name, node.parameters)))
+
+    def workload(self, node: m.Workload) -> list[Argument]:
+        found = [Argument(Constant(node.name))]
+        found += self.exprs.options(on=node.cluster, client=node.client)
+        found += self.numbers(clients=node.clients, processes=node.processes)
+        found += [keyword("rate", self.rate(node.rate))] if node.rate else []
+        found += self.numbers(think=node.think)
+        found += self.table("mix", {name: Constant(share) for name, share in node.mix})
+        found += [keyword("keys", self.keys(node.keys))] if node.keys else []
+        found += [keyword("values", self.values(node.values))] if node.values else []
+        found += [keyword("steps", self.steps(node.steps))] if node.steps else []
+        found += self.numbers(operations=node.operations, timeout=node.timeout)
+        return found + self.exprs.options(nodes=node.nodes)
+
+    def rate(self, rate: m.Rate) -> Code:
+        if rate.end is None or rate.over is None:
+            return self.exprs.number(rate.start)
+        start, end = self.exprs.number(rate.start), self.exprs.number(rate.end)
+        return planc("ramp", start, end, keyword("over", self.exprs.number(rate.over)))
+
+    def keys(self, keys: m.Keys) -> Call:
+        parameter = [Constant(keys.parameter)] if keys.parameter is not None else []
+        name = constants({"name": keys.name})
+        count = self.exprs.number(keys.count)
+        return planc("keys", count, Constant(keys.distribution), *parameter, *name)
+
+    def steps(self, steps: m.TransactionSteps) -> Call:
+        ends = self.exprs.number(steps.low), self.exprs.number(steps.high)
+        return planc("steps", *ends, *constants(dict(steps.shares)))
+
+    def values(self, values: m.Values) -> Call:
+        if values.described is not None:
+            return planc("generated", keyword(values.form, self.exprs.lower(values.described)))
+        if values.low is None:
+            return planc("unique")
+        high = [self.exprs.number(values.high)] if values.high is not None else []
+        return planc("sized", self.exprs.number(values.low), *high)
+
+    # --- mocks, state machines, schedules ---------------------------------------------------------
+
+    def mock(self, node: m.Mock) -> list[Argument]:
+        routes = [
+            planc(
+                "route",
+                Constant(route.method),
+                self.exprs.lower(route.path),
+                *(self.reply(reply) for reply in route.replies),
+            )
+            for route in node.routes
+        ]
+        found = [Argument(Constant(node.name)), Argument(List(positional(*routes)))]
+        return found + constants({"port": node.port})
+
+    def reply(self, reply: m.MockReply) -> Call:
+        found = [Argument(self.exprs.number(reply.status))]
+        found += self.exprs.options(json=reply.json_body, text=reply.text)
+        found += [keyword("headers", headers(self.exprs, reply.headers))] if reply.headers else []
+        found += self.numbers(after=reply.after)
+        chances = constants({"probability": reply.probability, "cut": reply.cut})
+        return planc("reply", *found, *chances)
+
+    def machine(self, node: m.StateMachine) -> list[Argument]:
+        found = [Argument(Constant(node.name))]
+        found += self.exprs.options(on=node.cluster, of=node.service, client=node.client)
+        found += self.exprs.options(state=node.state)
+        found += constants({"initial": node.initial})
+        transitions = [
+            planc(
+                "transition",
+                strings(each.sources),
+                Constant(each.target),
+                constant("by", each.event),
+            )
+            for each in node.transitions
+        ]
+        return [*found, keyword("transitions", List(positional(*transitions)))]
+
+    def interleaving(self, node: m.Interleaving) -> Call:
+        turns = [
+            planc(
+                "turn",
+                Constant(each.session),
+                self.exprs.sql(each.query),
+                *self.exprs.options(returns=each.returns),
+            )
+            for each in node.turns
+        ]
+        given = List(positional(*(self.exprs.sql(each) for each in node.given)))
+        found = [keyword("given", given)] if node.given else []
+        return planc("interleaving", Constant(node.title), *turns, *found)
+
+    # --- argument helpers -------------------------------------------------------------------------
+
+    def numbers(self, **values: m.Expression | None) -> list[Argument]:
+        return [keyword(name, self.exprs.number(value)) for name, value in values.items() if value]
+
+    def pairs(self, name: str, pairs: Pairs) -> list[Argument]:
+        return self.table(name, {key: self.exprs.lower(value) for key, value in pairs})
+
+    def table(self, name: str, values: dict[str, Code]) -> list[Argument]:
+        code = Dict(tuple(entry(key, value) for key, value in values.items()))
+        return [keyword(name, code)] if values else []
+
+    def list_argument(self, name: str, values: list[Call]) -> list[Argument]:
+        return [keyword(name, List(positional(*values)))] if values else []
+
+
+def constant(name: str, value: Value) -> Argument:
+    return keyword(name, Constant(value))
+
+
+def durations(**seconds: float | None) -> list[Argument]:
+    return quantities("duration", **seconds)
+
+
+def quantities(type_name: str, **values: float | None) -> list[Argument]:
+    """Return keyword arguments with units for the values that are not None."""
+    return [
+        keyword(name, literal(value, type_name))
+        for name, value in values.items()
+        if value is not None
+    ]
+
+
+def constants(values: Mapping[str, Value]) -> list[Argument]:
+    """Return keyword arguments for those values that are not None."""
+    return [constant(name, value) for name, value in values.items() if value is not None]

@@ -1,0 +1,277 @@
+"""Builder of the imports, declarations and test functions that fill the template of a generated
+Python module.
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, replace
+
+from planc import model as m
+from planc.emit import literals
+from planc.emit.action_lowering import Actions
+from planc.emit.declaration_lowering import Declarations, constants
+from planc.emit.expression_lowering import Expressions
+from planc.emit.layout import Statement, fits, lay_out
+from planc.emit.prerequisite_collector import needs, user_code
+from planc.emit.python_names import Names, identifier, name_all, name_tests, name_with_libraries
+from planc.emit.python_tree import (
+    Argument,
+    Call,
+    Code,
+    Constant,
+    Dict,
+    List,
+    Tuple,
+    Variable,
+    entry,
+    keyword,
+    planc,
+    positional,
+    strings,
+)
+from planc.emit.scenario_body import ScenarioBodyWriter
+from planc.emit.source_line_comments import SourceMarks
+from planc.emit.unit_literals import UNITS, units_of
+from planc_vocabulary.format_versions import MODULE
+
+LibraryPathOf = Callable[[str], str]
+"""Maps a library's path to the path of its module, relative to the module that loads it."""
+
+
+@dataclass(frozen=True, slots=True)
+class Block:
+    """A top-level statement of the module."""
+
+    lines: tuple[str, ...]
+    function: bool = False
+    space: int = 1
+    """The number of blank lines above it, which is two around functions."""
+
+
+@dataclass(frozen=True, slots=True)
+class ModuleView:
+    source: str
+    command: str
+    docstring: str
+    start: tuple[str, ...]
+    """The lines that declare the plan and load its libraries."""
+    blocks: tuple[Block, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class PlanView:
+    """The view of a plan's module, and the names of its tests in order."""
+
+    view: ModuleView
+    tests: tuple[str, ...]
+
+
+def view(plan: m.Plan, place: LibraryPathOf | None = None) -> PlanView:
+    """Lower a plan. Without `place`, the library declarations that it uses are inlined."""
+    if place is None:
+        names, tests = name_all(plan)
+        return _PlanModule(plan, names, plan.declarations).view(tests)
+    names, libraries = name_with_libraries(plan.path, plan.declarations, shared=False)
+    own = tuple(each for each in plan.declarations if each.span.path == plan.path)
+    module = _PlanModule(plan, names, own, load_libraries(libraries, place))
+    return module.view(name_tests(names, plan.scenarios))
+
+
+def view_library(library: m.Library, place: LibraryPathOf) -> ModuleView:
+    """Lower the declarations of a library."""
+    names, libraries = name_with_libraries(library.path, library.declarations, shared=True)
+    own = tuple(each for each in library.declarations if each.span.path == library.path)
+    return _Module(
+        library.path, f"Library {library.title}", names, own, load_libraries(libraries, place)
+    ).build_view()
+
+
+def load_libraries(libraries: Mapping[str, str], place: LibraryPathOf) -> tuple[str, ...]:
+    """Return the lines that load the modules of libraries."""
+    return tuple(
+        line
+        for path, name in libraries.items()
+        for line in lay_out(Statement(planc("library", Constant(place(path))), f"{name} = "))
+    )
+
+
+class _Module:
+    """Builds a module of declarations. `start` holds its first lines."""
+
+    def __init__(
+        self,
+        path: str,
+        title: str,
+        names: Names,
+        declarations: tuple[m.AnyDeclaration, ...],
+        start: tuple[str, ...] = (),
+    ) -> None:
+        self.path = path
+        self.title = title
+        self.names = names
+        self.declarations = declarations
+        self.start = start
+        self.marks = SourceMarks(path)
+        self.exprs = Expressions(names)
+
+    def build_view(self, *scenarios: Block) -> ModuleView:
+        blocks = [*map(self.declaration, self.declarations), *scenarios]
+        return ModuleView(
+            source=literals.comment(self.path),
+            command=literals.comment(f"planc compile {shlex.quote(self.path)}"),
+            docstring=literals.docstring(self.title),
+            start=self.start,
+            blocks=tuple(add_blank_lines(blocks)),
+        )
+
+    def declaration(self, node: m.AnyDeclaration) -> Block:
+        if isinstance(node, m.FaultDeclaration):
+            return Block(tuple(self.fault(node)), function=True)
+        name = self.names.allocate(node.key, identifier(node.name))
+        code = Declarations(self.exprs, self.marks).lower(node)
+        comment = self.marks.comment(node)
+        return Block(tuple(lay_out(Statement(code, f"{name} = ", comment=comment))))
+
+    def fault(self, node: m.FaultDeclaration) -> list[str]:
+        local = self.names.inside(m.references(node))
+        parameters = [local.allocate(each, identifier(each)) for each in node.parameters]
+        typed = [f"{each}: planc.Expr" for each in parameters]
+        name = self.names.allocate(node.key, identifier(node.name))
+        comment = self.marks.comment(node)
+        actions = Actions(Expressions(self.names, local), self.marks)
+        code = planc("fault", Constant(node.name), *actions.arguments(node.body, node))
+        body = lay_out(Statement(code, "return ", comment=comment), 1)
+        return [*signature(f"def {name}", typed, "planc.Action", comment), *body]
+
+
+class _PlanModule(_Module):
+    def __init__(
+        self,
+        plan: m.Plan,
+        names: Names,
+        declarations: tuple[m.AnyDeclaration, ...],
+        loaded: tuple[str, ...] = (),
+    ) -> None:
+        super().__init__(plan.path, plan.title, names, declarations)
+        self.plan = plan
+        self.start = (*self.header(), *(("", *loaded) if loaded else ()))
+
+    def view(self, tests: tuple[str, ...]) -> PlanView:
+        pairs = zip(self.plan.scenarios, tests, strict=True)
+        return PlanView(
+            self.build_view(*(self.scenario(each, test) for each, test in pairs)), tests
+        )
+
+    def header(self) -> list[str]:
+        plan = self.plan
+        arguments = [Argument(Constant(plan.title)), keyword("source", Constant(plan.path))]
+        arguments += constants({"owner": plan.owner or None})
+        arguments += [keyword("tags", strings(plan.tags))] if plan.tags else []
+        arguments += constants({"severity": plan.severity})
+        arguments += constants({"about": plan.about or None, "seed": plan.seed})
+        arguments += constants({"simulator": plan.simulator, "version": MODULE})
+        comment = self.marks.at(plan.path, plan.line)
+        return lay_out(Statement(planc("plan", *arguments), "PLAN = ", comment=comment))
+
+    def scenario(self, node: m.Scenario, test: str) -> Block:
+        local = self.names.inside(m.references(node))
+        columns = [*(loop.name for loop in node.loops), *(node.cases.columns if node.cases else ())]
+        parameters = {each: local.allocate(each, identifier(each)) for each in columns}
+        comment = self.marks.comment(node)
+        lines = lay_out(Statement(self.decorator(node, parameters), "@", comment=comment))
+        for table in self.tables(node, parameters):
+            lines += lay_out(Statement(table, "@", comment=comment))
+        typed = ["s: planc.Scenario", *(f"{each}: planc.Expr" for each in parameters.values())]
+        lines += signature(f"async def {test}", typed, "None", None)
+        lines += ScenarioBodyWriter(self.names, local, self.marks).body(node)
+        return Block(tuple(lines), function=True)
+
+    def decorator(self, node: m.Scenario, parameters: dict[str, str]) -> Call:
+        title = _TitleExpressions(self.names, parameters).lower(node.title)
+        arguments = [Argument(Variable("PLAN")), Argument(title)]
+        for name, keys in (("clusters", node.clusters), ("mocks", node.mocks)):
+            things = [Variable(self.names.allocate(key, "x")) for key in keys]
+            arguments += [keyword(name, List(positional(*things)))] if things else []
+        for name, words in (
+            ("covers", node.covers),
+            ("catches", node.catches),
+            ("tags", node.tags),
+        ):
+            arguments += [keyword(name, strings(words))] if words else []
+        arguments += constants(
+            {"severity": node.severity, "timeout": node.timeout, "seed": node.seed}
+        )
+        arguments += constants({"simulator": node.simulator})
+        arguments += [keyword("only_on", strings(node.only_on))] if node.only_on else []
+        if node.skip_on:
+            skipped = {name: entry(name, Constant(reason)) for name, reason in node.skip_on}
+            arguments.append(keyword("skip_on", Dict(tuple(skipped.values()))))
+        arguments += constants({"mortal": node.mortal or None})
+        if units := units_of(node):
+            named = [entry(parameters[name], Constant(unit)) for name, unit in units.items()]
+            arguments.append(keyword("units", Dict(tuple(named))))
+        if words := needs(self.plan, node):
+            arguments.append(keyword("needs", strings(words)))
+        if run := user_code(self.plan, node):
+            arguments.append(keyword("user_code", List(positional(*map(self.run, run)))))
+        return planc("scenario", *arguments)
+
+    def run(self, function: str | m.Client) -> Code:
+        """Lower a Python reference or a Python client."""
+        if isinstance(function, str):
+            return Constant(function)
+        return Variable(self.names.allocate(function.key, identifier(function.name)))
+
+    def tables(self, node: m.Scenario, parameters: dict[str, str]) -> list[Call]:
+        found = []
+        for loop in node.loops:
+            name = Constant(parameters[loop.name])
+            found.append(planc("for_values", name, self.exprs.lower(loop.values)))
+        if node.cases is not None:
+            names = strings(tuple(parameters[each] for each in node.cases.columns))
+            rows = [row_of(positional(*map(self.exprs.lower, row))) for row in node.cases.rows]
+            found.append(planc("cases", names, List(positional(*rows))))
+        return found
+
+
+class _TitleExpressions(Expressions):
+    """Lowers a title, whose columns are looked up at run time by their Python names.
+
+    Amounts are formatted with their units, because the values are plain numbers at run time.
+    """
+
+    def __init__(self, module: Names, parameters: dict[str, str]) -> None:
+        super().__init__(module)
+        self.parameters = parameters
+
+    def reference(self, reference: m.Reference) -> Code:
+        if reference.name in self.parameters and not reference.key:
+            column = planc("var", Constant(self.parameters[reference.name]))
+            unit = UNITS.get(reference.type)
+            return planc("amount", column, Constant(unit)) if unit else column
+        return super().reference(reference)
+
+
+def row_of(cells: tuple[Argument, ...]) -> Code:
+    """Lower a table row. A single cell becomes a list, which can be split over several lines."""
+    return Tuple(cells) if len(cells) > 1 else List(cells)
+
+
+def add_blank_lines(blocks: list[Block]) -> list[Block]:
+    """Put two blank lines around each function."""
+    before = [False, *(block.function for block in blocks)]
+    return [
+        replace(block, space=2 if block.function or above else 1)
+        for block, above in zip(blocks, before, strict=False)
+    ]
+
+
+def signature(head: str, parameters: list[str], returns: str, comment: str | None) -> list[str]:
+    """Lay out the signature of a function."""
+    tail = f"  # {comment}" if comment else ""
+    line = f"{head}({', '.join(parameters)}) -> {returns}:{tail}"
+    if fits(line) or not parameters:
+        return [line]
+    return [f"{head}({tail}", *(f"    {each}," for each in parameters), f") -> {returns}:"]

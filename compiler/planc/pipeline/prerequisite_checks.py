@@ -1,0 +1,306 @@
+"""Checks that this host has the programs, Python modules and directories that a scenario needs.
+
+`planc check --on BACKEND` reports what would otherwise be a skip or an error at run time. The
+results depend on the host, so they are never cached.
+"""
+
+from __future__ import annotations
+
+import os
+import shlex
+from collections.abc import Iterable, Iterator
+from functools import cache
+from pathlib import Path
+
+from planc import model as m
+from planc.analysis.python_module_checks import pythonpath
+from planc.config import Config
+from planc.diagnostics import Diagnostic
+from planc.pipeline.project_diagnostics import code_of
+from planc.pipeline.python_reference_checks import PythonReferenceChecker
+from planc.source import Span
+from planc.vocabulary.backends.docker_capabilities import NEED_INTERCEPTION
+from planc_vocabulary import program_lookup
+from planc_vocabulary.limits import LOCAL_NODES
+from planc_vocabulary.measures import MEASURES
+
+_VALUE = "\U000f0000"
+"""The placeholder for a value in a command that is known only at run time."""
+
+Problem = tuple[Span, str, str]
+"""A location, a message and a fix."""
+
+
+class Prerequisites:
+    """Checks the scenarios of one plan for one backend."""
+
+    def __init__(self, root: Path, config: Config, plan: m.Plan, backend: str) -> None:
+        self.root = root
+        self.plan = plan
+        self.backend = backend
+        self._options = config.backends.get(backend, {}) if backend == "docker" else {}
+        self._declared = {each.key: each for each in plan.declarations}
+        self._folder = (root / plan.path).parent
+        self._project = (root, *pythonpath(root))
+        self._python = cache(PythonReferenceChecker(root).missing)
+
+    def unsupported(self, scenario: m.Scenario) -> list[Diagnostic]:
+        """Report what the backend cannot run on any host."""
+        parts = self._parts(scenario)
+        found = (
+            self._unsupported_on_sim(parts)
+            if self.backend == "sim"
+            else self._unsupported_on_real_backend(scenario, parts)
+        )
+        return self._to_diagnostics("backend-cannot-start", scenario, found)
+
+    def missing(self, scenario: m.Scenario) -> list[Diagnostic]:
+        """Report what is not installed on this host."""
+        parts = self._parts(scenario)
+        services = [part for part in parts if isinstance(part, m.Service)]
+        found = [each for service in services for each in self._of_service(service)]
+        found += self._of_python(parts)
+        if self.backend != "sim" and not any(map(self._has_image, services)):
+            for part in parts:
+                if isinstance(part, m.ExecCall):
+                    found += self._program(part.command, services)
+        return self._to_diagnostics("not-installed", scenario, found)
+
+    def _to_diagnostics(
+        self, name: str, scenario: m.Scenario, found: Iterable[Problem]
+    ) -> list[Diagnostic]:
+        label = f'needed by "{scenario.name}"'
+        skip = f'write `skip on {self.backend} "reason"` in the scenario'
+        return [
+            Diagnostic(code_of(name), message, span, label=label, help=f"{fix}; or {skip}")
+            for span, message, fix in found
+        ]
+
+    def _parts(self, scenario: m.Scenario) -> list[m.Part]:
+        """Return every part of a scenario and of the declarations that it uses."""
+        replaced = {each.name for each in scenario.own_clusters}
+        found: list[m.Part] = []
+        seen: set[str] = set()
+        waiting: list[object] = [scenario, *map(self._declared.get, scenario.clusters)]
+        seen.update(scenario.clusters)
+        while waiting:
+            for part in m.walk(waiting.pop()):
+                found.append(part)
+                if isinstance(part, m.Reference | m.FaultUse) and part.key not in seen:
+                    seen.add(part.key)
+                    used = self._declared.get(part.key)
+                    if not (isinstance(used, m.Cluster) and used.name in replaced):
+                        waiting.append(used)
+        return found
+
+    # --- unsupported features ---
+
+    def _unsupported_on_sim(self, parts: list[m.Part]) -> Iterator[Problem]:
+        for part in parts:
+            match part:
+                case m.Service(python=None, command=command) if command is not None:
+                    message = f"`sim` cannot run the program of the service `{part.name}`"
+                    yield command.span, message, 'give it a `python "module:main"` entry point'
+                case m.Service(command=None, setup=setup) if setup is not None:
+                    message = f"`sim` cannot run the setup command of the service `{part.name}`"
+                    yield setup.span, message, "move the setup into its Python code"
+                case m.Client(over="sql"):
+                    message = f"`sim` cannot run the driver of the SQL client `{part.name}`"
+                    yield part.span, message, "run it `--on local`"
+                case m.Measure() | m.Apply() if _measures_memory(part):
+                    message = "`sim` cannot measure the memory of a node: all share one process"
+                    yield part.span, message, "run it `--on local`"
+                case m.ExecCall():
+                    yield part.span, "`sim` cannot run a program", "run it `--on local`"
+
+    def _unsupported_on_real_backend(
+        self, scenario: m.Scenario, parts: list[m.Part]
+    ) -> Iterator[Problem]:
+        clusters = [part for part in parts if isinstance(part, m.Cluster)]
+        nodes = sum(len(each.node_names) for each in clusters)
+        if self.backend == "local" and (message := LOCAL_NODES.violation(nodes)):
+            yield scenario.title.span, message, LOCAL_NODES.fix
+        services = [part for part in parts if isinstance(part, m.Service)]
+        if services and all(map(self._has_image, services)):
+            for part in parts:
+                if isinstance(part, m.FaultInjection) and part.capability in NEED_INTERCEPTION:
+                    message = (
+                        f"`docker` cannot inject `{part.capability}` into a service with an image"
+                    )
+                    yield part.span, message, "run the service without an image"
+
+    def _has_image(self, service: m.Service) -> bool:
+        images = self._options.get("images")
+        own = images.get(service.name) if isinstance(images, dict) else None
+        return bool(own or self._options.get("image"))
+
+    # --- services -------------------------------------------------------------------------------
+
+    def _of_service(self, service: m.Service) -> Iterator[Problem]:
+        folders = (self.root / service.folder, self.root)
+        if self._has_image(service):
+            return
+        lacking = [need for need in service.needs if not self._is_met(need, folders)]
+        for need in lacking:
+            message = f"the service `{service.name}` needs `{need.name}`, which is not installed"
+            yield need.span, message, " or ".join(map(_install_hint, need.sources))
+        if service.tls and program_lookup.find_module("cryptography") is None:
+            message = "certificates need the Python package `cryptography`"
+            yield service.span, message, "pip install 'planc[tls]'"
+        environment = dict(service.env)
+        if self.backend != "sim" and service.command is not None:
+            for command in filter(None, (service.command, service.setup)):
+                yield from self._program(command, [service], starts=command is service.command)
+        elif service.python and not lacking and "PYTHONPATH" not in environment:
+            path = tuple(dict.fromkeys((folders[0], self._folder, *self._project)))
+            if found := self._python(service.python, path):
+                yield service.span, f"the service `{service.name}`: {found.message}", found.help
+        if self.backend != "sim":
+            yield from self._of_process(service, folders)
+
+    def _is_met(self, need: m.Need, folders: tuple[Path, Path]) -> bool:
+        if need.form == "module":
+            return program_lookup.find_module(need.name, (*folders, *self._project)) is not None
+        return self.backend == "sim" or _locate(need, folders) is not None
+
+    def _of_process(self, service: m.Service, folders: tuple[Path, Path]) -> Iterator[Problem]:
+        cwd, user = _static_text(service.cwd), _static_text(service.user)
+        settled = _VALUE not in cwd and service.setup is None
+        if service.cwd and settled and not any((folder / cwd).is_dir() for folder in folders):
+            fix = "the path is relative to this file or to the project root"
+            yield service.cwd.span, f"there is no directory `{cwd}`", fix
+        switches = self.backend == "local" and service.command is not None and os.geteuid() == 0
+        if service.user and switches and user and _VALUE not in user and not _is_user(user):
+            fix = "install the package that creates this user"
+            yield service.user.span, f"there is no user `{user}` on this host", fix
+
+    def _program(
+        self, command: m.Expression, services: list[m.Service], *, starts: bool = False
+    ) -> Iterator[Problem]:
+        """Search for a command's program. `starts` is true for the command that starts the node."""
+        try:
+            name = shlex.split(_static_text(command))[0]
+        except (ValueError, IndexError):
+            yield (
+                command.span,
+                "the command is empty or has an unclosed quote",
+                "correct the command",
+            )
+            return
+        needs = [(need, service) for service in services for need in service.needs]
+        if _VALUE in name or any(need.name == name for need, _ in needs):
+            return
+        program = Path(name).name
+        declare = f'declare where it comes from: needs binary {program} from path "bin/{program}"'
+        if os.path.isabs(name):
+            if not os.access(name, os.X_OK):
+                yield command.span, f"there is no program `{name}`", declare
+        elif os.sep in name:
+            made = (each for s in services for each, _ in (*s.files, *s.copies))
+            given = os.path.normpath(name) in map(os.path.normpath, made)
+            if starts and not given and services[0].setup is None:
+                message = f"there is no program `{name}` in the data directory of a node"
+                yield command.span, message, f"{declare}, and write `{program}` here"
+        elif not any("PATH" in dict(service.env) for service in services):
+            found = (_locate(need, (self.root / s.folder, self.root)) for need, s in needs)
+            beside = [str(each.parent) for each in found if each is not None]
+            path = os.pathsep.join([*beside, os.environ.get("PATH", os.defpath)])
+            if program_lookup.on_path(name, path) is None:
+                yield (
+                    command.span,
+                    f"the program `{name}` is not on the PATH",
+                    f"install it, or {declare}",
+                )
+
+    # --- Python ---------------------------------------------------------------------------------
+
+    def _of_python(self, parts: list[m.Part]) -> Iterator[Problem]:
+        libraries = ((self.root / path).parent for path in self.plan.uses)
+        for part in parts:
+            if _generates(part) and program_lookup.find_module("hypothesis") is None:
+                assert isinstance(part, m.Item)
+                message = "generated values need the Python package `hypothesis`"
+                yield part.span, message, "pip install 'planc[inputs]'"
+        folders = tuple(dict.fromkeys((self._folder, *libraries, *self._project)))
+        for part in parts:
+            reference = _reference(part)
+            if reference is not None and isinstance(part, m.Item):
+                own = isinstance(part, m.Client) and part.over == "python"
+                methods = tuple(op.name for op in part.operations) if own else ()  # type: ignore[attr-defined]
+                first = (self.root / part.span.path).parent
+                path = (
+                    tuple(dict.fromkeys((first, *folders)))
+                    if isinstance(part, m.Client)
+                    else folders
+                )
+                if found := self._python(reference, path, methods):
+                    yield part.span, found.message, found.help
+
+
+def _reference(part: m.Part) -> str | None:
+    """Return the Python reference in a model element, if it has one."""
+    match part:
+        case m.PythonCall(reference=reference) | m.Client(python=str() as reference):
+            return reference
+        case m.ExpectHistory(model=str() as model) if ":" in model:
+            return model
+        case m.Values(form="python", described=m.Constant(value=str() as reference)):
+            return reference
+        case m.For(
+            generated=m.GeneratedValues(form="python"), values=m.Constant(value=str() as text)
+        ):
+            return text
+    return None
+
+
+def _generates(part: m.Part) -> bool:
+    described = isinstance(part, m.Values) and part.described is not None
+    return described or isinstance(part, m.GeneratedValues)
+
+
+def _static_text(text: m.Expression | None) -> str:
+    """Return a string with a placeholder for each value that is not known at compile time."""
+    match text:
+        case None:
+            return ""
+        case m.Constant(value=str() as value) | m.Reference(value=str() as value):
+            return value
+        case m.Template(parts=parts):
+            return "".join(part if isinstance(part, str) else _VALUE for part in parts)
+    return _VALUE
+
+
+def _locate(need: m.Need, folders: tuple[Path, Path]) -> Path | None:
+    """Search for a program in the same order as a run: its wheel, the project, the PATH."""
+    sources = {source.form: source.name for source in need.sources}
+    if need.form != "binary":
+        return None
+    if "wheel" in sources and (wheel_paths := program_lookup.in_wheel(need.name, sources["wheel"])):
+        return wheel_paths[0]
+    if "path" in sources and (
+        own := program_lookup.in_project(need.name, sources["path"], folders)
+    ):
+        return own
+    return program_lookup.on_path(need.name) if "package" in sources else None
+
+
+def _install_hint(source: m.Source) -> str:
+    if source.form == "path":
+        return f"put it at `{source.name}`, relative to this file or to the project root"
+    return f"`{'pip' if source.form == 'wheel' else 'apt'} install {source.name}`"
+
+
+def _is_user(name: str) -> bool:
+    import pwd
+
+    try:
+        pwd.getpwnam(name)
+    except KeyError:
+        return False
+    return True
+
+
+def _measures_memory(part: m.Measure | m.Apply) -> bool:
+    if isinstance(part, m.Measure):
+        return MEASURES[part.name].gauge == "memory"
+    return part.function == "memory"

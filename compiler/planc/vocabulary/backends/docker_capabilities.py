@@ -1,0 +1,44 @@
+"""Table of the faults and other capabilities that the `docker` backend supports."""
+
+from __future__ import annotations
+
+from planc.vocabulary.backends.capability_types import Backend, Mode, Support, exact
+from planc.vocabulary.backends.local_capabilities import LOCAL
+
+_LOCAL = LOCAL.modes[0].support
+NEED_INTERCEPTION = ("slow_disk", "fail_fsync", "fill_disk", "lose_unsynced")
+"""Capabilities that require the program to start with its system calls intercepted."""
+
+_SUPPORT: dict[str, Support] = {
+    **_LOCAL,
+    **{
+        name: _LOCAL[name]._replace(
+            means=f"{_LOCAL[name].means}; not possible for services that have an image"
+        )
+        for name in NEED_INTERCEPTION
+    },
+    "crash": exact("SIGKILL to the container's init process, which terminates all other processes"),
+    "stop": exact("the service's stop signal to the container, then SIGKILL if it is ignored"),
+    "restart": exact("the same container starts again and keeps all its files"),
+    "pause": exact("the control group is frozen"),
+    "signal": exact(
+        "the container engine signals the container's init process, which forwards the signal"
+    ),
+    "probe": exact("read from /proc for all processes of the container"),
+    "throttle_cpu": exact(
+        "CPU quota of the container's control group; the minimum is 1 % of a core"
+    ),
+}
+
+DOCKER = Backend(
+    "docker",
+    "one container per node, on a container engine on this host",
+    (
+        Mode(
+            "docker",
+            "containers attached to the test network",
+            "a container engine and permission to use its socket",
+            _SUPPORT,
+        ),
+    ),
+)
