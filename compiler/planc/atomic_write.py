@@ -1,7 +1,7 @@
 """Atomic file writes: a reader sees either the old or the new content.
 
 The compiler writes all single files this way, including formatted plans, cache entries and
-summaries. `pipeline.generated_files` writes generated modules as one transaction instead.
+summaries. `pipeline.generated_module_writer` writes generated modules as one transaction instead.
 """
 
 from __future__ import annotations

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 _CACHE_FILE = os.path.join(".planc", "config.json")
-_RULES = ("__init__.py", "validation.py", "schema.py", "percentages.py")
+_RULES = ("__init__.py", "validation.py", "schema.py", "percentage_type.py")
 """The modules that define validation and its result."""
 
 
