@@ -4,5 +4,5 @@
 
 The template only concatenates blocks; all decisions are made in Python. No text of a plan ever
 becomes Python source: names come from tables, and everything else is a literal. The entry point is
-`module.emit`.
+`module_renderer.emit`.
 """
