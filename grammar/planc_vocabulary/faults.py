@@ -109,7 +109,9 @@ FAULTS: dict[str, FaultDefinition] = {
         _node("pause", "pause"),
         _node("resume", "pause", lasts=False),
         _node("start", "restart", lasts=False),
-        FaultDefinition("signal", "send {signal} to {nodes}", "node", "signal", "signal", lasts=False),
+        FaultDefinition(
+            "signal", "send {signal} to {nodes}", "node", "signal", "signal", lasts=False
+        ),
         _link("partition", "partition {nodes} | {nodes}"),
         _link("partition_one_way", "partition {nodes} -> {nodes}", "partition"),
         _link("bridge", "bridge through {nodes}", "partition"),
@@ -136,7 +138,8 @@ FAULTS: dict[str, FaultDefinition] = {
             spread=True, larger="harder", function=True,
         ),
         FaultDefinition(
-            "fail_fsync", "fail fsync of {nodes}", "disk", "fail_fsync", may_kill=True, function=True
+            "fail_fsync", "fail fsync of {nodes}", "disk", "fail_fsync", may_kill=True,
+            function=True
         ),
         FaultDefinition(
             "lose_unsynced", "lose unsynced writes of {nodes}", "disk", "lose_unsynced",
@@ -166,7 +169,9 @@ FAULTS: dict[str, FaultDefinition] = {
             "exhaust_files", "exhaust files of {nodes}", "resources", "exhaust_files",
             may_kill=True, function=True,
         ),
-        FaultDefinition("fail_names", "fail names of {nodes}", "names", "fail_names", function=True),
+        FaultDefinition(
+            "fail_names", "fail names of {nodes}", "names", "fail_names", function=True
+        ),
         _byzantine("lie", "make {nodes} lie"),
         _byzantine("equivocate", "make {nodes} equivocate"),
         _byzantine("replay", "make {nodes} replay"),

@@ -177,7 +177,7 @@ class ClientTls(Item):
     name: Expression | None = None
     """The name in the client certificate. It defaults to the client's name."""
     shows: str | None = None
-    """A key of `planc_vocabulary.tls_file_names.CLIENT_CERTIFICATES`, or None for no certificate."""
+    """A key of `planc_vocabulary.tls_file_names.CLIENT_CERTIFICATES`; None for no certificate."""
 
 
 class Client(Declaration):
