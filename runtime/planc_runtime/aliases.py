@@ -1,4 +1,5 @@
-"""Former names of the public Python API of `planc_runtime`, which keep working.
+"""Backward-compatibility aliases that map former names in the Python API of `planc_runtime` to the
+current ones.
 
 `AliasFinder` describes the tables. docs/reference/python-api.md lists the current names.
 """

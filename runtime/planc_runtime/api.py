@@ -1,4 +1,5 @@
-"""Public API of generated modules.
+"""Public runtime API that generated pytest modules call to declare clusters, workloads, faults and
+expectations.
 
 These names are the contract between the compiler and the runtime
 (docs/internals/generated-code.md). The functions only build values, which a scenario then executes.

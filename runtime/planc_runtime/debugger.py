@@ -1,4 +1,4 @@
-"""A debugger that uses the terminal even if the session's output is redirected.
+"""Pdb wrapper that attaches to the terminal even if the output of the pytest process is redirected.
 
 `planc run` uses the terminal for its progress display. On request it hands the terminal to the
 session until the session ends. A session that is started with pytest directly already has it.

@@ -1,4 +1,6 @@
-"""The exceptions that end a scenario without a verdict on the system under test."""
+"""User-facing exceptions that end a scenario early: it cannot start, is unsupported, is
+inconclusive or has a failed step.
+"""
 
 from __future__ import annotations
 

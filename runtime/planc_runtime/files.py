@@ -1,4 +1,4 @@
-"""Atomic writing and removal of the files of a run.
+"""File system helpers for atomic file replacement and recursive removal.
 
 A reader sees either the old or the new content of a file, never a partial one. The compiler has its
 own writer for the user's files, which also preserves links and permissions.

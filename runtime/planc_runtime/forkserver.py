@@ -1,4 +1,5 @@
-"""The fork server: a process that imports the runtime once and forks for each session.
+"""Fork server that imports the runtime once and forks a child for each test session, to avoid
+repeated startup cost.
 
 `planc run --watch`, `planc mutate` and `planc hunt` start many sessions, and importing pytest, the
 engine and the simulator takes longer than a small plan runs. The server imports nothing from the

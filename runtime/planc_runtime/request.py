@@ -1,4 +1,5 @@
-"""The typed request for one pytest session, shared by `planc.runner` and the pytest plug-in.
+"""Request types with which `planc.runner` passes the scenario selection and run settings to a
+pytest session or a fork server.
 
 The runner writes a `SessionRequest` to a file and passes it as `--planc-request`. People who run
 pytest directly set the same fields with the other `--planc-*` options. Every pytest session in an

@@ -1,4 +1,5 @@
-"""Execution of a single scenario without pytest, for the short trials of a hunt.
+"""Runner that executes a single scenario without pytest, to reduce the overhead of the many short
+runs of `planc hunt`.
 
 Starting and ending a pytest session takes as long as such a trial. The result is reported with the
 same progress line that the plug-in writes.

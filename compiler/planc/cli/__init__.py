@@ -1,4 +1,5 @@
-"""The command line: argument parsing and terminal output.
+"""The `planc` command-line interface, which parses arguments, runs the subcommands and prints their
+results.
 
 Each command is a module in `verbs`, which is imported only when that command runs.
 """

@@ -1,4 +1,5 @@
-"""Output streams: colour detection, widths and error messages.
+"""Helpers for printing to the terminal: colour and width detection, and output of status and error
+lines.
 
 Every command imports this module, so it imports almost nothing itself.
 """

@@ -1,4 +1,6 @@
-"""The options of `planc run`: their definitions, their conflicts and those passed to pytest."""
+"""Definition and validation of the command-line options of `planc run`, and their translation to
+pytest options.
+"""
 
 from __future__ import annotations
 

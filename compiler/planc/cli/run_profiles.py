@@ -1,4 +1,4 @@
-"""Profiles of planc.yaml as defaults for the options of `planc run`."""
+"""Resolver that fills in the unset options of `planc run` from a named profile in planc.yaml."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Semantic diff between two revisions of a project's plans (`planc diff`).
+"""Semantic diff (`planc diff`), which reports whether edits make a project's test plans weaker or
+stronger.
 
     two snapshots -> matching entities (entity_matching) -> differences (statements, ...)
                   -> changes, each weaker, stronger, different or neutral

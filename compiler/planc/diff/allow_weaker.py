@@ -1,4 +1,5 @@
-"""Matching of `allow weaker "reason"` annotations to the weakenings that they accept.
+"""Matching of `allow weaker "reason"` annotations to the edits that they approve, which make a test
+plan less strict.
 
 An annotation applies only to the change that adds it. An annotation that existed before accepts
 nothing, because it would otherwise accept every later weakening.

@@ -1,4 +1,6 @@
-"""Comparison of blocks: removed, added, changed and reordered statements."""
+"""Comparison of two versions of a statement block, which reports removed, added, changed and
+reordered statements.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Boundary values at which two conditions on the same subject may disagree.
+"""Generator of boundary values on which `planc diff` evaluates two versions of a condition to find
+which is stricter.
 
 All values between two consecutive constants behave alike, so one of them represents the interval.
 `regex_samples` provides the strings.

@@ -1,4 +1,6 @@
-"""Comparison of calls: their required outcomes, target nodes and timeouts."""
+"""Comparison of two versions of a client call in a plan by required outcome, target nodes and
+timeout.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Canonical forms of model parts, by which two revisions are compared.
+"""Normalization of plan elements to canonical forms, so that `planc diff` ignores edits that do not
+change the meaning.
 
 A form omits locations, spelling and names, sorts unordered collections, and inlines named values.
 It consists of tuples, and two forms are equal exactly if they have the same meaning.

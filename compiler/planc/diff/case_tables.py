@@ -1,4 +1,4 @@
-"""Comparison of the `cases` tables and `for` loops that parametrize scenarios."""
+"""Comparison of two versions of the `cases` tables and `for` loops that parametrize a scenario."""
 
 from __future__ import annotations
 

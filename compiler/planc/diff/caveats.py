@@ -1,4 +1,5 @@
-"""Caveats: the ways in which a stricter edit can also hide a defect.
+"""Rules that detect when a seemingly stricter plan edit, such as a longer run, can make an
+expectation easier to pass.
 
 A longer run finds more bugs, but it also dilutes an outage in `availability >= 95%`. Such an edit
 is reported as *different*, with the reason, if the scenario has an expectation that the edit can

@@ -1,4 +1,5 @@
-"""Data types for a semantic change: its kind, its verdict and its location in both revisions.
+"""Data types for one change that `planc diff` reports: its kind, its location, and whether it
+weakens or strengthens the test.
 
 *Weaker* means that some system passes now that did not pass before, and *stronger* is the reverse.
 A change that is both, or whose direction is unknown, is *different*. A change that affects no

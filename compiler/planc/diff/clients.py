@@ -1,4 +1,6 @@
-"""Comparison of client operations, in particular of which responses count as failures."""
+"""Comparison of two versions of a client's routing and operations, in particular of which responses
+count as failures.
+"""
 
 from __future__ import annotations
 

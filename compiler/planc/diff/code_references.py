@@ -1,4 +1,5 @@
-"""References from plans to project files: Python code, its imports, and files copied to nodes.
+"""Static discovery and hashing of the Python code and other project files that a plan refers to, so
+that changes to them can be detected.
 
 The code is parsed and never run. Two versions of a Python file are equal if they differ only in
 comments and formatting.

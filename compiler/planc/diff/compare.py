@@ -1,4 +1,5 @@
-"""Entry point that compares two snapshots of a project.
+"""Entry point of the semantic diff, which compares two revisions of a project's plans and returns
+the list of changes.
 
 match entities -> compare headers, scenarios and declarations -> attribute changes to `let`
                -> find the affected scenarios -> apply `allow weaker` -> sort

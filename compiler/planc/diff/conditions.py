@@ -1,4 +1,5 @@
-"""Comparison of two conditions by the values that they accept, regardless of their operators.
+"""Comparison of two versions of a Boolean condition, which decides which is stricter from the
+values that each accepts.
 
 A condition refers to subjects such as `reply.status` or `count(leaders(store))`. Only finitely many
 values of a subject can make a difference: the constants that it is compared with, and one value

@@ -1,4 +1,6 @@
-"""Comparison of declarations. A change to one affects every scenario that uses it."""
+"""Comparison of two versions of a plan declaration, such as a cluster, workload, service or
+client.
+"""
 
 from __future__ import annotations
 

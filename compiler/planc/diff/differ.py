@@ -1,4 +1,5 @@
-"""Shared state of a comparison: the two revisions, their local names and the changes found.
+"""Collector of the changes that `planc diff` finds, with the state that all its comparison
+functions share.
 
 A change is reported where a reader would look for it. If a line is unchanged and only the value of
 a `let` in it differs, `Differ.add` attributes the change to that `let`.

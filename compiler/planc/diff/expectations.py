@@ -1,4 +1,6 @@
-"""Comparison of expectations: limits, windows and history properties."""
+"""Comparison of two versions of a plan's expectation, which decides whether the assertion became
+weaker or stronger.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Comparison of faults: their intensity, duration, frequency and targets."""
+"""Comparison of two versions of a fault injection by intensity, duration, frequency and targets."""
 
 from __future__ import annotations
 

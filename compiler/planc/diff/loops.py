@@ -1,4 +1,6 @@
-"""Comparison of `for` and `when` statements by the values and cases for which they execute."""
+"""Comparison of two versions of a `for` or `when` statement by the values and cases for which it
+executes.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Comparison of mocks by route: their responses, failure rates and delays.
+"""Comparison of two versions of a mock service by the responses, failure rates and delays of its
+routes.
 
 A mock that fails less often or responds sooner is weaker, because some system passes with it that
 did not pass before. Any other change is *different*.

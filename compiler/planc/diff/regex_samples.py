@@ -1,4 +1,5 @@
-"""Sample strings that distinguish regular expressions: matches and near misses.
+"""Generator of matching and nearly matching sample strings, with which `planc diff` compares two
+regular expressions.
 
 The comparison searches for a string on which two patterns disagree. Such a string proves a
 difference, but its absence does not prove equivalence. A pattern that could backtrack for long on a

@@ -1,4 +1,5 @@
-"""The `removed:` section of planc.yaml, which accepts the intentional removal of plans.
+"""Allowlist of intentionally deleted plans (`removed:` in planc.yaml), whose removal `planc diff`
+accepts.
 
 A deleted plan has no line left for an `allow weaker`, so the reason is given in planc.yaml. Like an
 `allow weaker`, an entry applies only to the change that adds it. An entry that existed before

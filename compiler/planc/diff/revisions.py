@@ -1,4 +1,5 @@
-"""One revision in a comparison: its plans, its sources and the identities of its declarations.
+"""Data types for a snapshot of a project's analyzed plans and sources at one revision, which `planc
+diff` compares with another.
 
 Matched declarations have the same number in both revisions, regardless of name and location.
 Renaming a declaration is therefore not a change, but replacing it with another one is.

@@ -1,4 +1,6 @@
-"""Comparison of scenarios: their claims, backends, tables and statements."""
+"""Comparison of two versions of a scenario: its coverage claims, tags, settings, backends, case
+tables and statements.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Comparison of planc.yaml: gates, lint rules and profiles.
+"""Comparison of two versions of planc.yaml, which detects weakened or strengthened quality gates,
+lint rules and profiles.
 
 An unchanged plan can protect less if the project lowers a gate, disables a lint rule or repeats a
 profile less often. The `weaker:` section of planc.yaml accepts such a change with a reason. An

@@ -1,4 +1,5 @@
-"""Comparison of state machines by the events that each state must accept or refuse.
+"""Comparison of two versions of a state machine by the events that each state must accept or
+refuse.
 
 A new transition has two effects. It must now work, which is stronger. It also no longer has to be
 refused, which is weaker if a scenario expects every illegal transition to be refused.

@@ -1,4 +1,5 @@
-"""Pairing of the statements of two revisions.
+"""Alignment algorithm that pairs each statement of an old block with its equal or most similar
+statement in the new block.
 
 Equivalent statements are paired first, then the most similar ones. The algorithm is symmetric, so
 the reverse comparison pairs the same statements.

@@ -1,4 +1,6 @@
-"""Comparison of paired statements: their durations, frequencies and conditions."""
+"""Comparison of the old and new version of one scenario statement, which classifies the edit as
+weaker, stronger or different.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Strictness orders on amounts and sets of nodes, from which verdicts are derived.
+"""Helpers that decide whether a changed number or set of nodes makes a test weaker or stronger.
 
 The comparison functions take canonical forms. They return the verdict of changing the first form to
 the second, or None if the forms are equal. Swapping the arguments mirrors the verdict.

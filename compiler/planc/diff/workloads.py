@@ -1,4 +1,6 @@
-"""Heuristic comparison of workload settings by how many defects they are likely to find."""
+"""Comparison of two versions of a workload's settings, which estimates whether the new one is
+likely to find more or fewer defects.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Quality gates: thresholds that a whole run must meet.
+"""Quality gates: pass/fail thresholds on a whole test run, such as a minimum success rate or
+coverage.
 
 `inputs` collects what the gates need. The other modules are pure functions of those inputs, and
 `evaluation` is their entry point.

@@ -1,4 +1,6 @@
-"""The gates `code-coverage` and `plan-coverage`."""
+"""Quality gates that require a minimum line coverage (`code-coverage`) and a minimum coverage of
+the requirements catalogue (`plan-coverage`).
+"""
 
 from __future__ import annotations
 

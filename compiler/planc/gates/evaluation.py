@@ -1,4 +1,4 @@
-"""Evaluation of all configured gates, and the exit status that follows from them.
+"""Evaluator that applies all configured quality gates to a run and derives the exit status.
 
 A gate passes, fails or is inconclusive. A value that was not measured makes it inconclusive. Rates
 are shares of the scenarios that ran, so skipped scenarios do not count.

@@ -1,4 +1,4 @@
-"""The inputs of the gates, collected from the results of a run and from git."""
+"""Collector of the data that the quality gates evaluate, from the results of a run and from git."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""The gate `power`: the share of injected anomalies that each history check detected."""
+"""Quality gate that requires each history checker to detect a minimum fraction of deliberately
+injected anomalies.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""The gates on the rates of passed, inconclusive and unavailable scenarios.
+"""Quality gates on the percentages of passed, inconclusive and unexpectedly skipped scenarios in a
+run.
 
 Nineteen scenarios that pass can hide one that never does. A rate is therefore met only if all runs
 together meet it and no single scenario provably misses it, which means that the 95 % Wilson

@@ -1,4 +1,6 @@
-"""Helpers that compare shares with thresholds and build the result of a gate."""
+"""Helpers that compare a measured ratio with its threshold and build the pass/fail result of a
+quality gate.
+"""
 
 from __future__ import annotations
 

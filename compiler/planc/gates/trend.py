@@ -1,4 +1,6 @@
-"""The gate `trend`: detects times and rates that regress from run to run."""
+"""Quality gate that fails when a measured time or rate is significantly worse than in earlier
+runs.
+"""
 
 from __future__ import annotations
 

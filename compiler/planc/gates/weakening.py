@@ -1,4 +1,6 @@
-"""Input for the `weakening` gate: the result of `planc diff` against an earlier commit."""
+"""Detection of plan edits since a git merge base that make the tests less strict, for the
+`weakening` quality gate.
+"""
 
 from __future__ import annotations
 

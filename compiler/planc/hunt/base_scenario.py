@@ -1,4 +1,6 @@
-"""Base scenarios: the clusters, loads and checks of a scenario, separated from its faults."""
+"""Data model of a scenario with its faults removed, into which `planc hunt` injects generated fault
+schedules.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Entry point of a hunt: it selects the base scenarios, runs the search and writes the reports."""
+"""Top-level driver of `planc hunt`, which selects scenarios, searches for fault schedules that make
+them fail, and writes the reports.
+"""
 
 from __future__ import annotations
 

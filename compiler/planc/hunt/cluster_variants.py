@@ -1,4 +1,5 @@
-"""Variants of a base scenario on the clusters that other plans build from the same services.
+"""Generator of scenario variants for `planc hunt` that run the same workload on other cluster
+configurations of the same services.
 
 The same load finds different bugs on a small cluster, or on one with a short log.
 """

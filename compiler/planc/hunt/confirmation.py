@@ -1,4 +1,6 @@
-"""Confirmation of a failure: it is shrunk, replayed and saved as a finding."""
+"""Confirmation step of `planc hunt`, which shrinks a failing fault schedule, replays it, and saves
+it if the failure reproduces.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The corpus: a folder that accumulates the seeds and state coverage of many hunts.
+"""On-disk store that accumulates the used seeds and the state coverage across runs of `planc hunt`.
 
 Each hunt adds one file, so the corpora of two hosts are merged by copying files.
 """

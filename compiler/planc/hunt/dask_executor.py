@@ -1,4 +1,4 @@
-"""Trial executor that runs each trial on a worker of a Dask cluster."""
+"""Executor that runs the generated test cases of `planc hunt` on the workers of a Dask cluster."""
 
 from __future__ import annotations
 

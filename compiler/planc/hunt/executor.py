@@ -1,4 +1,6 @@
-"""Trial executor that compiles each trial and runs it in a process of the fork server."""
+"""Executor that compiles each generated test case of `planc hunt` and runs it in a forked process
+on this host.
+"""
 
 from __future__ import annotations
 

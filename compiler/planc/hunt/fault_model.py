@@ -1,4 +1,5 @@
-"""Fault models: the faults that a hunt may inject into each cluster.
+"""Inference of the faults that each cluster must tolerate, which are those that `planc hunt` may
+inject.
 
 A finding must be a bug, so a hunt injects only faults that the services are meant to tolerate.
 """

@@ -1,4 +1,4 @@
-"""Findings, and the store that names, formats and saves them as plans."""
+"""Store that saves the reproducible failures found by `planc hunt` as plan files."""
 
 from __future__ import annotations
 

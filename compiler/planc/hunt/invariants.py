@@ -1,4 +1,5 @@
-"""Service invariants, collected from all plans of a project.
+"""Collector of the `always` and `never` invariants in a project's plans, so that `planc hunt` can
+check them on every cluster of the same services.
 
 An `always` or `never` statement is a service invariant if its scenario has faults and it refers to
 nothing but one cluster. A hunt checks it on every cluster of the same services. For example, a load

@@ -1,4 +1,6 @@
-"""Variation of a base scenario's cluster size, workload amounts and service parameters."""
+"""Transformations with which `planc hunt` varies a scenario's cluster size, workload intensity and
+service parameters.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Printer that turns a trial into the text of a plan."""
+"""Printer that turns a generated test case of `planc hunt` into the source text of a plan."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Conversion of a recorded run into a trial, with each fault at the time when it was injected."""
+"""Converter from a recorded run to a replayable test case with a fixed fault schedule, so that the
+failure can be shrunk.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Loader that derives the base scenarios of a hunt from the scenarios of plans."""
+"""Loader that extracts fault-free versions of a project's scenarios, into which `planc hunt`
+injects generated faults.
+"""
 
 from __future__ import annotations
 

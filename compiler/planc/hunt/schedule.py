@@ -1,4 +1,5 @@
-"""Fault schedules: faults with their start times and durations.
+"""Data type for a fault with a start time and a duration, and helpers that order fault schedules
+and check them for conflicts.
 
 All times are whole milliseconds and appear unchanged in the printed plan, so that a user can read,
 edit and replay a schedule.

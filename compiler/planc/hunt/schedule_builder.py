@@ -1,4 +1,6 @@
-"""Builder with which strategies add random faults to a schedule."""
+"""Builder of random fault schedules for one cluster, used by the search strategies of `planc
+hunt`.
+"""
 
 from __future__ import annotations
 

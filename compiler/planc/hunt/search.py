@@ -1,4 +1,6 @@
-"""The main loop of a hunt: workers generate trials, run them and confirm their failures."""
+"""Main loop of `planc hunt`, whose workers generate random fault schedules, run them and confirm
+their failures.
+"""
 
 from __future__ import annotations
 

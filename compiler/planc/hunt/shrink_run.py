@@ -1,4 +1,6 @@
-"""Shrinking of the scenarios that failed in a normal run (`planc run --shrink`)."""
+"""Driver of `planc run --shrink`, which reduces the failed scenarios of a normal run to minimal
+reproducing plans.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Shrinker that reduces a failing trial to a minimal one with the same violation."""
+"""Shrinker that reduces a failing generated test case to a minimal one with the same violation."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""State coverage: the faults that hit each role, and the cluster states that were observed."""
+"""Coverage metric for `planc hunt`, which records the faults that hit each node role and the
+cluster states that were observed.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Selection of the statements of a scenario that remain valid under different faults.
+"""Filter that keeps the statements of a scenario that remain valid when `planc hunt` replaces its
+faults.
 
 Checks of the history always remain valid. A check after the load remains valid if it states that
 nodes agree or that nothing is wrong. It does not if it states how much happened, or to which node.

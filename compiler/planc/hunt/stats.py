@@ -1,4 +1,6 @@
-"""Running statistics of a hunt."""
+"""Counters of the runs and their outcomes during `planc hunt`, for its progress display and
+summary.
+"""
 
 from __future__ import annotations
 

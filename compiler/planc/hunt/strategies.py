@@ -1,4 +1,4 @@
-"""Strategies: families of fault schedules, each aimed at a known class of bugs.
+"""Generators of random fault schedules, each aimed at a known class of distributed-system bugs.
 
 A schedule follows one strategy and uses few kinds of faults, because many kinds at once mask each
 other (swarm testing, Groce et al. 2012). No strategy knows a protocol. They only rely on the role

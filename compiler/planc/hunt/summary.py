@@ -1,4 +1,6 @@
-"""The summary of a hunt: its exit status, its closing lines and its Markdown report."""
+"""Formatting of the results of `planc hunt` as progress lines, a terminal summary, a Markdown
+report and an exit status.
+"""
 
 from __future__ import annotations
 

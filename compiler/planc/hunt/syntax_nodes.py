@@ -1,4 +1,6 @@
-"""Constructors and queries for the syntax nodes that a hunt generates and edits."""
+"""Helpers that construct and inspect syntax tree nodes for the plans that `planc hunt`
+generates.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Source-preserving printer for syntax nodes.
+"""Printer that converts syntax tree nodes back to plan text, reusing the original source where
+possible.
 
 A parsed node prints as its source text, so a finding keeps the comments and line breaks of the plan
 that it was derived from. An edited copy of a parsed node prints as that text with the changed

@@ -1,4 +1,6 @@
-"""Trials: the test cases of a hunt, each a base scenario with a fault schedule and a seed."""
+"""Data types for one generated test case (a trial) of `planc hunt`: a scenario, a fault schedule
+and a seed.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Generator of random trials: a cluster variant, a strategy, a schedule and a load for each."""
+"""Generator of random test cases for `planc hunt`, each with a cluster, a workload and a fault
+schedule.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""The result of one trial, derived from the scenario's summary and events."""
+"""Reader that derives the outcome of one generated test case of `planc hunt` from its summary and
+event log.
+"""
 
 from __future__ import annotations
 

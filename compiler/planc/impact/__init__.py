@@ -1,4 +1,5 @@
-"""Change impact analysis for `planc run --changed-since`, `planc run --watch` and `planc gaps`.
+"""Change impact analysis, which maps project files to the scenarios that depend on them or execute
+them.
 
     project files -> file kinds -> static dependencies of each scenario -> executed lines
 

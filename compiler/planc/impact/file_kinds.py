@@ -1,4 +1,6 @@
-"""Classification of project files by their names."""
+"""Classification of project files by path, which change impact analysis uses to decide what a
+changed file can affect.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Store of the lines that each scenario executed, with the file versions that were measured.
+"""On-disk store of the source lines that each scenario executed, used to select the scenarios that
+a change affects.
 
 A run replaces the reports of its plans, even if it runs one scenario without coverage. This store
 is therefore a separate file, and an entry stays until its scenario is measured again.

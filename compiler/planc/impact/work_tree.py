@@ -1,4 +1,5 @@
-"""Access to a project's files: current content, earlier versions and commit counts.
+"""Reader for a project's files in the git work tree and in earlier commits, for change impact
+analysis.
 
 A system's source may be next to the project in the same repository. Such paths start with `../`.
 """

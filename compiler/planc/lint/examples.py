@@ -1,4 +1,5 @@
-"""Shared fixture of the rules' examples: a small library and the start of a plan.
+"""Shared plan preamble and library that complete the example snippets of the lint rules into valid
+plans.
 
 Each example is appended to this start. The tests run every example, and the documentation shows the
 fixture once.

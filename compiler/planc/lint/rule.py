@@ -1,4 +1,4 @@
-"""Definition of a lint rule: a permanent name, documentation and a check.
+"""The `Rule` and `Finding` types, and the `@rule` decorator with which lint rules are defined.
 
 The name describes the problem, and plans write it after `allow`. Rules have no numbers. The
 documentation is next to the check: the module's docstring gives the rationale, and `bad` and `good`

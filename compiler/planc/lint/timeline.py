@@ -1,4 +1,5 @@
-"""Static timeline of a scenario: its workloads, faults and checks, as far as the plan fixes them.
+"""Static analysis that computes when a scenario's workloads, faults and checks occur, for use by
+lint rules.
 
 Times are relative to the start of the enclosing `run` or `over`. A statement that depends on
 randomness or on the run (`pick`, `repeat every`, `when`, random times) has no time or is not

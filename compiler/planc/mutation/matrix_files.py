@@ -1,4 +1,4 @@
-"""The three files that both `planc mutate` and `planc mutate --controls` write."""
+"""Shared writer of the mutation testing reports matrix.json, matrix.md and junit.xml."""
 
 from __future__ import annotations
 

@@ -1,1 +1,3 @@
-"""The project as the commands see it: its configuration, plan files and compiled scenarios."""
+"""Project layer of the command line, which loads the configuration, finds the plan files and
+compiles them.
+"""

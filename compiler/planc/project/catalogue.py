@@ -1,4 +1,6 @@
-"""The rows of a project's catalogue, with the scenarios that cover each row."""
+"""Reader for a project's catalogue of test requirements, which also maps each requirement (a row)
+to the scenarios that cover it.
+"""
 
 from __future__ import annotations
 

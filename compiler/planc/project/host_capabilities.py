@@ -1,4 +1,4 @@
-"""The capabilities of the backends on this host, probed by the runtime and cached.
+"""Cached probe of the features that each execution backend supports on this host.
 
 Only the runtime can probe them, so this module starts the process that `planc doctor` also uses. A
 probe takes half a second and capabilities rarely disappear before the next boot, so the result is

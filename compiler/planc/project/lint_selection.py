@@ -1,4 +1,4 @@
-"""The lint rules that apply to a project."""
+"""Selection of the lint rules to run, from the command-line options and planc.yaml."""
 
 from __future__ import annotations
 

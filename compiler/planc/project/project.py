@@ -1,4 +1,6 @@
-"""The project and its compiled plans: the interface between the commands and the compiler."""
+"""The `Project` class, through which the commands load the configuration, compile plans and write
+the generated test modules.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The connection to a Dask cluster, which uploads the project and submits tasks.
+"""Client for a Dask cluster, which uploads the project to the workers and submits tasks to them.
 
 If a worker dies, Dask runs its task again on another worker.
 """

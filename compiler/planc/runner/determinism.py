@@ -1,4 +1,5 @@
-"""The comparison of two runs for `planc run --check-determinism`.
+"""Determinism check that compares two runs with the same seed and finds their first difference
+(`planc run --check-determinism`).
 
 The second run has its own process and another hash seed. Both runs write to the same folder,
 because nodes may print paths.

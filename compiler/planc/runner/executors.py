@@ -1,4 +1,6 @@
-"""The executor interface, and the executors that run on this host: subprocess and fork server."""
+"""Executors that run a pytest session on this host, in a new subprocess or through a fork server,
+and their common interface.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Execution of a run in phases, so that an early failure skips the slower scenarios.
+"""Execution of scenarios in ordered, tag-selected phases, so that a failure in one phase skips the
+later phases.
 
 A phase is an expression over tags. It runs the matching scenarios that no earlier phase has run.
 Scenarios that match no phase run last. After a phase with a failure, no other phase starts.

@@ -1,4 +1,6 @@
-"""Locking of the report directory, and the working files of a run inside it."""
+"""Management of the report directory: locking against concurrent runs, and creation of log, request
+and scratch files.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The steps after the scenarios have run: merge the results, analyze them, render the reports."""
+"""Post-run pipeline that merges the scenario results, analyzes them and renders the reports."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The request for one run: the session's settings, plus those of the process that runs it."""
+"""Data class with all settings that an executor needs to launch one pytest run."""
 
 from __future__ import annotations
 

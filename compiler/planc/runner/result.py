@@ -1,4 +1,4 @@
-"""The state of a run while it executes, and its result."""
+"""Data types for the live progress and the final result of a test run."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Parsing of test arguments as replay commands write them: `plans/x.plan::test_name[case]`."""
+"""Parser for command-line arguments that select single tests, such as
+`plans/x.plan::test_name[case]`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Job control that hands the terminal of `planc run` to a debugger in the session.
+"""Unix job control that gives the terminal to the pytest subprocess when a debugger starts in it.
 
 The session is a background process group. It cannot read from the terminal until it is brought to
 the foreground, as a shell does with its jobs.

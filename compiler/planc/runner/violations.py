@@ -1,4 +1,5 @@
-"""The failed expectations of a scenario, classified by what they protect.
+"""Reader that lists a scenario's failed expectations and classifies them as safety, liveness,
+service-level or step failures.
 
 A bug that loses acknowledged writes should violate the expectation that no acknowledged write is
 lost. If it only lowers availability or fails a step, it was caught incidentally and the safety

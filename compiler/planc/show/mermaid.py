@@ -1,4 +1,5 @@
-"""Mermaid renderer. GitHub and GitLab display Mermaid diagrams in any Markdown.
+"""Renderer that draws a plan's clusters, timelines and state machines as Mermaid diagrams in
+Markdown.
 
 Mermaid interprets `:`, `;`, `#`, `%%` and quotes even inside labels, and a plan may come from an
 untrusted fork. Labels therefore contain only characters that Mermaid does not interpret.

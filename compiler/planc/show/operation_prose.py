@@ -1,4 +1,6 @@
-"""Prose description of how the compiler interprets the operations of a plan's workloads."""
+"""Generator of English descriptions of the client operations that a plan's workloads use, for
+`planc explain`.
+"""
 
 from __future__ import annotations
 

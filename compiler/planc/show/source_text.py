@@ -1,4 +1,6 @@
-"""One-line excerpts of plan source, and formatting of durations and lists."""
+"""Text helpers for plan diagrams and descriptions: one-line source excerpts, and formatting of
+durations, percentages and lists.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""SVG renderer that produces one self-contained file for reports, wikis and slides."""
+"""Renderer that draws a plan's clusters, timelines and state machines in one self-contained SVG
+file.
+"""
 
 from __future__ import annotations
 

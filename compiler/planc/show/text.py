@@ -1,4 +1,4 @@
-"""Terminal renderer that draws timelines as bars of characters."""
+"""Renderer that draws a plan's clusters, timelines and state machines as text for the terminal."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Static timeline of a scenario: a bar with a start and an end for each statement.
+"""Builder of a scenario's Gantt-style timeline for `planc show`, with a statically estimated start
+and end for each statement.
 
 Time starts at the first statement. A statement that runs until it is done, such as `operations
 1000`, an exploration or a call, has no known duration. It is drawn as a short bar with a note.

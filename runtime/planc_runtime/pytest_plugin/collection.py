@@ -1,4 +1,4 @@
-"""The collection hooks: one test for each scenario, table row and repetition."""
+"""Pytest collection hooks that create one test for each scenario, table row and repetition."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""The execution hooks: run a scenario with the engine, and report failures by plan line."""
+"""Pytest hooks that run each scenario and report its failures with plan lines instead of Python
+tracebacks.
+"""
 
 from __future__ import annotations
 

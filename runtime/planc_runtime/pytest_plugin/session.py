@@ -1,4 +1,4 @@
-"""The session-level hooks: progress lines, the run manifest and the reports at the end."""
+"""Pytest session hooks that write progress messages, the run manifest and the final reports."""
 
 from __future__ import annotations
 

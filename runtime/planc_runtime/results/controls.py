@@ -1,4 +1,6 @@
-"""Typed reader for `controls.json`, which a scenario writes for `planc mutate --controls`."""
+"""Schema and reader for `controls.json`, a scenario's record of the defects that `planc mutate
+--controls` injects to test its expectations.
+"""
 
 from __future__ import annotations
 

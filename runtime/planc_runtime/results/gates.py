@@ -1,4 +1,4 @@
-"""The results of quality gates, as stored in `gates.json`."""
+"""Schema, reader and writer for `gates.json`, which stores the quality gate results of a run."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""The run manifest, `run.json`: the plans of the last run and the scenarios that it omitted.
+"""Schema and update functions for the run manifest `run.json`, which lists the plans of the last
+run and the scenarios that it omitted.
 
 A report directory may hold the results of several runs. Only the manifest records which plans
 belong to the last run, which scenarios did not run, and why nothing ran. Without a manifest, all

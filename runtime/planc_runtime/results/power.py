@@ -1,4 +1,6 @@
-"""The power of a check: the fraction of injected anomalies that it detected."""
+"""Data types for a checker's detection power: the fraction of deliberately injected history
+anomalies that it detected.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Progress lines: the JSON messages that a pytest session writes while it runs.
+"""JSON-lines message types with which a pytest session reports its progress to the `planc` process.
 
 Each line is one object with a `kind` and the fields of one class below. Every pytest session in an
 environment with planc imports this module, so it uses only the standard library.

@@ -1,4 +1,6 @@
-"""The base class of stored JSON records, with the one reader and the one writer for them."""
+"""Base class of the JSON result files, with functions that read and write them with a format
+version.
+"""
 
 from __future__ import annotations
 

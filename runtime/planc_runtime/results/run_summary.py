@@ -1,4 +1,4 @@
-"""The records in the `summary.json` of a plan and of a whole run."""
+"""Schema of the `summary.json` files that hold the results of one plan and of a whole run."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Confidence intervals for proportions."""
+"""Wilson score confidence interval for a proportion, such as a failure rate."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""The summary of one scenario, `summary.json`, from which all reports are built.
+"""Schema of a scenario's `summary.json`, which holds its verdict and the results from which all
+reports are built.
 
 The engine writes it twice. Before anything starts, it has the verdict `interrupted`, so that a
 killed run leaves a scenario that is neither missing nor passed. When the verdict is known, the file

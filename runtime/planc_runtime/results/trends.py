@@ -1,4 +1,6 @@
-"""The trend of each measure over recent runs, as stored in the `summary.json` of a run."""
+"""Data types for the trend of each measured metric over recent runs, as stored in the
+`summary.json` of a run.
+"""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""Terminal output of the commands."""
+"""Terminal renderers for the progress and results of the `planc` subcommands."""

@@ -1,4 +1,6 @@
-"""The terminal output of `planc mutate`: the matrix, and the expectation that caught each bug."""
+"""Terminal output of `planc mutate`: a table of which scenarios caught which deliberately planted
+bugs.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""The terminal output of `planc mutate --controls`."""
+"""Terminal output of `planc mutate --controls`, which shows whether each expectation failed under a
+deliberately injected defect.
+"""
 
 from __future__ import annotations
 

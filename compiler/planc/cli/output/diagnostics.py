@@ -1,4 +1,6 @@
-"""Compilation for the commands, with the diagnostics printed in the requested format."""
+"""Helpers that compile plans for a subcommand and print the compiler's diagnostics in the requested
+format.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The table of quality gates at the end of a run."""
+"""Terminal table that shows which quality gates a run passed or failed."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Progress display of a hunt: one updating line on a terminal, and periodic lines elsewhere."""
+"""Terminal progress display for `planc hunt`, the randomized search for failing fault schedules."""
 
 from __future__ import annotations
 

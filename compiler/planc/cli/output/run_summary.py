@@ -1,4 +1,4 @@
-"""The output at the end of a run, and the exit status or error that its result stands for."""
+"""Terminal summary of a finished `planc run`, and the mapping of its result to an exit status."""
 
 from __future__ import annotations
 

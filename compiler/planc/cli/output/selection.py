@@ -1,4 +1,4 @@
-"""The explanation of which scenarios `--changed-since` selects and omits."""
+"""Terminal output that explains why `--changed-since` selected or omitted each scenario."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Terminal output of `planc mutate --source`."""
+"""Terminal progress display and result summary for mutation testing of source code (`planc mutate
+--source`).
+"""
 
 from __future__ import annotations
 

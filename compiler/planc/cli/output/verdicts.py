@@ -1,4 +1,6 @@
-"""The terminal output of verdicts: the table, flake rates, and failures with their evidence."""
+"""Terminal output of scenario results: the verdict table, flake rates, and failures with their
+evidence.
+"""
 
 from __future__ import annotations
 

@@ -1,1 +1,4 @@
-"""The commands, one module each. Each has a function `main(arguments)` that returns a status."""
+"""The subcommands of `planc`, one module each.
+
+Each has a function `main(arguments)` that returns an exit status.
+"""

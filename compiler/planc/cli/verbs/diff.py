@@ -1,5 +1,5 @@
-"""The command `planc diff`: classifies the changes to plans for a reviewer, without running
-them.
+"""The command `planc diff`: reports whether edits since a git revision make the test plans weaker
+or stronger, without running them.
 """
 
 from __future__ import annotations

@@ -1,4 +1,6 @@
-"""The `planc gaps` command: list the code and the catalogue rows that no scenario tests."""
+"""The command `planc gaps`: lists the source code and the catalogued requirements that no scenario
+tests.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The command `planc init`: creates a small working project."""
+"""The command `planc init`: creates a starter project with a working example plan."""
 
 from __future__ import annotations
 

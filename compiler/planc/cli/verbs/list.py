@@ -1,4 +1,6 @@
-"""The command `planc list`: lists plans and scenarios with their tags, rows and requirements."""
+"""The command `planc list`: lists a project's plans and scenarios with their tags, catalogue
+coverage and requirements.
+"""
 
 from __future__ import annotations
 

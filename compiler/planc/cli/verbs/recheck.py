@@ -1,4 +1,5 @@
-"""The command `planc recheck`: runs a checker on a recorded history.
+"""The command `planc recheck`: runs a consistency checker on the recorded operation history of an
+earlier run.
 
 The checkers are part of the runtime, so the command delegates to a runtime process.
 """

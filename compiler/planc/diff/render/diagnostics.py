@@ -1,4 +1,4 @@
-"""Conversion of a comparison to diagnostics, for the GitHub, GitLab and SARIF formats.
+"""Renderer that emits the changes found by `planc diff` as GitHub, GitLab or SARIF diagnostics.
 
 A change is located at its current line. A removal is located at the start of its scenario or plan,
 with the previous line as a related location.

@@ -1,4 +1,6 @@
-"""Text fragments that several renderers share."""
+"""Formatting helpers for line numbers, affected scenarios and change counts, shared by the
+renderers of `planc diff`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Gap analysis of a project: it selects the source files, ranks their gaps and adds caveats."""
+"""Top-level analysis of `planc gaps`, which builds a ranked report of the source code that no
+scenario executed.
+"""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
-"""Reader for the coverage in reports: executed lines, measured file versions, measured
-scenarios.
+"""Reader that loads the line coverage of earlier runs from the report directory for `planc
+gaps`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Line coverage of nodes written in Go, read with `go tool covdata`."""
+"""Reader for the line coverage of Go services, which uses `go tool covdata`."""
 
 from __future__ import annotations
 

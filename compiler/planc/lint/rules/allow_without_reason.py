@@ -1,4 +1,4 @@
-"""Lint rule for an `allow` that gives no reason.
+"""Lint rule that flags an `allow` suppression without a reason.
 
 The next reader needs the reason to decide whether the suppression still applies.
 """

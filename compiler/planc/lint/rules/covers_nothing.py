@@ -1,4 +1,5 @@
-"""Lint rule for scenarios that state no purpose.
+"""Lint rule that flags scenarios that declare neither a requirement that they cover nor a planted
+bug that they catch.
 
 If a scenario names no catalogue row and no planted bug, coverage does not count it, and `planc
 mutate` cannot show that it is able to fail.

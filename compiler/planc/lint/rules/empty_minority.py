@@ -1,4 +1,4 @@
-"""Lint rule for faults on an empty minority.
+"""Lint rule that flags faults on a minority of a one- or two-node cluster, which selects no node.
 
 A minority is less than half of the nodes, so it is empty in a cluster of one or two nodes. A fault
 on it affects no node, and the scenario is inconclusive or tests nothing.

@@ -1,4 +1,4 @@
-"""Lint rule for limits below the resolution of a measure.
+"""Lint rule that flags an expectation whose threshold is smaller than its metric can resolve.
 
 Every measure has a measurement error, and a limit below that error tests planc instead of the
 system. On `local` and `docker`, latency is measured in the Python process that generates the load,

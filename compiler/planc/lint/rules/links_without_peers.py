@@ -1,4 +1,5 @@
-"""Lint rule for `links` in a cluster of one node.
+"""Lint rule that flags inter-node network settings (`links`) in a single-node cluster, where they
+have no effect.
 
 `links` describes the network between the nodes of one cluster. It does not slow clients down, so it
 has no effect in a cluster of one node. The fault `slow links of` affects clients as well.

@@ -1,4 +1,4 @@
-"""Lint rule for rate ramps that are longer than their run.
+"""Lint rule that flags a request-rate ramp that lasts longer than the workload runs.
 
 In a run of 20 s, `rate 100/s to 1000/s over 60s` ends at 400/s. The plan appears to test the system
 at 1000/s, but never does.

@@ -1,4 +1,5 @@
-"""Lint rule for recovery limits that outlast the workload.
+"""Lint rule that flags a recovery-time limit that cannot be verified because the workload ends too
+soon after the fault.
 
 Recovery is observed only through requests. If the workload ends two seconds after the last fault
 began, the measured recovery cannot exceed two seconds. For a system that never recovers, `recovery

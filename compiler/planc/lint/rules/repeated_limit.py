@@ -1,4 +1,5 @@
-"""Lint rule for a limit that is repeated in several scenarios.
+"""Lint rule that flags a threshold that is repeated in several scenarios and should be a named
+constant.
 
 A limit that several scenarios share is a single decision, such as a latency target. If it is
 written out each time, a later change can miss a copy. A `let` defines it once without changing the

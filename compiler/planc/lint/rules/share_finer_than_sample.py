@@ -1,4 +1,5 @@
-"""Lint rule for percentage limits that are finer than the sample can resolve.
+"""Lint rule that flags a percentage threshold, such as 99.99% availability, that the run has too
+few operations to measure.
 
 One of 500 operations is 0.2%. For such a run, `availability >= 99.99%` only means that no operation
 fails, and 500 operations are not evidence of four nines. Send more operations, or state the actual

@@ -1,4 +1,4 @@
-"""Lint rule for a `skip on` that gives no reason.
+"""Lint rule that flags a `skip on` backend exclusion without a reason.
 
 A skipped scenario tests nothing on that backend, and the report can show only the reason that the
 plan gives. State the reason, so that the next reader knows when the line can be removed.

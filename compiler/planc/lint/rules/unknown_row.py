@@ -1,4 +1,5 @@
-"""Lint rule for a `covers` of a row that is not in the catalogue.
+"""Lint rule that flags a `covers` clause that names an entry missing from the project's
+requirements catalogue.
 
 Coverage is counted by catalogue row, so a misspelling such as `covers con-lineer` counts for
 nothing. The rows come from the catalogue that planc.yaml names (`catalogue: FILE`). Without a

@@ -1,4 +1,4 @@
-"""Lint rule for an `allow` that names an unknown rule.
+"""Lint rule that flags an `allow` suppression that names an unknown lint rule.
 
 A misspelt rule name suppresses nothing, although it appears to. `planc lint --list` shows the
 rules. A plug-in's rules are known only if planc.yaml enables the plug-in.

@@ -1,4 +1,4 @@
-"""Lint rule for an `allow` that suppresses nothing.
+"""Lint rule that flags an `allow` suppression that suppresses no finding.
 
 The finding has disappeared, because the plan was fixed or the rule was improved. A leftover `allow`
 would hide the next finding.

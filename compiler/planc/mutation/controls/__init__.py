@@ -1,4 +1,5 @@
-"""The implementation of `planc mutate --controls`, which shows whether each expectation can fail.
+"""Negative controls (`planc mutate --controls`), which inject known defects to verify that each
+expectation of a plan can fail.
 
 `campaign` schedules the runs, `batch_runner` executes them, `evaluation` turns their records into
 `results`, and `report` writes those. The defects themselves are in `planc_runtime.controls`.

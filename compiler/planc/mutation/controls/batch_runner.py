@@ -1,4 +1,6 @@
-"""Execution of the batches of `planc mutate --controls` as pytest sessions."""
+"""Runner that executes batches of scenarios as pytest sessions, each under one injected defect, for
+`planc mutate --controls`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""The schedule of runs: each scenario once healthy, and once under each relevant control."""
+"""Scheduler for `planc mutate --controls`, which runs each scenario once unmodified and once under
+each relevant injected defect.
+"""
 
 from __future__ import annotations
 

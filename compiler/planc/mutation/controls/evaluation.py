@@ -1,4 +1,6 @@
-"""Comparison of the runs of a scenario under controls with its healthy run."""
+"""Evaluation of whether each expectation detected an injected defect (a negative control), by
+comparison with the unmodified run.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The results of the controls as HTML, JSON, Markdown and JUnit."""
+"""Writer of the HTML, JSON, Markdown and JUnit reports of `planc mutate --controls`."""
 
 from __future__ import annotations
 

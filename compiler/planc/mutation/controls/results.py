@@ -1,4 +1,6 @@
-"""The results of `planc mutate --controls`."""
+"""Data types that record whether each expectation detected each injected defect in `planc mutate
+--controls`.
+"""
 
 from __future__ import annotations
 

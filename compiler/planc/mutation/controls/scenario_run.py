@@ -1,4 +1,6 @@
-"""The stored results of one run of a scenario, as the evaluation of controls needs them."""
+"""Reader for the stored check results of one scenario run, which `planc mutate --controls`
+evaluates.
+"""
 
 from __future__ import annotations
 

@@ -1,1 +1,3 @@
-"""`planc mutate`: runs each scenario against the planted bugs that it claims to catch."""
+"""Mutation testing with deliberately planted bugs (`planc mutate`), which verifies that each
+scenario catches the bugs that it claims to catch.
+"""

@@ -1,4 +1,5 @@
-"""The runs of `planc mutate`: one healthy run, and one run for each planted bug.
+"""Driver of `planc mutate`, which runs the scenarios once without bugs and once with each
+deliberately planted bug enabled.
 
 With several backends, each scenario runs on the first one that does not skip it. One matrix can
 therefore cover both simulated scenarios and scenarios that need real servers.

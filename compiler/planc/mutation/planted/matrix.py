@@ -1,4 +1,5 @@
-"""The matrix of scenarios and planted bugs: the bugs that each scenario claims and catches.
+"""Result matrix of `planc mutate`, which records whether each scenario caught the deliberately
+planted bugs that it claims to catch.
 
 Each scenario first runs on the healthy system. If it does not pass there, its results with a bug
 prove nothing. Then each bug is enabled in turn. Only the verdict `failed` counts as caught, because

@@ -1,4 +1,6 @@
-"""The matrix of planted bugs as JSON, Markdown and JUnit."""
+"""Writer of the JSON, Markdown and JUnit reports that show which scenarios caught which
+deliberately planted bugs.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Line coverage of the services' own Python code, which determines where mutants are placed."""
+"""Reader for the lines of a service's Python code that the scenarios executed, which are the
+candidates for mutation.
+"""
 
 from __future__ import annotations
 

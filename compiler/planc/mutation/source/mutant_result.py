@@ -1,4 +1,6 @@
-"""The verdict on one mutant, and the `source.json` report of all mutants."""
+"""Classification of the test outcome of each source mutant, and its serialization for the
+`source.json` report.
+"""
 
 from __future__ import annotations
 
