@@ -15,7 +15,7 @@ from contextlib import suppress
 from types import FrameType
 from typing import Any, TextIO
 
-from planc_runtime.request import TERMINAL_VARIABLE
+from planc_runtime.session_request import TERMINAL_VARIABLE
 
 _HANDOVER_TIMEOUT = 10.0
 """Seconds to wait for the terminal."""

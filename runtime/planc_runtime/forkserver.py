@@ -30,9 +30,9 @@ from types import SimpleNamespace
 from planc_runtime.backends.sim.code_cache import CODE_CACHE
 from planc_runtime.backends.sim.stdlib_patching import install
 from planc_runtime.report.html import compile_templates
-from planc_runtime.request import REQUEST_OPTION, ForkRequest, SessionRequest
-from planc_runtime.results.record import build_validators
-from planc_runtime.run_direct import run_direct
+from planc_runtime.results.json_record import build_validators
+from planc_runtime.session_request import REQUEST_OPTION, ForkRequest, SessionRequest
+from planc_runtime.single_scenario_runner import run_direct
 
 PRELOADED = (
     "pytest",

@@ -13,7 +13,7 @@ import threading
 
 import pytest
 
-from planc_runtime.request import SessionRequest
+from planc_runtime.session_request import SessionRequest
 
 GRACE_PERIOD = 10.0
 """Seconds that the session has for cleanup before it is killed."""

@@ -23,12 +23,12 @@ from typing import Any
 from tables import put
 
 from planc.hunt.base_scenario import BaseScenario
-from planc.hunt.executor import LocalTrialExecutor, local_executor
-from planc.hunt.findings import FindingStore
+from planc.hunt.fault_schedule_strategies import RANDOM_FAULTS
+from planc.hunt.finding_store import FindingStore
 from planc.hunt.parameter_variation import parse_ranges
 from planc.hunt.scenario_loader import load_base_scenarios
 from planc.hunt.search import Search
-from planc.hunt.strategies import RANDOM_FAULTS
+from planc.hunt.trial_executor import LocalTrialExecutor, local_executor
 from planc.project.project import Project, write_modules
 
 HERE = Path(__file__).absolute().parent

@@ -11,8 +11,8 @@ import pytest
 from tests.cli.conftest import PLAN, Planc
 
 from planc.project.catalogue import parse_catalogue
+from planc.runner.pytest_supervisor import PytestSession
 from planc.runner.result import RunResult
-from planc.runner.session import PytestSession
 from planc_runtime.report import html
 
 FAILING = """

@@ -10,12 +10,12 @@ from typing import Any
 import pytest
 
 from planc.project.project import Compiled, Project
-from planc.runner import phases as phased
-from planc.runner.phases import check_phases, expressions
+from planc.runner import phased_execution as phased
+from planc.runner.phased_execution import check_phases, expressions
 from planc.runner.request import RunRequest
 from planc.runner.result import RunProgress, RunResult
 from planc_runtime.results.gates import GateVerdict
-from planc_runtime.results.progress import ScenarioResult
+from planc_runtime.results.progress_messages import ScenarioResult
 
 Planc = Callable[..., Any]
 

@@ -1,7 +1,7 @@
 """Helper that builds scheduled faults for tests."""
 
-from planc.hunt.schedule import ScheduledFault
-from planc.hunt.syntax_nodes import GENERATED, name
+from planc.hunt.fault_schedule import ScheduledFault
+from planc.hunt.syntax_node_helpers import GENERATED, name
 from planc.syntax import nodes as n
 
 

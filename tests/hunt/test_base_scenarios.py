@@ -8,18 +8,18 @@ from random import Random
 import pytest
 from tests.hunt.schedules import fault
 
-from planc.hunt.confirmation import Confirmer
-from planc.hunt.executor import compile_plan, local_executor
-from planc.hunt.failover import Failover
-from planc.hunt.findings import FindingStore
+from planc.hunt.failover_measurement import Failover
+from planc.hunt.failure_confirmation import Confirmer
+from planc.hunt.finding_store import FindingStore
 from planc.hunt.parameter_variation import parse_ranges
 from planc.hunt.plan_printer import print_plan
 from planc.hunt.scenario_loader import load_base_scenarios
 from planc.hunt.stats import HuntStats
 from planc.hunt.summary import exit_status
-from planc.hunt.syntax_nodes import GENERATED, any_one_of, call, name
+from planc.hunt.syntax_node_helpers import GENERATED, any_one_of, call, name
 from planc.hunt.syntax_printer import SyntaxPrinter
 from planc.hunt.trial import PlanFile, Trial
+from planc.hunt.trial_executor import compile_plan, local_executor
 from planc.hunt.trial_generator import TrialGenerator
 from planc.hunt.trial_result import TrialResult, TrialViolation
 from planc.project.project import Project, write_modules

@@ -15,17 +15,21 @@ from tests.hunt.schedules import fault
 from planc.cli.verbs.hunt import _seconds
 from planc.errors import UsageError
 from planc.format import format_source
-from planc.hunt import confirmation
+from planc.hunt import failure_confirmation
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.corpus import Corpus
 from planc.hunt.fault_model import FaultKinds, FaultModel, infer_tolerated
+from planc.hunt.fault_schedule_strategies import (
+    RANDOM_FAULTS,
+    applicable_strategies,
+    generate_schedule,
+)
 from planc.hunt.plan_printer import print_plan
-from planc.hunt.recorded_trial import trial_from_run
+from planc.hunt.run_to_trial_converter import trial_from_run
 from planc.hunt.scenario_loader import load_base_scenarios
 from planc.hunt.shrinker import shrink
 from planc.hunt.state_coverage import StateCoverage, measure_coverage
 from planc.hunt.stats import HuntStats
-from planc.hunt.strategies import RANDOM_FAULTS, applicable_strategies, generate_schedule
 from planc.hunt.trial import Trial
 from planc.project.project import Project
 from planc_runtime.results.events import WorkloadEvent, read_events
@@ -57,7 +61,7 @@ def bases(project: Path) -> list[BaseScenario]:
 def test_a_generated_crash_is_found_and_saved_as_a_plan(
     starter: Path, planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(confirmation, "REPLAYS", 2)
+    monkeypatch.setattr(failure_confirmation, "REPLAYS", 2)
     monkeypatch.setattr("planc.hunt.shrinker.SEEDS_PER_CANDIDATE", 1)
     monkeypatch.setattr("planc.hunt.trial_generator._MAX_WINDOW", 3000)
     plan = starter / "plans/first.plan"

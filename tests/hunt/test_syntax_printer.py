@@ -6,8 +6,8 @@ from random import Random
 import pytest
 
 from planc.hunt.fault_model import FaultKinds, FaultModel, infer_tolerated
-from planc.hunt.strategies import applicable_strategies, generate_schedule
-from planc.hunt.syntax_nodes import GENERATED, name, number
+from planc.hunt.fault_schedule_strategies import applicable_strategies, generate_schedule
+from planc.hunt.syntax_node_helpers import GENERATED, name, number
 from planc.hunt.syntax_printer import SyntaxPrinter
 from planc.source.load import from_text
 from planc.syntax import nodes as n

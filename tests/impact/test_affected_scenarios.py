@@ -14,7 +14,7 @@ from planc.impact.affected_scenarios import PlannedRun, analyze_impact
 from planc.impact.line_coverage_store import RunConditions, record_measurements
 from planc.impact.python_diff import first_executed_difference
 from planc.project.project import CompiledPlan, Project, compiled_plans
-from planc_runtime.results.progress import ScenarioResult
+from planc_runtime.results.progress_messages import ScenarioResult
 
 PLAN = """plan "Systems"
 service shop { python "shop.node:main" }

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from planc.lint import Selection
-from planc.lint.examples import CATALOGUE, FILES
+from planc.lint.example_fixture import CATALOGUE, FILES
 from planc.pipeline.lint_driver import LintResult, lint_files
 
 collect_ignore = ["cases"]

@@ -14,7 +14,7 @@ import pytest
 
 from planc.diagnostics.render import render
 from planc.lint import Selection, all_rules
-from planc.lint.examples import CATALOGUE
+from planc.lint.example_fixture import CATALOGUE
 from planc.pipeline.lint_driver import LintResult, apply_fixes, lint_files
 
 CASES = Path(__file__).parent / "cases"

@@ -16,7 +16,7 @@ from planc.config.coverage_catalogue_reader import rows_in
 from planc.diff import Verdict, compare
 from planc.format import format_source
 from planc.lint import all_rules
-from planc.lint.examples import LIBRARY
+from planc.lint.example_fixture import LIBRARY
 from planc.pipeline.diff_snapshots import snapshot
 from planc.pipeline.lint_driver import apply_fixes, lint_files
 from support.plans import plan_texts

@@ -14,7 +14,7 @@ from tests.lint.conftest import Lint
 from planc.config.validation import read
 from planc.diagnostics import all_codes
 from planc.lint import Rule, all_rules
-from planc.lint.examples import plan_of
+from planc.lint.example_fixture import plan_of
 from planc.lint.reference import NAME, page
 
 DOCS = Path(__file__).parents[2] / "docs/reference"

@@ -15,8 +15,8 @@ from planc.cli.output.bug_matrix import show
 from planc.mutation.planted import report
 from planc.mutation.planted.matrix import HEALTHY, Cell, Matrix, build
 from planc.project.project import Compiled, CompiledPlan, CompiledScenario
-from planc.runner.violations import Violation, read_violations
-from planc_runtime.results.progress import ScenarioResult
+from planc.runner.violation_classification import Violation, read_violations
+from planc_runtime.results.progress_messages import ScenarioResult
 
 
 def outcome(verdict: str, number: int = 0, because: str = "why") -> ScenarioResult:

@@ -17,7 +17,7 @@ from planc.mutation.source.operators import generate_mutants, sample_mutants
 from planc.mutation.source.project_copies import ProjectCopies, is_inside_copy
 from planc.project.project import Compiled, CompiledPlan
 from planc.runner.result import RunProgress, RunResult
-from planc_runtime.results.progress import ScenarioResult
+from planc_runtime.results.progress_messages import ScenarioResult
 
 Planc = Callable[..., Any]
 

@@ -7,8 +7,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from planc.runner.flake_rates import flake_rates
-from planc_runtime.results.progress import ScenarioResult
-from planc_runtime.results.statistics import wilson
+from planc_runtime.results.confidence_intervals import wilson
+from planc_runtime.results.progress_messages import ScenarioResult
 
 
 @pytest.mark.parametrize(

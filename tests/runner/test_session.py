@@ -13,11 +13,11 @@ from typing import Any
 import pytest
 from _pytest.config import _prepareconfig
 
+from planc.runner.pytest_supervisor import PytestSession, SilentObserver, on_stop_signal
 from planc.runner.request import RunRequest
 from planc.runner.result import RunProgress, RunResult
-from planc.runner.session import PytestSession, SilentObserver, on_stop_signal
-from planc_runtime.request import SessionRequest
-from planc_runtime.results.progress import ScenarioResult
+from planc_runtime.results.progress_messages import ScenarioResult
+from planc_runtime.session_request import SessionRequest
 
 HEAD = """import json, os, signal, sys, time
 out = open(json.load(open(sys.argv[1]))['progress'], 'w', buffering=1)
@@ -37,7 +37,7 @@ class Script(RunRequest):
 
 @pytest.fixture(autouse=True)
 def python_instead_of_pytest(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("planc.runner.session.PYTEST", (sys.executable,))
+    monkeypatch.setattr("planc.runner.pytest_supervisor.PYTEST", (sys.executable,))
 
 
 END = "say(kind='end', id='a', plan='p', title='t', line='p.plan:1', verdict='passed', wall=1)\n"

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.files import replacing, write_whole
+from planc_runtime.atomic_files import replacing, write_whole
 from planc_runtime.results.summary import ScenarioSummary
 
 

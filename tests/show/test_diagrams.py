@@ -9,11 +9,11 @@ import pytest
 from lxml import etree
 
 from planc.pipeline.diff_snapshots import snapshot
-from planc.show import Diagrams, SourceText, build_diagrams, mermaid, svg, text
+from planc.show import Diagrams, SourceText, build_diagrams, mermaid, svg, terminal_renderer
 from planc.show.mermaid import axis, gantt, moment
 from planc.show.plan_prose import explain
 from planc.show.source_text import seconds
-from planc.show.timelines import Bar, Timeline
+from planc.show.timeline_builder import Bar, Timeline
 
 from .conftest import Parse
 
@@ -173,7 +173,7 @@ def test_clusters_show_zones_spares_and_workloads(drawn: Diagrams) -> None:
 
 
 def test_text_for_the_terminal(drawn: Diagrams) -> None:
-    lines = text.render(drawn).splitlines()
+    lines = terminal_renderer.render(drawn).splitlines()
 
     assert "cluster store: 6 nodes, network 1ms +/- 200us loss 0.1%" in lines
     assert "  n4 n5  kv in zone west" in lines
@@ -261,7 +261,7 @@ def test_the_svg_contains_all_of_its_elements(drawn: Diagrams) -> None:
 @pytest.mark.parametrize("path", SHOWN)
 def test_every_plan_can_be_drawn_and_explained(path: str) -> None:
     diagrams, words = pictures(ROOT, path)
-    assert text.render(diagrams)
+    assert terminal_renderer.render(diagrams)
     etree.fromstring(svg.render([diagrams]).encode())
     plan = snapshot(str(ROOT), [path]).plans[path]
 

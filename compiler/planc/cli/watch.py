@@ -10,10 +10,10 @@ from planc.cli.output.diagnostics import show_diagnostics
 from planc.errors import UsageError
 from planc.impact.edit_tracker import EditTracker
 from planc.project.project import Compiled, Project, compiled_plans, write_modules
+from planc.runner.pytest_supervisor import PytestSession, RunObserver, on_stop_signal
 from planc.runner.result import RunProgress, RunResult
 from planc.runner.selection import ScenarioFilter
-from planc.runner.session import PytestSession, RunObserver, on_stop_signal
-from planc_runtime.results.progress import ScenarioResult
+from planc_runtime.results.progress_messages import ScenarioResult
 
 POLL_INTERVAL = 0.1
 """Seconds between two checks of the files."""

@@ -10,7 +10,7 @@ Only `git_repository` reads files: it extracts the previous plans from git.
 
 from planc.diff.change import KINDS, Change, ScenarioRef, Verdict
 from planc.diff.compare import BrokenPlan, Comparison, compare
-from planc.diff.revisions import Snapshot
+from planc.diff.revision_snapshot import Snapshot
 
 __all__ = [
     "KINDS",

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from planc import model as m
 from planc.diff.change import NEUTRAL, Change, ScenarioRef
 from planc.diff.entity_matching import Matches
-from planc.diff.revisions import Revision
+from planc.diff.revision_snapshot import Revision
 
 RULE = "weaker"
 

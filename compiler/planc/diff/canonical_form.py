@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from planc import model as m
-from planc.diff.revisions import Revision
+from planc.diff.revision_snapshot import Revision
 from planc.model.base import Part
 
 Form = Any

@@ -14,7 +14,7 @@ from planc import model as m
 from planc.diff.change import DIFFERENT, Change, ScenarioRef
 from planc.diff.code_references import CodeReference, code_references
 from planc.diff.declaration_usage import DeclarationUsage
-from planc.diff.revisions import Revision
+from planc.diff.revision_snapshot import Revision
 
 _SHOWN = 3
 

@@ -15,15 +15,20 @@ from planc.diagnostics import Diagnostic
 from planc.diff import code_changes
 from planc.diff.allow_weaker import Allows
 from planc.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Change, ScenarioRef, Verdict
+from planc.diff.change_collector import Differ, PendingChange
+from planc.diff.config_comparison import compare as compare_settings
+from planc.diff.declaration_comparison import compare as compare_declarations
 from planc.diff.declaration_usage import DeclarationUsage
-from planc.diff.declarations import compare as compare_declarations
-from planc.diff.differ import Differ, PendingChange
 from planc.diff.entity_matching import LocatedScenario, identify
-from planc.diff.removed_plans import Removals
-from planc.diff.revisions import Revision, Snapshot
-from planc.diff.scenarios import compare_scenario as compare_scenarios
-from planc.diff.scenarios import compare_severities, compare_simulators, compare_tags, text_of_seed
-from planc.diff.settings import compare as compare_settings
+from planc.diff.removal_allowlist import Removals
+from planc.diff.revision_snapshot import Revision, Snapshot
+from planc.diff.scenario_comparison import compare_scenario as compare_scenarios
+from planc.diff.scenario_comparison import (
+    compare_severities,
+    compare_simulators,
+    compare_tags,
+    text_of_seed,
+)
 from planc.source.span import Span
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.diff.change import ScenarioRef
-from planc.diff.revisions import Revision
+from planc.diff.revision_snapshot import Revision
 
 
 class DeclarationUsage:

@@ -13,7 +13,7 @@ from typing import Generic, TypeVar
 
 from planc import model as m
 from planc.diff.canonical_form import Canonicalizer, Form, ordered
-from planc.diff.revisions import Revision
+from planc.diff.revision_snapshot import Revision
 from planc.diff.statement_pairing import SAME, pair
 
 T = TypeVar("T")

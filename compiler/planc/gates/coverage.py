@@ -8,11 +8,11 @@ import os
 from collections.abc import Callable, Iterable
 
 from planc.config.coverage_catalogue_reader import coverable
-from planc.gates.inputs import GateInputs
-from planc.gates.thresholds import at_least, gate, percent
+from planc.gates.input_collection import GateInputs
+from planc.gates.threshold_checks import at_least, gate, percent
 from planc_runtime.results.gates import Gate, GateVerdict
 from planc_runtime.results.line_coverage import LineCoverage
-from planc_runtime.results.progress import OK_VERDICTS
+from planc_runtime.results.progress_messages import OK_VERDICTS
 
 
 def code_coverage(coverage: LineCoverage, share: float) -> Gate:

@@ -10,17 +10,17 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE, SKIPPED
-from planc.gates import rates
+from planc.gates import verdict_rate_gates
 from planc.gates.coverage import code_coverage, plan_coverage
-from planc.gates.inputs import GateInputs
-from planc.gates.power import power
-from planc.gates.thresholds import gate, percent
-from planc.gates.trend import trend
-from planc.gates.weakening import Weakening
+from planc.gates.detection_power_gate import power
+from planc.gates.input_collection import GateInputs
+from planc.gates.performance_trend_gate import trend
+from planc.gates.plan_weakening_detection import Weakening
+from planc.gates.threshold_checks import gate, percent
 from planc.project.project import Compiled
 from planc_runtime.results.gates import Gate, GateVerdict
 from planc_runtime.results.manifest import OmittedScenario
-from planc_runtime.results.progress import ScenarioResult
+from planc_runtime.results.progress_messages import ScenarioResult
 from planc_vocabulary.severities import SEVERITIES
 
 if TYPE_CHECKING:
@@ -33,10 +33,10 @@ def evaluate(config: Gates, inputs: GateInputs) -> list[Gate]:
     gates = [
         _no_pass_if_incomplete(rate(ran, share, each=each), inputs.not_reached)
         for share, rate, each in (
-            (config.success_rate, rates.success, True),
-            (config.total_success_rate, rates.success, False),
-            (config.inconclusive_rate, rates.inconclusive, True),
-            (config.total_inconclusive_rate, rates.inconclusive, False),
+            (config.success_rate, verdict_rate_gates.success, True),
+            (config.total_success_rate, verdict_rate_gates.success, False),
+            (config.inconclusive_rate, verdict_rate_gates.inconclusive, True),
+            (config.total_inconclusive_rate, verdict_rate_gates.inconclusive, False),
         )
         if share is not None
     ]
@@ -49,7 +49,7 @@ def evaluate(config: Gates, inputs: GateInputs) -> list[Gate]:
     if config.weakening is not None and inputs.weakening is not None:
         gates.append(_weakening(inputs.weakening, config.weakening))
     if config.unavailable_rate is not None:
-        unavailable = rates.unavailable(inputs.outcomes, config.unavailable_rate)
+        unavailable = verdict_rate_gates.unavailable(inputs.outcomes, config.unavailable_rate)
         # New projects have only this gate, so it is omitted while it has nothing to report.
         if gates or unavailable.details:
             gates.append(unavailable)
@@ -134,7 +134,9 @@ def _severity(inputs: GateInputs, severity: str, share: float) -> Gate:
         why += f" of severity {severity}{', and not selected' if count else ''}"
         wanted = f"at least {percent(share)}"
         return gate(name, GateVerdict.PASSED, "none was selected", wanted, [why])
-    rate = rates.success([each for each in selected if each.verdict != "skipped"], share)
+    rate = verdict_rate_gates.success(
+        [each for each in selected if each.verdict != "skipped"], share
+    )
     skipped = dict.fromkeys(
         f"{each.line}  {each.title}: skipped" for each in selected if each.verdict == "skipped"
     )

@@ -8,8 +8,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from planc.hunt.fault_model import FaultModel
-from planc.hunt.schedule import Schedule
-from planc.hunt.syntax_nodes import CHECKS
+from planc.hunt.fault_schedule import Schedule
+from planc.hunt.syntax_node_helpers import CHECKS
 from planc.hunt.syntax_printer import Sources
 from planc.syntax import nodes as n
 

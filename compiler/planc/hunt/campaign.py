@@ -17,16 +17,16 @@ from planc.atomic_write import write_atomically
 from planc.errors import UsageError, suggestion
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.corpus import Corpus
-from planc.hunt.executor import TrialExecutor, local_executor
-from planc.hunt.findings import Finding, FindingStore
+from planc.hunt.finding_store import Finding, FindingStore
 from planc.hunt.parameter_variation import parse_ranges
 from planc.hunt.scenario_loader import load_base_scenarios
 from planc.hunt.search import Budget, Search
 from planc.hunt.state_coverage import StateCoverage
 from planc.hunt.stats import HuntStats
 from planc.hunt.summary import markdown_report
+from planc.hunt.trial_executor import TrialExecutor, local_executor
 from planc.project.project import Project
-from planc.runner.session import on_stop_signal
+from planc.runner.pytest_supervisor import on_stop_signal
 
 DEFAULT_SECONDS = 600.0
 """The duration of a hunt that has neither a time limit nor a schedule limit."""

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from itertools import product
 from math import prod
 
-from planc.hunt.syntax_nodes import GENERATED
+from planc.hunt.syntax_node_helpers import GENERATED
 from planc.syntax import nodes as n
 from planc.syntax.traversal import substitute, walk, with_fields
 

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 
 from planc import model as m
 from planc.hunt.base_scenario import BaseScenario, Step
-from planc.hunt.syntax_nodes import duration, name, words_in
+from planc.hunt.syntax_node_helpers import duration, name, words_in
 from planc.hunt.syntax_printer import Sources, SyntaxPrinter
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk, with_fields

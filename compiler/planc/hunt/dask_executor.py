@@ -10,8 +10,8 @@ from pathlib import Path
 from typing import Any
 
 from planc.errors import UsageError
-from planc.hunt.executor import LocalTrialExecutor, local_executor
 from planc.hunt.trial import PlanFile, Trial
+from planc.hunt.trial_executor import LocalTrialExecutor, local_executor
 from planc.hunt.trial_result import TrialResult
 from planc.project.project import Project
 from planc.runner.dask_cluster import DaskCluster

@@ -11,7 +11,7 @@ from typing import Literal
 
 from planc.errors import UsageError, suggestion
 from planc.hunt.base_scenario import BaseScenario
-from planc.hunt.syntax_nodes import GENERATED, name, number, quantity, words_in
+from planc.hunt.syntax_node_helpers import GENERATED, name, number, quantity, words_in
 from planc.syntax import nodes as n
 from planc.syntax.traversal import with_fields
 from planc_vocabulary import limits

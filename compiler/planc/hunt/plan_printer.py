@@ -7,8 +7,8 @@ from itertools import pairwise
 
 from planc.format import format_source
 from planc.hunt.base_scenario import Load, Step
-from planc.hunt.schedule import Schedule, ScheduledFault
-from planc.hunt.syntax_nodes import CALLS, GENERATED, declared_name, duration, names_in
+from planc.hunt.fault_schedule import Schedule, ScheduledFault
+from planc.hunt.syntax_node_helpers import CALLS, GENERATED, declared_name, duration, names_in
 from planc.hunt.syntax_printer import SyntaxPrinter
 from planc.hunt.trial import Trial
 from planc.syntax import nodes as n

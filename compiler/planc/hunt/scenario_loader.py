@@ -23,16 +23,16 @@ from planc.hunt.fault_model import (
     faults_of,
     services_of,
 )
-from planc.hunt.invariants import ServiceInvariants
+from planc.hunt.fault_schedule import ScheduledFault
+from planc.hunt.invariant_collector import ServiceInvariants
 from planc.hunt.plan_printer import FINDING_TITLE_PREFIX
-from planc.hunt.schedule import ScheduledFault
 from planc.hunt.statement_filter import (
     holds_under_any_faults,
     is_history_check,
     retained_parts,
     select_statements,
 )
-from planc.hunt.syntax_nodes import (
+from planc.hunt.syntax_node_helpers import (
     GENERATED,
     declared_name,
     is_fault,

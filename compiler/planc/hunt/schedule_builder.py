@@ -9,8 +9,8 @@ from dataclasses import replace
 from random import Random
 
 from planc.hunt.fault_model import DOWN_KINDS, FaultModel
-from planc.hunt.schedule import ScheduledFault, can_add
-from planc.hunt.syntax_nodes import (
+from planc.hunt.fault_schedule import ScheduledFault, can_add
+from planc.hunt.syntax_node_helpers import (
     GENERATED,
     OTHERS,
     any_one_of,

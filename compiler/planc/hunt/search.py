@@ -13,13 +13,13 @@ from dataclasses import dataclass, replace
 from random import Random
 
 from planc.hunt.base_scenario import BaseScenario
-from planc.hunt.confirmation import Confirmer
-from planc.hunt.executor import TrialExecutor
-from planc.hunt.failover import Failover
-from planc.hunt.findings import Finding, FindingStore
+from planc.hunt.failover_measurement import Failover
+from planc.hunt.failure_confirmation import Confirmer
+from planc.hunt.finding_store import Finding, FindingStore
 from planc.hunt.parameter_variation import ParameterRange
 from planc.hunt.stats import HuntStats, RunPurpose
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
+from planc.hunt.trial_executor import TrialExecutor
 from planc.hunt.trial_generator import TrialGenerator
 from planc.hunt.trial_result import TrialResult, TrialViolation, ViolationKey
 

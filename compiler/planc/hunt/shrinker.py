@@ -7,8 +7,8 @@ from dataclasses import replace
 from functools import partial
 from random import Random
 
+from planc.hunt.fault_schedule import ScheduledFault, expected_end, round_up_to_seconds
 from planc.hunt.parameter_variation import WorkloadAmount, resize_cluster, scale_workloads
-from planc.hunt.schedule import ScheduledFault, expected_end, round_up_to_seconds
 from planc.hunt.trial import Trial
 from planc.syntax import nodes as n
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from planc.hunt.syntax_nodes import CALLS, is_fault, names_in
+from planc.hunt.syntax_node_helpers import CALLS, is_fault, names_in
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
 

@@ -9,7 +9,7 @@ from collections import Counter, deque
 from dataclasses import dataclass, field
 from enum import Enum, auto
 
-from planc.hunt.findings import Finding
+from planc.hunt.finding_store import Finding
 from planc.hunt.state_coverage import StateCoverage
 from planc.hunt.trial_result import TrialResult, TrialViolation
 

@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import lru_cache
 from typing import Any
 
-from planc.hunt.syntax_nodes import GENERATED
+from planc.hunt.syntax_node_helpers import GENERATED
 from planc.source.load import from_text
 from planc.source.span import Span
 from planc.syntax import nodes as n

@@ -7,7 +7,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from planc.hunt.base_scenario import BaseScenario
-from planc.hunt.schedule import Schedule
+from planc.hunt.fault_schedule import Schedule
 from planc.syntax import nodes as n
 from planc_vocabulary.simulator_versions import CURRENT
 

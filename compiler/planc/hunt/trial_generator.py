@@ -9,17 +9,22 @@ from dataclasses import replace
 from random import Random
 
 from planc.hunt.base_scenario import COUNTED_LOAD_SECONDS, BaseScenario
-from planc.hunt.failover import Failover
-from planc.hunt.parameter_variation import NODES, ParameterRange, resize_cluster, scale_workloads
-from planc.hunt.schedule import (
+from planc.hunt.failover_measurement import Failover
+from planc.hunt.fault_schedule import (
     Schedule,
     ScheduledFault,
     expected_end,
     round_up_to_seconds,
     sort_by_time,
 )
-from planc.hunt.strategies import RANDOM_FAULTS, Strategy, applicable_strategies, generate_schedule
-from planc.hunt.syntax_nodes import GENERATED, call, name
+from planc.hunt.fault_schedule_strategies import (
+    RANDOM_FAULTS,
+    Strategy,
+    applicable_strategies,
+    generate_schedule,
+)
+from planc.hunt.parameter_variation import NODES, ParameterRange, resize_cluster, scale_workloads
+from planc.hunt.syntax_node_helpers import GENERATED, call, name
 from planc.hunt.trial import Trial
 from planc.syntax import nodes as n
 

@@ -8,18 +8,18 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path, PurePosixPath
 
-from planc.hunt.failover import Failover, measure_failover
+from planc.hunt.failover_measurement import Failover, measure_failover
 from planc.hunt.fault_model import DOWN_KINDS
 from planc.hunt.state_coverage import StateCoverage, measure_coverage
-from planc.hunt.syntax_nodes import CHECKS
+from planc.hunt.syntax_node_helpers import CHECKS
 from planc.hunt.trial import PlanFile, Trial
-from planc.runner.violations import SAFETY, violations_of
+from planc.runner.violation_classification import SAFETY, violations_of
 from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc.syntax.traversal import walk
 from planc_runtime.results.events import Event, FaultEvent, StatusEvent, read_events
-from planc_runtime.results.progress import ScenarioResult
+from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.summary import FaultSummary, ScenarioSummary
 
 ViolationKey = n.Node | str

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from coverage import CoverageData
 
     from planc.project.project import CompiledPlan, Project
-    from planc_runtime.results.progress import ScenarioResult
+    from planc_runtime.results.progress_messages import ScenarioResult
 
 FILE = "lines.json"
 _VERSION = 1

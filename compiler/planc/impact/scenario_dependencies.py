@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from planc import model as m
 from planc.diff.code_references import SUFFIX, code_references, programs_in_command
 from planc.diff.declaration_usage import DeclarationUsage
-from planc.diff.revisions import Revision
+from planc.diff.revision_snapshot import Revision
 from planc.impact.import_graph import ImportClosure, ImportGraph, words_of
 from planc.impact.work_tree import WorkTree
 from planc.model.base import Part

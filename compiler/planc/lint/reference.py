@@ -9,7 +9,7 @@ from __future__ import annotations
 import argparse
 from pathlib import Path
 
-from planc.lint.examples import HEAD, LIBRARY
+from planc.lint.example_fixture import HEAD, LIBRARY
 from planc.lint.registry import all_rules
 from planc.lint.rule import Rule
 

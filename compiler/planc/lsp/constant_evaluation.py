@@ -15,7 +15,7 @@ from planc.analysis.scenario_resolver import scenario
 from planc.lsp.document import Document, PositionedChunk
 from planc.lsp.project_index import Project
 from planc.show.source_text import SourceText, seconds, share
-from planc.show.timelines import Timeline, timeline
+from planc.show.timeline_builder import Timeline, timeline
 from planc.syntax import nodes as n
 
 _UNITS: dict[str, Callable[[float], str]] = {

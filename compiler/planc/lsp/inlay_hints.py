@@ -13,7 +13,7 @@ from planc.lsp.constant_evaluation import Values
 from planc.lsp.document import Document, PositionedChunk
 from planc.lsp.project_index import Project
 from planc.show.source_text import seconds
-from planc.show.timelines import Bar
+from planc.show.timeline_builder import Bar
 
 Hint = tuple[int, str, str]
 """The offset, label and tooltip of a hint."""

@@ -27,7 +27,7 @@ from planc.diff.code_references import (
     hash_references,
     possible_references,
 )
-from planc.diff.settings import Settings
+from planc.diff.config_comparison import Settings
 from planc.pipeline.build import Build
 from planc.pipeline.plan_discovery import find_plans
 from planc.source import SourceFile, Span

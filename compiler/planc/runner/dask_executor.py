@@ -14,10 +14,10 @@ from typing import Any
 
 from planc.project.project import Project
 from planc.runner.dask_cluster import DaskCluster, pack, unpack
+from planc.runner.pytest_supervisor import PytestSession, RunObserver, SilentObserver
 from planc.runner.report_dir import LOG, as_usage_error, open_log, scratch_dir
 from planc.runner.request import RunRequest
 from planc.runner.result import RunProgress, RunResult, combine
-from planc.runner.session import PytestSession, RunObserver, SilentObserver
 from planc_runtime.results.merge import replace_run
 
 

@@ -9,11 +9,11 @@ from pathlib import Path
 from typing import Protocol, Self
 
 from planc.errors import UsageError
-from planc.runner.forkserver import ForkServer
+from planc.runner.debugger_job_control import Terminal
+from planc.runner.forkserver_client import ForkServer
+from planc.runner.pytest_supervisor import PytestSession, RunObserver
 from planc.runner.request import RunRequest
 from planc.runner.result import RunResult
-from planc.runner.session import PytestSession, RunObserver
-from planc.runner.terminal_control import Terminal
 
 
 class Executor(Protocol):

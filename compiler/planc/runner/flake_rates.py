@@ -6,8 +6,8 @@ import math
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from planc_runtime.results.progress import ScenarioResult
-from planc_runtime.results.statistics import wilson
+from planc_runtime.results.confidence_intervals import wilson
+from planc_runtime.results.progress_messages import ScenarioResult
 
 
 @dataclass(frozen=True, slots=True)

@@ -15,7 +15,7 @@ from typing import IO
 
 from planc.errors import UsageError
 from planc_runtime.errors import PlancError
-from planc_runtime.request import SessionRequest
+from planc_runtime.session_request import SessionRequest
 from planc_vocabulary.report_dir_lock import ReportDir
 
 LOG = "pytest.log"

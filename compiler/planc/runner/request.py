@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from planc_runtime.request import REQUEST_OPTION, SessionRequest
+from planc_runtime.session_request import REQUEST_OPTION, SessionRequest
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 
 from planc.errors import UsageError
-from planc_runtime.results.progress import (
+from planc_runtime.results.progress_messages import (
     ScenarioAdvanced,
     ScenarioResult,
     ScenarioStarted,

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from planc import model as m
 from planc.show.source_text import SourceText, seconds, share
-from planc.show.timelines import Timeline, timeline
+from planc.show.timeline_builder import Timeline, timeline
 
 
 @dataclass(frozen=True)

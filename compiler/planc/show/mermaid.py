@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from datetime import datetime, timedelta
 
 from planc.show.diagram_model import Diagrams, StateMachine, Topology
-from planc.show.timelines import Bar, Timeline
+from planc.show.timeline_builder import Bar, Timeline
 
 _SAFE_CHARACTERS = str.maketrans(
     {":": "꞉", ";": ",", "#": "＃", '"': "'", "`": "'", "<": "‹", ">": "›",

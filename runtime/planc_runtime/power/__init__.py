@@ -8,6 +8,6 @@ and the verdict becomes inconclusive.
 from __future__ import annotations
 
 from planc_runtime.power.measure import with_power
-from planc_runtime.results.power import DetectionCount, Power, power_of
+from planc_runtime.results.detection_power import DetectionCount, Power, power_of
 
 __all__ = ["DetectionCount", "Power", "power_of", "with_power"]

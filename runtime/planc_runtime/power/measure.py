@@ -19,7 +19,7 @@ from planc_runtime.power.history_prefixes import prefix_until
 from planc_runtime.power.inconclusive_reasons import reason_of
 from planc_runtime.power.order_checks import not_linearizable, not_sequential
 from planc_runtime.power.registry import InjectionMethod, method_of
-from planc_runtime.results.power import KEY, DetectionCount, Power
+from planc_runtime.results.detection_power import KEY, DetectionCount, Power
 
 MAX_ANOMALIES = 50
 """The maximum number of anomalies that are counted."""

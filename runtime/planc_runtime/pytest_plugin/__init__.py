@@ -29,7 +29,7 @@ from planc_runtime.pytest_plugin.execution import (
     pytest_runtest_makereport as pytest_runtest_makereport,
 )
 from planc_runtime.pytest_plugin.session import SESSION, Session, request_of
-from planc_runtime.request import REQUEST_OPTION, SessionRequest
+from planc_runtime.session_request import REQUEST_OPTION, SessionRequest
 from planc_vocabulary.limits import RUNS, STRETCH, Limit
 from planc_vocabulary.planted_bug_option import AddPlant
 from planc_vocabulary.simulator_versions import VERSIONS

@@ -13,7 +13,7 @@ import pytest
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE, host_lock
 from planc_runtime.pytest_plugin.scenario_items import REPEAT, declaration_of, test_name
 from planc_runtime.pytest_plugin.session import RESULT_ATTRIBUTE, SESSION, Session, request_of
-from planc_runtime.results.progress import ScenarioResult, encode
+from planc_runtime.results.progress_messages import ScenarioResult, encode
 from planc_vocabulary.controls.argument_parser import SURVEY
 
 if TYPE_CHECKING:

@@ -14,8 +14,8 @@ import pytest
 from planc_runtime import parent_watchdog
 from planc_runtime.errors import PlancError
 from planc_runtime.pytest_plugin.scenario_items import declaration_of, strip_repetition, title_of
-from planc_runtime.request import TERMINAL_VARIABLE, SessionRequest
-from planc_runtime.results import progress
+from planc_runtime.results import progress_messages
+from planc_runtime.session_request import TERMINAL_VARIABLE, SessionRequest
 from planc_vocabulary.report_dir_lock import ReportDir
 
 if TYPE_CHECKING:
@@ -61,7 +61,9 @@ class Session:
         if not self._is_worker and TERMINAL_VARIABLE in os.environ:
             from planc_runtime.debugger import DebuggerState
 
-            DebuggerState.request_terminal = lambda: self._emit(progress.TerminalRequested())
+            DebuggerState.request_terminal = lambda: self._emit(
+                progress_messages.TerminalRequested()
+            )
 
     @pytest.hookimpl(wrapper=True)
     def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> Generator[None]:
@@ -139,7 +141,9 @@ class Session:
             prepare = continue_run if request.phase > 1 else begin_run
             prepare(request.reports, plans, new_baseline=request.new_baseline)
         self._emit(
-            progress.SessionStarted(count, request.backend, request.seed, str(request.reports))
+            progress_messages.SessionStarted(
+                count, request.backend, request.seed, str(request.reports)
+            )
         )
 
     def _lock_reports(self) -> None:
@@ -170,7 +174,7 @@ class Session:
         plan = declaration.plan.key if declaration else ""
         title = self._collected[nodeid]["title"] if declaration else nodeid.rpartition("::")[2]
         line = _line_of(declaration) if declaration else ""
-        self._emit(progress.ScenarioStarted(nodeid, plan, title, line))
+        self._emit(progress_messages.ScenarioStarted(nodeid, plan, title, line))
 
     def listener(self, node_id: str) -> Callable[[dict[str, Any]], None] | None:
         """Return the callback for a scenario's events, or None if no progress is written."""
@@ -180,9 +184,11 @@ class Session:
 
     def _on_event(self, node_id: str, event: dict[str, Any]) -> None:
         if event["kind"] == "scenario":
-            self._emit(progress.ScenarioAdvanced(node_id, event["phase"], "", event["t"]))
+            self._emit(progress_messages.ScenarioAdvanced(node_id, event["phase"], "", event["t"]))
         elif event["kind"] == "step":
-            self._emit(progress.ScenarioAdvanced(node_id, "drive", event["text"], event["t"]))
+            self._emit(
+                progress_messages.ScenarioAdvanced(node_id, "drive", event["text"], event["t"])
+            )
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         line = getattr(report, RESULT_ATTRIBUTE, None)
@@ -204,7 +210,7 @@ class Session:
             # A runner that was killed can no longer render the reports that it deferred.
             if (request.render_reports or parent_watchdog.parent_is_gone()) and not request.phase:
                 self._render_reports(request.reports)
-        self._emit(progress.SessionFinished(int(exitstatus)))
+        self._emit(progress_messages.SessionFinished(int(exitstatus)))
         if self._progress_file is not None:
             self._progress_file.close()
 
@@ -239,11 +245,11 @@ class Session:
         try:
             yield
         except PlancError as error:
-            self._emit(progress.SessionError(error.message, error.help))
+            self._emit(progress_messages.SessionError(error.message, error.help))
             pytest.exit(f"{error.message}\n{error.help}".strip(), returncode=2)
 
-    def _emit(self, message: progress.ProgressLine) -> None:
-        self._write_line(progress.encode(message))
+    def _emit(self, message: progress_messages.ProgressLine) -> None:
+        self._write_line(progress_messages.encode(message))
 
     def _write_line(self, line: str) -> None:
         """Write and flush a progress line. A reader that has gone away must not end the run."""

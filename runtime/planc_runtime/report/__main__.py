@@ -9,7 +9,7 @@ from pathlib import Path
 from planc_runtime.errors import PlancError
 from planc_runtime.report.assemble import assemble
 from planc_runtime.report.plain_text import table
-from planc_runtime.results.progress import OK_VERDICTS
+from planc_runtime.results.progress_messages import OK_VERDICTS
 
 
 def main(argv: list[str] | None = None) -> int:

@@ -21,7 +21,7 @@ from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.text_conversion import scalar_text
 from planc_runtime.interfaces.unit_formatting import show, show_literal
 from planc_runtime.report.model import WORST_FIRST, PlanReport, ScenarioReport
-from planc_runtime.results.record import Record
+from planc_runtime.results.json_record import Record
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 
 ROWS = 100

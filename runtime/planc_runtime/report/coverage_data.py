@@ -11,7 +11,7 @@ from pathlib import Path
 from coverage import Coverage, CoverageData
 from coverage.exceptions import CoverageException, CoverageWarning
 
-from planc_runtime.files import remove_tree
+from planc_runtime.atomic_files import remove_tree
 from planc_runtime.report.model import PlanReport
 from planc_vocabulary.git_blobs import file_blob_hash
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from pydantic import Field
 
-from planc_runtime.results.record import Record, find_record, write_record
+from planc_runtime.results.json_record import Record, find_record, write_record
 
 FILE_NAME = "gates.json"
 _VERSION = 1

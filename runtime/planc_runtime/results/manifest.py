@@ -13,9 +13,9 @@ from pathlib import Path
 
 from pydantic import Field
 
-from planc_runtime.files import remove_tree
+from planc_runtime.atomic_files import remove_tree
 from planc_runtime.results import gates
-from planc_runtime.results.record import Record, find_record, write_record
+from planc_runtime.results.json_record import Record, find_record, write_record
 from planc_runtime.results.write_errors import check_writable, explain_write_errors
 from planc_vocabulary.format_versions import RUN
 

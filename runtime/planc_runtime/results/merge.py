@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from planc_runtime.files import write_whole
+from planc_runtime.atomic_files import write_whole
 from planc_runtime.results.manifest import (
     PLAN_OUTPUTS,
     RunManifest,

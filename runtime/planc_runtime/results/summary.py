@@ -16,7 +16,7 @@ from pydantic import Field
 
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.results.record import Record, find_record, read_record, write_record
+from planc_runtime.results.json_record import Record, find_record, read_record, write_record
 from planc_vocabulary.format_versions import SUMMARY
 
 FILE_NAME = "summary.json"

@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from planc_runtime.results.record import Record
+from planc_runtime.results.json_record import Record
 
 
 class Comparison(Record):

@@ -16,7 +16,7 @@ from planc.cli.output import verdicts
 from planc.cli.output.progress import LineDisplay, LiveDisplay
 from planc.runner.reporting import RunReports
 from planc.runner.result import RunProgress, RunResult, totals
-from planc_runtime.results.progress import ScenarioResult
+from planc_runtime.results.progress_messages import ScenarioResult
 from planc_vocabulary.report_dir_lock import ReportDir
 
 

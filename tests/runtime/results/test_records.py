@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.results import progress
+from planc_runtime.results import progress_messages
 from planc_runtime.results.events import Event, FaultEvent, StatusEvent, last_event, read_events
+from planc_runtime.results.json_record import read_record
 from planc_runtime.results.manifest import RunManifest, begin_run, read_manifest
-from planc_runtime.results.record import read_record
 from planc_runtime.results.run_summary import RunSummary
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.format_versions import RUN, UnsupportedVersion
@@ -23,22 +23,24 @@ RELEASES = Path(__file__).parents[2] / "compatibility"
 @pytest.mark.parametrize(
     "message",
     [
-        progress.SessionStarted(3, "sim", None, "reports"),
-        progress.ScenarioStarted("id", "p", "title", "p.plan:1"),
-        progress.ScenarioAdvanced("id", "drive", "crash n1", 1.5),
-        progress.ScenarioResult("id", verdict="skipped", remarks=("a",), skip="unavailable"),
-        progress.SessionError("the disk is full", "free some space"),
-        progress.TerminalRequested(),
-        progress.SessionFinished(1),
+        progress_messages.SessionStarted(3, "sim", None, "reports"),
+        progress_messages.ScenarioStarted("id", "p", "title", "p.plan:1"),
+        progress_messages.ScenarioAdvanced("id", "drive", "crash n1", 1.5),
+        progress_messages.ScenarioResult(
+            "id", verdict="skipped", remarks=("a",), skip="unavailable"
+        ),
+        progress_messages.SessionError("the disk is full", "free some space"),
+        progress_messages.TerminalRequested(),
+        progress_messages.SessionFinished(1),
     ],
 )
-def test_a_progress_line_round_trips(message: progress.ProgressLine) -> None:
-    assert progress.decode(progress.encode(message)) == message
+def test_a_progress_line_round_trips(message: progress_messages.ProgressLine) -> None:
+    assert progress_messages.decode(progress_messages.encode(message)) == message
 
 
 def test_a_result_without_a_verdict_is_an_error() -> None:
-    result = progress.decode('{"kind": "end", "id": "a", "from a newer release": 1}')
-    assert result == progress.ScenarioResult("a", verdict="error")
+    result = progress_messages.decode('{"kind": "end", "id": "a", "from a newer release": 1}')
+    assert result == progress_messages.ScenarioResult("a", verdict="error")
 
 
 def test_events_are_typed_and_a_partial_line_is_ignored(tmp_path: Path) -> None:
@@ -86,5 +88,5 @@ def test_the_files_of_earlier_releases_can_be_read(release: str) -> None:
 def test_the_plug_in_imports_no_heavy_library() -> None:
     source = "import sys, planc_runtime.pytest_plugin; print(*sys.modules)"
     modules = subprocess.check_output([sys.executable, "-c", source], text=True).split()
-    assert "planc_runtime.results.progress" in modules
+    assert "planc_runtime.results.progress_messages" in modules
     assert not {"pydantic", "jinja2"} & set(modules)

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from planc.cli.output.progress import STYLE
 from planc.mutation.planted.matrix import Cell, Matrix, proven_by
-from planc.runner.violations import Violation
+from planc.runner.violation_classification import Violation
 
 if TYPE_CHECKING:
     from rich.console import Console

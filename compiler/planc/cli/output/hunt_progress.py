@@ -8,7 +8,7 @@ import time
 from pathlib import Path
 
 from planc.cli.console import colored
-from planc.hunt.findings import Finding
+from planc.hunt.finding_store import Finding
 from planc.hunt.stats import HuntStats
 from planc.hunt.summary import progress_line
 

@@ -10,9 +10,9 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from planc.cli.console import colored, rich_console
+from planc.runner.pytest_supervisor import RunObserver
 from planc.runner.result import RunProgress
-from planc.runner.session import RunObserver
-from planc_runtime.results.progress import ScenarioResult
+from planc_runtime.results.progress_messages import ScenarioResult
 
 if TYPE_CHECKING:
     from rich.console import Console

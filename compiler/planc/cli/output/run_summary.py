@@ -10,7 +10,7 @@ from planc.cli.console import rich_console, text_width
 from planc.cli.output import verdicts
 from planc.errors import UsageError
 from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE
-from planc.gates.thresholds import percent
+from planc.gates.threshold_checks import percent
 from planc.project.project import Compiled
 from planc.runner.report_dir import LOG, display_path
 from planc.runner.reporting import RunReports

@@ -11,9 +11,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from planc.cli.output.progress import STYLE
-from planc.runner.determinism import Difference
+from planc.runner.determinism_check import Difference
 from planc.runner.flake_rates import flake_rates
-from planc_runtime.results.progress import ScenarioResult
+from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, StatementSummary
 from planc_vocabulary.text_sanitizer import sanitize
 

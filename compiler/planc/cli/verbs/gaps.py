@@ -12,7 +12,7 @@ from planc.cli.arguments import Parser, one_of, whole_number
 from planc.cli.console import rich_console
 from planc.errors import UsageError
 from planc.exit_status import CLEAN
-from planc.gates.thresholds import percent
+from planc.gates.threshold_checks import percent
 from planc.impact.gaps.analysis import MEASURE_COMMAND, analyze_gaps
 from planc.impact.gaps.coverage_reader import ProjectCoverage
 from planc.impact.gaps.uncovered_code import Gap

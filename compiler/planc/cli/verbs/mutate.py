@@ -18,7 +18,7 @@ from planc.errors import UsageError
 from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE, SKIPPED
 from planc.mutation.controls import batch_runner
 from planc.mutation.controls import report as control_report
-from planc.mutation.matrix_files import remove_run_junit
+from planc.mutation.matrix_report_writer import remove_run_junit
 from planc.mutation.planted import report as bug_report
 from planc.mutation.planted.campaign import PlantedBugCampaign
 from planc.mutation.planted.matrix import build
@@ -28,7 +28,7 @@ from planc.project.project import Compiled, Project
 from planc.runner.executors import default_parallelism
 from planc.runner.report_dir import display_path, lock_exclusively
 from planc.runner.request import RunRequest
-from planc.runner.violations import read_violations
+from planc.runner.violation_classification import read_violations
 from planc_vocabulary import limits
 
 

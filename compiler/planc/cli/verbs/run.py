@@ -31,23 +31,23 @@ from planc.diagnostics import Severity
 from planc.errors import UsageError
 from planc.exit_status import CLEAN, FINDINGS
 from planc.gates.evaluation import evaluate, exit_status
-from planc.gates.inputs import GateInputs, collect_inputs
+from planc.gates.input_collection import GateInputs, collect_inputs
 from planc.project.catalogue import read_catalogue
 from planc.project.host_capabilities import require_backend
 from planc.project.project import Compiled, Project, key_of
-from planc.runner import determinism
+from planc.runner import determinism_check
+from planc.runner.debugger_job_control import Terminal
 from planc.runner.executors import Executor, ForkServerExecutor, SubprocessExecutor
 from planc.runner.filter_expressions import matches_any
-from planc.runner.phases import check_phases, run_phases
+from planc.runner.phased_execution import check_phases, run_phases
+from planc.runner.pytest_supervisor import on_stop_signal
 from planc.runner.report_dir import lock_or_side_dir
 from planc.runner.reporting import RunReports, report_compile_errors
 from planc.runner.request import RunRequest
 from planc.runner.result import NO_TESTS, RunResult, record_errors
 from planc.runner.scenario_arguments import chosen_tests, without_tests
 from planc.runner.selection import ScenarioFilter, Selection, at_least
-from planc.runner.session import on_stop_signal
-from planc.runner.stale_results import remove_stale_junit
-from planc.runner.terminal_control import Terminal
+from planc.runner.stale_junit_cleanup import remove_stale_junit
 from planc_runtime.results.gates import GateResults
 from planc_vocabulary.report_dir_lock import ReportDir
 
@@ -57,7 +57,7 @@ if TYPE_CHECKING:
     from planc.config.schema import Gates
     from planc.impact.line_coverage_store import RunConditions
     from planc.pipeline import Result
-    from planc_runtime.results.progress import ScenarioResult
+    from planc_runtime.results.progress_messages import ScenarioResult
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -159,7 +159,7 @@ class _Run:
         if options.plant:
             verdicts.show_missed(options.plant.replace(",", "` or `"), result.outcomes)
         if options.shrink:
-            from planc.hunt.shrink_run import shrink_failures
+            from planc.hunt.failed_run_shrinking import shrink_failures
 
             for line in shrink_failures(self.project, result.outcomes, self.request(), command):
                 print(line, flush=True)
@@ -175,11 +175,11 @@ class _Run:
         with tempfile.TemporaryDirectory(prefix="planc-") as folder:
             result = self._execute(request)
             if result.outcomes and not result.interrupted:
-                determinism.save_first_run(result.outcomes, request.reports, Path(folder))
+                determinism_check.save_first_run(result.outcomes, request.reports, Path(folder))
                 print_line("second run, with another hash seed:")
                 result = self._execute(replace(request, hash_seed=1))
                 differences = list(
-                    determinism.differences(result.outcomes, request.reports, Path(folder))
+                    determinism_check.differences(result.outcomes, request.reports, Path(folder))
                 )
         self.analyze(result)
         gates, inputs = self._check_gates_and_render(result, config)
@@ -316,7 +316,7 @@ def _select(options: argparse.Namespace, project: Project, compiled: Compiled) -
                 "set `severity` in the header of a plan or in a scenario",
             )
     if ref := options.changed_since:
-        from planc.cli.output.selection import show_impact
+        from planc.cli.output.change_impact import show_impact
         from planc.impact.affected_scenarios import PlannedRun, analyze_impact
 
         run = PlannedRun(project.reports(options.reports), _conditions(options), options.profile)

@@ -66,9 +66,9 @@ def chosen(plans: list[Plan], title: str | None) -> list[Plan]:
 
 
 def _render(pictures: list[Diagrams], output_format: str) -> str:
-    from planc.show import mermaid, svg, text
+    from planc.show import mermaid, svg, terminal_renderer
 
     if output_format == "svg":
         return svg.render(pictures)
-    render = mermaid.render if output_format == "mermaid" else text.render
+    render = mermaid.render if output_format == "mermaid" else terminal_renderer.render
     return "\n".join(render(each) for each in pictures)

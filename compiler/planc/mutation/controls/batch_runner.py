@@ -12,18 +12,18 @@ from dataclasses import replace
 from pathlib import Path
 
 from planc.errors import UsageError
-from planc.gates.rates import unavailable
+from planc.gates.verdict_rate_gates import unavailable
 from planc.mutation.controls.campaign import Batch, run_campaign
 from planc.mutation.controls.results import Results
-from planc.mutation.matrix_files import remove_run_junit
+from planc.mutation.matrix_report_writer import remove_run_junit
 from planc.project.project import Compiled, Project
 from planc.runner.executors import default_parallelism, executor_for
+from planc.runner.pytest_supervisor import on_stop_signal
 from planc.runner.report_dir import LOG, display_path
 from planc.runner.request import RunRequest
 from planc.runner.result import NO_TESTS, RunResult, totals
-from planc.runner.session import on_stop_signal
 from planc_runtime.results.gates import GateVerdict
-from planc_runtime.results.progress import ScenarioResult
+from planc_runtime.results.progress_messages import ScenarioResult
 from planc_vocabulary.controls.argument_parser import SURVEY
 
 FOLDER = "controls"

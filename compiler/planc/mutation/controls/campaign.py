@@ -10,7 +10,7 @@ from pathlib import Path
 
 from planc.mutation.controls.evaluation import evaluate, wanted_runs
 from planc.mutation.controls.results import Results, ScenarioControls
-from planc.mutation.controls.scenario_run import ScenarioRun
+from planc.mutation.controls.scenario_result_reader import ScenarioRun
 from planc_vocabulary.controls.argument_parser import SURVEY
 
 

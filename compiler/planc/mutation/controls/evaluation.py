@@ -9,8 +9,8 @@ from pathlib import Path
 from urllib.parse import quote
 
 from planc.mutation.controls.results import Pair, Result, ScenarioControls
-from planc.mutation.controls.scenario_run import CheckResult, ScenarioRun
-from planc_runtime.results.controls import ExpectationControls
+from planc.mutation.controls.scenario_result_reader import CheckResult, ScenarioRun
+from planc_runtime.results.negative_control_record import ExpectationControls
 
 _CHECKED = ("passed", "failed", "inconclusive")
 

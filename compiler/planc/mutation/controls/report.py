@@ -12,7 +12,7 @@ from junit_xml import TestCase, TestSuite
 from planc.atomic_write import write_atomically
 from planc.escaping import markdown_text
 from planc.mutation.controls.results import Pair, Result, Results, ScenarioControls
-from planc.mutation.matrix_files import findings_and_notes, write_matrix
+from planc.mutation.matrix_report_writer import findings_and_notes, write_matrix
 from planc_vocabulary.controls.catalog import CONTROLS
 from planc_vocabulary.format_versions import CONTROL_MATRIX
 

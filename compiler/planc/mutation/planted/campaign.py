@@ -15,11 +15,11 @@ from pathlib import Path
 from planc.mutation.planted.matrix import HEALTHY
 from planc.project.project import Compiled
 from planc.runner.executors import default_parallelism, executor_for
+from planc.runner.pytest_supervisor import on_stop_signal
 from planc.runner.report_dir import LOG, display_path
 from planc.runner.request import RunRequest
 from planc.runner.result import NO_TESTS, RunResult, totals
-from planc.runner.session import on_stop_signal
-from planc_runtime.results.progress import ScenarioResult
+from planc_runtime.results.progress_messages import ScenarioResult
 
 Runs = dict[str, list[ScenarioResult]]
 """Results by planted bug, with the key HEALTHY for the run without one."""

@@ -13,8 +13,8 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 
 from planc.project.project import Compiled
-from planc.runner.violations import Violation, safety_first
-from planc_runtime.results.progress import ScenarioResult
+from planc.runner.violation_classification import Violation, safety_first
+from planc_runtime.results.progress_messages import ScenarioResult
 
 HEALTHY = ""
 """The key of the run without a bug."""

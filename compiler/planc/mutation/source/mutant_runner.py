@@ -28,9 +28,9 @@ from planc.mutation.source.operators import Mutant, generate_mutants, sample_mut
 from planc.mutation.source.project_copies import ProjectCopies, is_inside_copy
 from planc.project.project import Compiled, CompiledPlan
 from planc.runner.executors import SubprocessExecutor
+from planc.runner.pytest_supervisor import on_stop_signal
 from planc.runner.request import RunRequest
 from planc.runner.result import RunResult
-from planc.runner.session import on_stop_signal
 
 REPORT_FILE = "source.json"
 MIN_TIMEOUT = 60.0

@@ -1,0 +1,74 @@
+"""Driver of `planc run --shrink`, which reduces the failed scenarios of a normal run to minimal
+reproducing plans.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator, Sequence
+
+from planc.hunt.base_scenario import BaseScenario
+from planc.hunt.failure_confirmation import Confirmer
+from planc.hunt.finding_store import FindingStore
+from planc.hunt.run_to_trial_converter import trial_from_run
+from planc.hunt.scenario_loader import load_base_scenarios
+from planc.hunt.trial import InvalidTrialError
+from planc.hunt.trial_executor import local_executor
+from planc.project.project import Project
+from planc.runner.pytest_supervisor import on_stop_signal
+from planc.runner.request import RunRequest
+from planc.runner.violation_classification import violations_of
+from planc_runtime.results.events import read_events
+from planc_runtime.results.progress_messages import ScenarioResult
+from planc_runtime.results.summary import ScenarioSummary
+
+
+def shrink_failures(
+    project: Project, outcomes: Sequence[ScenarioResult], request: RunRequest, command: str
+) -> Iterator[str]:
+    """Save a minimal plan for each safety violation, and yield a line per failed scenario."""
+    failed = {each.case: each for each in outcomes if each.verdict == "failed"}.values()
+    if not failed:
+        return
+    store = FindingStore(project, None, command)
+    bases = load_base_scenarios(project, sorted({_plan_path(each) for each in failed}))
+    with local_executor(project) as executor, on_stop_signal(executor.stop):
+        confirmer = Confirmer(executor.run, store, deterministic=True)
+        for outcome in failed:
+            location = f"{_plan_path(outcome)}:{outcome.line.rpartition(':')[2]}"
+            cases = [base for base in bases if base.location == location]
+            yield f"{outcome.line}: {_shrink(confirmer, cases, request, outcome)}"
+
+
+def _plan_path(outcome: ScenarioResult) -> str:
+    """Return the path of a scenario's plan, relative to the project root."""
+    return os.path.normpath(outcome.replay.split("::")[0].split()[-1]).replace(os.sep, "/")
+
+
+def _shrink(
+    confirmer: Confirmer,
+    cases: Sequence[BaseScenario],
+    request: RunRequest,
+    outcome: ScenarioResult,
+) -> str:
+    """Shrink one failure and describe the result. `cases` are the scenario's base scenarios."""
+    if not cases:
+        return "not shrunk: shrinking needs a load and an invariant"
+    folder = request.reports / outcome.folder
+    summary = ScenarioSummary.find(folder)
+    if summary is None or all(e.concern in ("service", "step") for e in violations_of(summary)):
+        return "not shrunk: no invariant was violated"
+    for base in cases:
+        try:
+            trial = trial_from_run(base, summary, read_events(folder), request.plant)
+            if trial is None:
+                return "not shrunk: a fault was injected before the load started"
+            violations = confirmer.run(trial, None).violations
+        except InvalidTrialError as error:
+            return f"not shrunk: {error}"
+        if violations:
+            if path := confirmer.known_finding(trial, violations[0]):
+                return f"found before: {path}"
+            if finding := confirmer.confirm(trial, violations[0]):
+                return f"shrunk: {finding.plan.path}"
+    return "not shrunk: the failure does not reproduce with the faults at fixed times"

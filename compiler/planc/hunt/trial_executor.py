@@ -1,0 +1,159 @@
+"""Executor that compiles each generated test case of `planc hunt` and runs it in a forked process
+on this host.
+"""
+
+from __future__ import annotations
+
+import os
+import posixpath
+import shutil
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+from typing import Protocol
+
+from planc.diagnostics import Severity
+from planc.emit.module_renderer import emit
+from planc.hunt.finding_store import Finding
+from planc.hunt.plan_printer import print_plan
+from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
+from planc.hunt.trial_result import TrialResult, read_trial_result
+from planc.pipeline.build import Build
+from planc.pipeline.lint_driver import EditedInputs
+from planc.project.project import Project
+from planc.runner.executors import ForkServerExecutor
+from planc.runner.pytest_supervisor import PytestSession
+from planc.runner.report_dir import scratch_dir
+from planc.runner.request import RunRequest
+
+_TRIAL_FILE = "hunt.plan"
+"""The file name under which an unsaved trial is compiled."""
+_REPORT_ATTEMPTS = 5
+"""The number of runs in which a finding on real servers may fail again for its report."""
+
+
+class TrialExecutor(Protocol):
+    """Runs trials. Several threads may call `run` at once.
+
+    After the first `stop`, it starts no new trials but still replays findings. After the second, it
+    runs nothing.
+    """
+
+    stops: int
+    backend: str
+
+    def stop(self) -> None: ...
+
+    def run(self, trial: Trial, finding: PlanFile | None = None) -> TrialResult:
+        """Run a trial, or replay the plan of a finding. Raise InvalidTrialError for a bad plan."""
+
+
+class LocalTrialExecutor:
+    """The `TrialExecutor` for this host."""
+
+    def __init__(
+        self, project: Project, runner: ForkServerExecutor, scratch: Path, backend: str = "sim"
+    ) -> None:
+        self.backend = backend
+        self.stops = 0
+        self._without_pytest = backend == "sim" and not (project.root / "conftest.py").exists()
+        self._project = project
+        self._root = project.root.absolute()
+        self._runner = runner
+        self._scratch = scratch
+        self._compile_lock = threading.Lock()
+        self._sessions: dict[PytestSession, bool] = {}
+        """The running sessions, each with whether it replays a finding."""
+
+    def stop(self) -> None:
+        self.stops += 1
+        for session, is_replay in list(self._sessions.items()):
+            if not is_replay or self.stops > 1:
+                session.stop()
+
+    def run(self, trial: Trial, finding: PlanFile | None = None) -> TrialResult:
+        is_replay = finding is not None
+        path = posixpath.join(posixpath.dirname(trial.base.plan), _TRIAL_FILE)
+        plan = finding or PlanFile(path, print_plan(trial))
+        folder = self._scratch / f"run-{threading.get_native_id()}"
+        shutil.rmtree(folder, ignore_errors=True)
+        request = self._prepare(plan, folder, trial.planted_bug)
+        result = self._run(trial, plan, replace(request, direct=self._without_pytest), is_replay)
+        if self._without_pytest and result.verdict == "error":
+            # The trial may need the project's pytest settings, such as `pythonpath`.
+            result = self._run(trial, plan, request, is_replay)
+            self._without_pytest = result.verdict == "error"
+        return result
+
+    def write_report(self, finding: Finding) -> Path | None:
+        """Run a finding as `planc run` does until it fails, and return the page of its report."""
+        reports = self._project.reports(None) / "hunted" / Path(finding.plan.path).stem
+        request = self._prepare(
+            finding.plan, self._scratch / reports.name, finding.trial.planted_bug
+        )
+        request = replace(request, reports=reports, render_reports=True)
+        for _ in range(1 if self.backend == "sim" else _REPORT_ATTEMPTS):
+            if self._run(finding.trial, finding.plan, request, True).violations:
+                return reports / "index.html"
+        shutil.rmtree(reports, ignore_errors=True)
+        return None
+
+    def _prepare(self, plan: PlanFile, folder: Path, planted_bug: str | None) -> RunRequest:
+        folder.mkdir(parents=True, exist_ok=True)
+        module = folder / "test_hunt.py"
+        # Compiling holds the GIL, so one trial at a time finishes sooner than all at once.
+        with self._compile_lock:
+            text = compile_plan(self._project, plan, module)
+        module.write_text(text, encoding="utf-8")
+        return RunRequest(
+            modules=[module],
+            reports=folder / "reports",
+            backend=self.backend,
+            root=self._root,
+            plant=planted_bug,
+            render_reports=False,
+            isolated=True,
+        )
+
+    def _run(
+        self, trial: Trial, plan: PlanFile, request: RunRequest, is_replay: bool
+    ) -> TrialResult:
+        session = self._runner.session(request)
+        self._sessions[session] = is_replay
+        try:
+            if self.stops > is_replay:
+                return TrialResult("interrupted")
+            result = session.run()
+        finally:
+            del self._sessions[session]
+        if result.interrupted:
+            return TrialResult("interrupted")
+        if not result.outcomes:
+            return TrialResult("error", reason=result.progress.error or "pytest could not run")
+        outcome = result.outcomes[-1]
+        return read_trial_result(trial, plan, outcome, request.reports / outcome.folder)
+
+
+def compile_plan(project: Project, plan: PlanFile, module: Path) -> str:
+    """Return the pytest module for a plan in memory. Raise InvalidTrialError if it has errors."""
+    root = project.root.absolute()
+    build = Build(EditedInputs(str(root), {plan.path: plan.text}), None, project.config)
+    model = build.model(plan.path)
+    if model is None:
+        errors = [each for each in build.project.problems.all() if each.severity is Severity.ERROR]
+        raise InvalidTrialError(errors[0].message if errors else "the file is not a plan")
+    return emit(model, partial(build.place, os.path.relpath(module, root))).text
+
+
+@contextmanager
+def local_executor(project: Project, backend: str = "sim") -> Iterator[LocalTrialExecutor]:
+    """Provide an executor for this host, and remove the files of its trials afterwards."""
+    # The scratch folder is inside the project, so that pytest finds the project's settings.
+    with (
+        scratch_dir(project.reports(None), "hunt-") as scratch,
+        ForkServerExecutor(project.root) as runner,
+    ):
+        yield LocalTrialExecutor(project, runner, scratch, backend)

@@ -1,0 +1,104 @@
+"""Determinism check that compares two runs with the same seed and finds their first difference
+(`planc run --check-determinism`).
+
+The second run has its own process and another hash seed. Both runs write to the same folder,
+because nodes may print paths.
+"""
+
+from __future__ import annotations
+
+import itertools
+import os
+import shutil
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from planc_runtime.results.progress_messages import ScenarioResult
+
+TRACE = "trace.txt"
+"""One line per callback of the simulation: time, process, callback, and where it was scheduled."""
+COMPARED = ("log.txt", "history.jsonl", "events.jsonl")
+"""The files of a scenario that must depend only on the plan, the code and the seed."""
+MAX_LINE_WIDTH = 200
+"""The maximum number of characters that are shown of a line."""
+
+
+@dataclass(frozen=True, slots=True)
+class Difference:
+    outcome: ScenarioResult
+    lines: tuple[str, ...]
+
+
+def save_first_run(outcomes: Sequence[ScenarioResult], reports: Path, saved: Path) -> None:
+    """Move the first run's files away before the second run overwrites them."""
+    for outcome in outcomes:
+        (saved / outcome.folder).mkdir(parents=True, exist_ok=True)
+        for name in (TRACE, *COMPARED):
+            path = reports / outcome.folder / name
+            if path.exists():
+                shutil.move(path, saved / outcome.folder / name)
+
+
+def differences(
+    outcomes: Sequence[ScenarioResult], reports: Path, saved: Path
+) -> Iterator[Difference]:
+    """Yield the first difference of each scenario, and remove the traces."""
+    for outcome in outcomes:
+        before, after = saved / outcome.folder, reports / outcome.folder
+        lines = _compare_traces(before / TRACE, after / TRACE)
+        for name in COMPARED:
+            lines = lines or _compare_files(before / name, after / name)
+        (after / TRACE).unlink(missing_ok=True)
+        if lines:
+            yield Difference(outcome, lines)
+
+
+def _compare_traces(one: Path, other: Path) -> tuple[str, ...]:
+    last: dict[str, str] = {}
+    for first, second in _pairs(one, other):
+        if first != second:
+            break
+        last[first.split("\t")[1]] = first
+    else:
+        return ()
+    before = last.get((first or second).split("\t")[1], "")
+    return (
+        f"the runs diverge at {_second(first or second):.6f} s",
+        f"first run:   {_callback(first)}",
+        f"second run:  {_callback(second)}",
+        *([f"before that: {_callback(before)}"] if before else []),
+    )
+
+
+def _callback(line: str) -> str:
+    if not line:
+        return "nothing more"
+    _, process, name, origin = line.rstrip("\n").split("\t")
+    where = f", scheduled at {os.path.relpath(origin)}" if origin else ""
+    return f"{process} runs {name} at {_second(line):.6f} s{where}"
+
+
+def _second(line: str) -> float:
+    return float(line.partition("\t")[0])
+
+
+def _compare_files(one: Path, other: Path) -> tuple[str, ...]:
+    for first, second in _pairs(one, other):
+        if first != second:
+            shown = [
+                line.rstrip("\n")[:MAX_LINE_WIDTH] or "nothing more" for line in (first, second)
+            ]
+            return f"{other.name} differs", f"first run:  {shown[0]}", f"second run: {shown[1]}"
+    return ()
+
+
+def _pairs(one: Path, other: Path) -> Iterator[tuple[str, str]]:
+    """Yield the lines of two files in pairs. Missing lines are empty strings."""
+    return itertools.zip_longest(_lines(one), _lines(other), fillvalue="")
+
+
+def _lines(path: Path) -> Iterator[str]:
+    if path.exists():
+        with path.open(encoding="utf-8", errors="replace") as file:
+            yield from file

@@ -1,0 +1,99 @@
+"""Client for the fork server, which starts runs without importing the runtime each time."""
+
+from __future__ import annotations
+
+import os
+import signal
+import socket
+import subprocess
+import sys
+import threading
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import IO
+
+from planc_runtime.session_request import ForkRequest
+
+
+class ForkedProcess:
+    """A child of the fork server, with the methods of `subprocess.Popen` that sessions use."""
+
+    def __init__(self, status_pipe: IO[bytes]) -> None:
+        self._status_pipe = status_pipe
+        self.pid = int(status_pipe.readline() or 0)
+        self.returncode: int | None = None
+        self._exited = threading.Event()
+        threading.Thread(target=self._await_status, name="planc-run", daemon=True).start()
+
+    def _await_status(self) -> None:
+        # If the fork server has died, the exit status is lost and counts as a kill.
+        self.returncode = int(self._status_pipe.readline() or -signal.SIGKILL)
+        self._status_pipe.close()
+        self._exited.set()
+
+    def poll(self) -> int | None:
+        return self.returncode
+
+    def wait(self, timeout: float | None = None) -> int:
+        if not self._exited.wait(timeout):
+            raise subprocess.TimeoutExpired("pytest", timeout or 0.0)
+        assert self.returncode is not None
+        return self.returncode
+
+    def send_signal(self, number: int) -> None:
+        if self.returncode is None and self.pid:
+            os.kill(self.pid, number)
+
+    def terminate(self) -> None:
+        self.send_signal(signal.SIGTERM)
+
+    def kill(self) -> None:
+        self.send_signal(signal.SIGKILL)
+
+
+class ForkServer:
+    """A running `planc_runtime.forkserver`. It exits on `close`, or when this process dies."""
+
+    def __init__(self, root: Path, environment: Mapping[str, str]) -> None:
+        self._lock = threading.Lock()
+        self._requests, server_end = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        with server_end:
+            self._process = subprocess.Popen(
+                [sys.executable, "-m", "planc_runtime.forkserver", str(server_end.fileno())],
+                cwd=root,
+                env=environment,
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.DEVNULL,
+                stderr=subprocess.DEVNULL,
+                pass_fds=[server_end.fileno()],
+                process_group=0,
+            )
+
+    def close(self) -> None:
+        self._requests.close()
+        self._process.wait()
+
+    def start(
+        self,
+        arguments: Sequence[str],
+        environment: Mapping[str, str],
+        output: IO[bytes],
+        descriptors: Sequence[int],
+    ) -> ForkedProcess | None:
+        """Start pytest, or return None if the request cannot be sent.
+
+        The `descriptors` have the same numbers in the new process.
+        """
+        reading, writing = os.pipe()
+        message = ForkRequest(arguments, environment, descriptors).encode()
+        status_pipe = open(reading, "rb", buffering=0)  # noqa: SIM115
+        try:
+            with self._lock:
+                socket.send_fds(self._requests, [message], [output.fileno(), writing, *descriptors])
+        except OSError:
+            # The server has died, or the environment does not fit into one packet.
+            status_pipe.close()
+            return None
+        finally:
+            os.close(writing)
+        return ForkedProcess(status_pipe)

@@ -1,0 +1,190 @@
+"""Supervision of one pytest process: start it, read its progress, forward interrupts, reap it."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import selectors
+import signal
+import subprocess
+import sys
+import time
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from typing import IO, Protocol
+
+from planc.runner.debugger_job_control import Terminal
+from planc.runner.forkserver_client import ForkedProcess, ForkServer
+from planc.runner.report_dir import open_log, request_file
+from planc.runner.request import RunRequest
+from planc.runner.result import INTERRUPTED, RunProgress, RunResult
+from planc_runtime.results.progress_messages import ScenarioResult
+from planc_runtime.session_request import TERMINAL_VARIABLE
+
+TICK = 0.2
+"""Seconds between two calls of the observer while the process writes nothing."""
+KILL_AFTER_STOPS = 3
+"""The number of the stop request that sends SIGKILL instead of SIGINT."""
+PYTEST = (sys.executable, "-m", "pytest")
+
+Process = subprocess.Popen[bytes] | ForkedProcess
+
+
+class RunObserver(Protocol):
+    """Receives the progress of a run, usually to display it."""
+
+    def ended(self, outcome: ScenarioResult) -> None: ...
+
+    def tick(self, progress: RunProgress) -> None: ...
+
+    def leave(self) -> None:
+        """Stop drawing, because a debugger uses the terminal for the rest of the run."""
+
+
+class SilentObserver:
+    def ended(self, outcome: ScenarioResult) -> None: ...
+
+    def tick(self, progress: RunProgress) -> None: ...
+
+    def leave(self) -> None: ...
+
+
+class PytestSession:
+    """One run of pytest. `stop` may be called from a signal handler or from another thread."""
+
+    def __init__(
+        self,
+        request: RunRequest,
+        observer: RunObserver | None = None,
+        *,
+        fork_server: ForkServer | None = None,
+        terminal: Terminal | None = None,
+    ) -> None:
+        self.request = request
+        self.observer = observer or SilentObserver()
+        self.stops = 0
+        """The number of calls of `stop`."""
+        self._fork_server = fork_server
+        self._terminal = terminal
+        self._process: Process | None = None
+
+    def run(self) -> RunResult:
+        """Run until the process has exited. Raises UsageError if the reports are not writable."""
+        began = time.monotonic()
+        progress = RunProgress()
+        with contextlib.ExitStack() as stack:
+            reading, writing = _pipe(stack)
+            # The writing end closes when this process exits for any reason. The child watches that.
+            watchdog, _ = _pipe(stack)
+            self._process = process = self._start(stack, writing.fileno(), watchdog.fileno())
+            stack.callback(_ensure_exit, process)
+            writing.close()
+            if self.stops:
+                process.send_signal(signal.SIGINT)
+            terminal = self._terminal
+            if terminal is not None:
+                stack.callback(terminal.take_back)
+            for _ in _read_progress(process, reading.fileno(), progress, self.observer):
+                if terminal is not None and progress.wants_terminal and not terminal.handed_over:
+                    self.observer.leave()
+                    terminal.hand_over(process.pid)
+        status = process.wait()
+        if not self.stops and _stopped_at_first_failure(status, progress):
+            status = 1
+        return RunResult(status, progress, time.monotonic() - began, self.stops > 0)
+
+    def stop(self) -> None:
+        """Interrupt the process. The third call kills it."""
+        self.stops += 1
+        process = self._process
+        if process is not None and process.poll() is None:
+            process.send_signal(signal.SIGKILL if self.stops >= KILL_AFTER_STOPS else signal.SIGINT)
+
+    def _start(self, stack: contextlib.ExitStack, progress: int, watchdog: int) -> Process:
+        request = replace(self.request, progress=f"/dev/fd/{progress}", watchdog_fd=watchdog)
+        log = stack.enter_context(open_log(request.reports))
+        arguments = request.arguments(stack.enter_context(request_file(request)))
+        environment = request.environment() | ({TERMINAL_VARIABLE: "1"} if self._terminal else {})
+        descriptors = [each for each in (progress, watchdog, request.lock_fd) if each is not None]
+        if self._fork_server is not None:
+            forked = self._fork_server.start(arguments, environment, log, descriptors)
+            if forked is not None:
+                return forked
+        return subprocess.Popen(
+            [*PYTEST, *arguments],
+            cwd=request.root,
+            env=environment,
+            stdin=subprocess.DEVNULL,
+            stdout=log,
+            stderr=subprocess.STDOUT,
+            pass_fds=descriptors,
+            # In its own process group, it receives a Ctrl-C only once: from `stop`.
+            process_group=0,
+        )
+
+
+@contextlib.contextmanager
+def on_stop_signal(stop: Callable[[], None]) -> Iterator[None]:
+    """Call `stop` on SIGINT, SIGTERM and SIGHUP instead of exiting."""
+    numbers = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+    before = {number: signal.signal(number, lambda *_: stop()) for number in numbers}
+    try:
+        yield
+    finally:
+        for number, handler in before.items():
+            signal.signal(number, handler)
+
+
+def _stopped_at_first_failure(status: int, progress: RunProgress) -> bool:
+    """Return whether `-x` stopped the run. pytest-xdist reports that as an interrupt."""
+    orderly = progress.finished and not progress.running and not progress.error
+    return status == INTERRUPTED and orderly and not all(each.ok for each in progress.outcomes)
+
+
+def _pipe(stack: contextlib.ExitStack) -> tuple[IO[bytes], IO[bytes]]:
+    """Return the reading and the writing end of a pipe that closes with the stack."""
+    reading, writing = os.pipe()
+    return (
+        stack.enter_context(open(reading, "rb", buffering=0)),
+        stack.enter_context(open(writing, "wb", buffering=0)),
+    )
+
+
+def _read_progress(
+    process: Process, reading: int, progress: RunProgress, observer: RunObserver
+) -> Iterator[None]:
+    """Apply progress lines until the process has exited, and yield after each batch or tick.
+
+    The end of the pipe is not enough, because an orphaned child may keep the pipe open.
+    """
+    rest = b""
+    with selectors.DefaultSelector() as selector:
+        selector.register(reading, selectors.EVENT_READ)
+        while True:
+            exited = process.poll() is not None
+            if selector.select(0 if exited else TICK):
+                data = os.read(reading, 65536)
+                *lines, rest = (rest + data).split(b"\n")
+                for line in lines:
+                    outcome = progress.apply(line.decode("utf-8", "replace"), time.monotonic())
+                    if outcome is not None:
+                        observer.ended(outcome)
+                if not data:
+                    selector.unregister(reading)
+                    process.wait()
+                    return
+            elif exited:
+                return
+            observer.tick(progress)
+            yield
+
+
+def _ensure_exit(process: Process) -> None:
+    """Terminate the process if an exception in the runner would otherwise leave it running."""
+    if process.poll() is None:
+        process.terminate()
+        try:
+            process.wait(10)
+        except subprocess.TimeoutExpired:
+            process.kill()
+            process.wait()

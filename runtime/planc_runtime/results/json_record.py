@@ -1,0 +1,82 @@
+"""Base class of the JSON result files, with functions that read and write them with a format
+version.
+"""
+
+from __future__ import annotations
+
+import json
+from enum import StrEnum
+from pathlib import Path
+from typing import Any, TypeVar
+
+from pydantic import BaseModel, ConfigDict, field_validator
+
+from planc_runtime.atomic_files import write_whole
+from planc_runtime.interfaces.text_conversion import printable
+from planc_vocabulary.format_versions import require_known
+
+
+class Record(BaseModel):
+    """A stored record. Keys that a newer writer has added are ignored."""
+
+    model_config = ConfigDict(
+        extra="ignore",
+        ser_json_inf_nan="strings",
+        allow_inf_nan=True,
+        populate_by_name=True,
+        # A process uses few of the record types, so each is compiled on first use.
+        defer_build=True,
+    )
+
+    @field_validator("*", mode="before")
+    @classmethod
+    def _printable(cls, value: Any) -> Any:
+        return _printable(value)
+
+
+R = TypeVar("R", bound=Record)
+
+
+def read_record(path: Path, kind: type[R], version: int) -> R:
+    """Read a record of any format version up to `version`.
+
+    Raises OSError, TooNew for a later version, and ValueError for a malformed file.
+    """
+    document = json.loads(path.read_text(encoding="utf-8"))
+    require_known(path.name, document, version)
+    return kind.model_validate(document)
+
+
+def find_record(path: Path, kind: type[R], version: int) -> R | None:
+    """Read a record, or return None if the file is missing, malformed or of a later version."""
+    try:
+        return read_record(path, kind, version)
+    except (OSError, ValueError):
+        return None
+
+
+def write_record(path: Path, record: Record, exclude: set[str] | None = None) -> None:
+    """Write a record atomically. Raises OSError."""
+    write_whole(path, record.model_dump_json(indent=2, by_alias=True, exclude=exclude) + "\n")
+
+
+def build_validators(base: type[Record] = Record) -> None:
+    """Compile all imported record types now, so that forked processes do not each repeat it."""
+    for kind in base.__subclasses__():
+        kind.model_rebuild()
+        build_validators(kind)
+
+
+def _printable(value: Any) -> Any:
+    """Make every string in a value printable. Any of them may hold a response of the system."""
+    match value:
+        case str() if not isinstance(value, StrEnum):
+            return printable(value)
+        case dict():
+            return {_printable(key): _printable(each) for key, each in value.items()}
+        case list():
+            return [_printable(each) for each in value]
+        case tuple():
+            return tuple(map(_printable, value))
+        case _:
+            return value

@@ -1,0 +1,37 @@
+"""Runner that executes a single scenario without pytest, to reduce the overhead of the many short
+runs of `planc hunt`.
+
+Starting and ending a pytest session takes as long as such a trial. The result is reported with the
+same progress line that the plug-in writes.
+"""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+from typing import NoReturn
+
+from planc_runtime.engine.options import Options, Test
+from planc_runtime.engine.run import run_scenario
+from planc_runtime.parent_watchdog import start_watchdog
+from planc_runtime.plan.scenario import DECLARATION
+from planc_runtime.pytest_plugin.collection import import_generated
+from planc_runtime.results.progress_messages import ScenarioResult, encode
+from planc_runtime.session_request import SessionRequest
+
+
+def run_direct(request: SessionRequest, module_path: Path) -> NoReturn:
+    """Run the last scenario of a generated module, write its result and exit the process."""
+    assert request.watchdog_fd is not None
+    assert request.progress is not None
+    start_watchdog(request.watchdog_fd)
+    options = Options(
+        backend=request.backend, reports=request.reports, plant=request.plant, verdict_only=True
+    )
+    module = import_generated(module_path.resolve())
+    name = [each for each in vars(module) if each.startswith("test_")][-1]
+    declaration = getattr(getattr(module, name), DECLARATION)
+    summary, folder = run_scenario(declaration, {}, options, Test(name))
+    result = ScenarioResult.of(name, summary, folder.relative_to(request.reports).as_posix())
+    Path(request.progress).write_text(encode(result) + "\n", encoding="utf-8", errors="replace")
+    os._exit(0)
