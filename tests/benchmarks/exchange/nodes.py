@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from exchange import FOLLOWERS, streams
-from planc_runtime.interfaces.backend import World
+from planc_runtime.backends.sim.world import SimWorld
 from planc_runtime.interfaces.node import Launch, NodeInfo
 
 
@@ -28,7 +28,7 @@ class FarLeader(streams.Leader):
         return [*parts, self.heartbeats()]
 
 
-async def exchange(world: World, seconds: float) -> streams.Counts:
+async def exchange(world: SimWorld, seconds: float) -> streams.Counts:
     """Run for the given virtual time, with the leader on its own host."""
     placements = [
         world.place(f"n{number}", {"peer": streams.PORT}) for number in range(1, FOLLOWERS + 1)

@@ -97,14 +97,14 @@ OPTIONS: dict[str, tuple[str, str, Callable[[Observed], object]]] = {
 }
 ELSEWHERE = {
     # These need a repository, a scheduler, a terminal or several runs, and have tests of their own.
-    "--changed-since": "cli/test_selecting.py",
+    "--changed-since": "cli/test_run_selection.py",
     "--check-determinism": "cli/test_determinism.py",
-    "--coverage": "cli/test_selecting.py",
-    "--dask": "cli/test_hunt_afar.py",
-    "--new-baseline": "cli/test_trend.py",
+    "--coverage": "cli/test_run_selection.py",
+    "--dask": "hunt/test_dask_executor.py",
+    "--new-baseline": "gates/test_trend.py",
     "--output-format": "cli/test_main.py",
     "--pdb": "cli/test_debugger.py",
-    "--shrink": "cli/test_shrinking.py",
+    "--shrink": "hunt/test_shrink_run.py",
     "--watch": "cli/test_watch.py",
-    "-n": "cli/test_exclusive.py",
+    "-n": "runtime/pytest_plugin/test_exclusive_lock.py",
 }
