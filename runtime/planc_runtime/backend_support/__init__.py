@@ -1,1 +1,3 @@
-"""Portable building blocks that all backends share, including plug-ins."""
+"""Platform-independent helpers for implementing a backend: process launch, node files and fault
+reporting.
+"""

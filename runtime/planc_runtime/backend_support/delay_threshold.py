@@ -1,4 +1,4 @@
-"""The threshold above which a packet counts as delayed, on simulated and real links alike.
+"""Constant for the minimum added latency at which a packet counts as delayed by a fault.
 
 It has its own module so that the switch process can import it without slowing its start.
 """

@@ -1,4 +1,4 @@
-"""Conversion of a backend's counters to the `Effect` of a fault, worded alike for all backends.
+"""Builders that turn a backend's counters into a report of whether an injected fault had an effect.
 
 Each function selects the counters that matter for a fault, and supplies the explanation and the fix
 for the case that all are zero. A backend that cannot count reports no effect and never guesses.

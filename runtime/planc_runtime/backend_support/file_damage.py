@@ -1,4 +1,4 @@
-"""Truncation and deletion of files in a node's data directory, even while they are open."""
+"""Fault that truncates or deletes files in a node's data directory, even while they are open."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""An event loop that wakes up for a signal regardless of when the signal arrives.
+"""Runner for an asyncio event loop that always wakes up when a Unix signal arrives.
 
 Python runs signal handlers between two instructions of the main thread. A signal that arrives just
 before the loop blocks, or that the kernel delivers to another thread, would be handled only after

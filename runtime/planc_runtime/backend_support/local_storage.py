@@ -1,4 +1,7 @@
-"""Implementations of `NodeLog` and `NodeFiles` for nodes whose files are on this host."""
+"""Access to a node's log and data files when they are on the local file system.
+
+It implements `NodeLog` and `NodeFiles`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The handle of a pause fault. A node stays frozen while at least one pause is active.
+"""Reference-counted handle of a pause fault, which resumes the node when its last pause is healed.
 
 Each backend freezes and resumes processes in its own way, but counts pauses with this class.
 """

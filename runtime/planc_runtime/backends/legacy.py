@@ -1,4 +1,5 @@
-"""Adapter for plug-in backends that were written against the interface of release 0.2.
+"""Adapter that lets plug-in backends written for release 0.2 work with the current backend
+interface.
 
 Those worlds have a synchronous `place` and `node` instead of `create_node`, expose logs and files
 as local paths, do not declare `real_time`, and use the old member names in `_OLD_NAMES`. The old

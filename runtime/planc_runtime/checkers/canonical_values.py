@@ -1,4 +1,4 @@
-"""Canonical form of values, in which checkers compare them.
+"""Normalization of values, so that checkers treat equivalent forms such as 7 and "7" as equal.
 
 Values travel through protocols that may support only strings, so 7 and "7" are the same value to a
 key-value store behind HTTP or Redis. Checkers therefore compare scalars by their string form and

@@ -1,4 +1,6 @@
-"""Lower and upper bounds on the value that a read of a counter may return."""
+"""Computation of the lowest and highest value that a read of a counter may return under concurrent
+updates.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Counterexamples as structured data, for the HTML report and for other programs.
+"""Serialization of a checker's counterexample to JSON data for the HTML report and other programs.
 
 The format is stable and documented in docs/internals/checkers.md. It appears in `data["evidence"]`
 of a failed verdict, and therefore in the scenario's `summary.json`.

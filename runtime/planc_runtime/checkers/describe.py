@@ -1,4 +1,4 @@
-"""Human-readable descriptions of operations and values, for evidence and messages."""
+"""Formatters that describe history operations and values in the messages of checkers."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Check that the evidence in a history spans its faults.
+"""Check that data acknowledged before each fault was read after it, so that a durability pass is
+meaningful.
 
 A store that loses everything in a crash still has a valid history if the old data is never read
 again. A durability check therefore passes only if data that was acknowledged before each fault was

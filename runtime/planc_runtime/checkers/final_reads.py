@@ -1,4 +1,4 @@
-"""Removal of superseded final reads.
+"""Filter that keeps only the last attempt of each repeated end-of-test read in a history.
 
 The engine repeats final reads while replicas converge. Only the last response of each node counts.
 """

@@ -1,4 +1,6 @@
-"""Checker for `no acknowledged write is lost`.
+"""Checker that detects acknowledged writes which are missing from the reads at the end of a test.
+
+It implements `no acknowledged write is lost`.
 
 It uses the final reads. The engine reads every written key after all faults are healed, the cluster
 has a leader, and a probe write was acknowledged and read back. A key that no final read reached is

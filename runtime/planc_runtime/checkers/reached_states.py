@@ -1,4 +1,5 @@
-"""Checker for `reached`: a node must log the line `reached "name"` during the run.
+"""Checker that a named state was reached during the run, which a node signals by logging `reached
+"name"`.
 
 A log line works for a service in any language and has no effect outside tests. The quotes may be of
 any kind, and may be escaped as in JSON logs.

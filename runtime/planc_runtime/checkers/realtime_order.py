@@ -1,4 +1,4 @@
-"""Real-time order of operations.
+"""Helpers that order history operations in real time and recognize those that the system rejected.
 
 A moment is a pair of a time in seconds and an event ordinal. Recorded histories carry the ordinal,
 so two events at the same virtual time keep their order. Without ordinals, events at equal times

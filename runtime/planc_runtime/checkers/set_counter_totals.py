@@ -1,4 +1,7 @@
-"""Checkers for `set-total` and `counter-total`, which compare reads with acknowledged changes."""
+"""Checkers that the reads of a set or a counter agree with the acknowledged additions.
+
+They implement `set-total` and `counter-total`.
+"""
 
 from __future__ import annotations
 

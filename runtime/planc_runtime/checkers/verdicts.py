@@ -1,4 +1,4 @@
-"""Constructors for the verdicts that the checkers return."""
+"""Constructors for the passed, failed and inconclusive verdicts that checkers return."""
 
 from __future__ import annotations
 

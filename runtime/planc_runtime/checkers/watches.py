@@ -1,4 +1,6 @@
-"""Checkers for `watch-ordered` and `watch-complete`, over the events that watchers receive.
+"""Checkers that watch (change notification) streams deliver their events in order and without gaps.
+
+They implement `watch-ordered` and `watch-complete`.
 
 A watcher is a process. Its events are the concatenated results of its ok `watch`, `observe` or
 `events` operations. An event is a value, or a record with `value` and optionally `key` and

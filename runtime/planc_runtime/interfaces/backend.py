@@ -1,4 +1,6 @@
-"""The backend interface: `Backend`, `World` and the optional capability protocols.
+"""Interfaces that a backend implements to run a test cluster and inject faults into it.
+
+They are `Backend`, `World` and the optional capability protocols.
 
 A backend runs a scenario in a world, which holds the hosts and nodes of that scenario. Only `World`
 and `Node` are required. To offer more, a world implements a capability protocol below and also

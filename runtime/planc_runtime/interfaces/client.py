@@ -1,4 +1,4 @@
-"""The client interface that the engine and the workloads use, independent of the protocol."""
+"""Protocol-independent interfaces of the client connections that send operations to nodes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Evidence that a fault was applied and that it had an effect. A pass requires both."""
+"""Data types that record whether a fault was really injected and whether it had an effect.
+
+A pass requires both.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Fault rules: values that describe a fault of a link, a clock, a disk or a process.
+"""Data types for the parameters of network link, clock, disk and resource limit faults.
 
 A rule applies until its handle is healed. The default of every field means "no fault". Durations
 are in seconds, probabilities in 0..1, rates in bits per second, and sizes in bytes.

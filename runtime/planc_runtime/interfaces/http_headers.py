@@ -1,4 +1,4 @@
-"""HTTP response headers, which clients create and expressions read."""
+"""Mapping type for the headers of an HTTP response, as test plans read them."""
 
 from __future__ import annotations
 

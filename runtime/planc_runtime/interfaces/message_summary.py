@@ -1,4 +1,4 @@
-"""Short summaries of network messages: an HTTP request line, a status or the first text."""
+"""Formatter of one-line summaries of network payloads, such as an HTTP request line or status."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""The node interface, and the values that describe a node to a backend."""
+"""Interface for controlling one node of the test cluster, and the types that describe its
+launch.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The outcome of an operation from the client's point of view."""
+"""Enumeration of the outcomes of a client operation: ok, failed or unknown."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A row of an SQL result, which clients create and expressions read."""
+"""Type for one row of an SQL query result, as test plans read it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Conversion of scalars to strings, shared by plans, clients and checkers.
+"""Shared helpers that convert numbers, booleans and bytes to printable text and shorten long
+output.
 
 If a value were sent in one form and compared in another, a correct response would look wrong.
 """

@@ -1,4 +1,6 @@
-"""The interface of fault handles whose verification runs in the background."""
+"""Interface of a fault handle that reports when its fault began and ended, and is verified in the
+background.
+"""
 
 from __future__ import annotations
 

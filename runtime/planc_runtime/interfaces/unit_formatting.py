@@ -1,4 +1,4 @@
-"""Formatting of numbers with units."""
+"""Formatting of measured quantities, such as durations and sizes, with their units."""
 
 from __future__ import annotations
 

@@ -1,1 +1,5 @@
-"""Linux mechanisms that the `local` and `docker` backends share. They import no backend."""
+"""Linux process supervision, networking and fault injection, shared by the `local` and `docker`
+backends.
+
+These modules import no backend.
+"""

@@ -1,4 +1,4 @@
-"""Forked copies of the test process that keep access to some hosts and run their own event loop.
+"""Forking of worker processes that run their own event loop and keep access to the test network.
 
 Forking is necessary because the operations of a plan are bound to functions that cannot be pickled.
 """

@@ -1,4 +1,4 @@
-"""Power analysis: a test of whether a checker that passed could have detected a violation.
+"""Measurement of whether a checker that passed a history could have detected a violation in it.
 
 After a history check passes, realistic anomalies are injected into copies of the history and the
 same checker runs again. If no anomaly can be injected, or none is detected, the pass is meaningless

@@ -1,4 +1,4 @@
-"""An injected anomaly: a modified copy of the operations that it affects."""
+"""Data types for the input and output of the generators that inject anomalies into a history."""
 
 from __future__ import annotations
 

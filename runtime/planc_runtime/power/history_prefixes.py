@@ -1,4 +1,6 @@
-"""Prefixes of a history that are valid histories themselves."""
+"""Truncation of an operation history at a point in time, with pending operations made
+indeterminate.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""The explanation, with a remedy, for a history into which no anomaly could be injected."""
+"""Messages that explain why no anomaly could be injected into a history, and how to fix the
+workload.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Measurement of a passed check's power by running the checker on injected anomalies."""
+"""Measurement of a checker's detection power, by rerunning it on histories with injected
+anomalies.
+"""
 
 from __future__ import annotations
 

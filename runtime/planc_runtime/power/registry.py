@@ -1,4 +1,4 @@
-"""Registry of the anomalies to inject for each history property."""
+"""Registry that maps each consistency property to the anomaly generators that test its checker."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Random sampling of objects and operations, which avoids processing all of a long history."""
+"""Random sampling of the keys and operations of a history at which anomalies are injected."""
 
 from __future__ import annotations
 

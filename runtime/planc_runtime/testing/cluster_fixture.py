@@ -1,4 +1,6 @@
-"""A test fixture that runs nodes of the echo service in a world and sends requests to them."""
+"""Test fixture that runs a cluster of echo service nodes on a backend and sends requests to
+them.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""The echo service, which the conformance tests run as a node to observe the effect of faults.
+"""Small TCP service that the backend conformance tests run as a node to observe the effect of
+faults.
 
 The protocol is line-based TCP. Each request gets one response, `ok ...` or `error ...`. The service
 runs unmodified on every backend.

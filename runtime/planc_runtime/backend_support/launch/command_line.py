@@ -1,4 +1,4 @@
-"""Conversion of a backend-independent `Launch` to the arguments and environment of a process."""
+"""Builder of the command line and environment variables with which a node's process is started."""
 
 from __future__ import annotations
 

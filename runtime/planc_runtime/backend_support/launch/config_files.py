@@ -1,4 +1,4 @@
-"""Creation of the files of a `Launch` in a node's data directory."""
+"""Writer of a node's configuration files into its data directory before the node starts."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Coverage measurement inside Python and Go node processes.
+"""Setup of code coverage measurement for Python and Go node processes.
 
 A `sitecustomize` directory at the front of PYTHONPATH makes every Python interpreter of the node
 measure itself. It saves its data at exit, on SIGTERM, on request before a SIGKILL, and every second

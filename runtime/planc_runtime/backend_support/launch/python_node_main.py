@@ -1,4 +1,4 @@
-"""Main program of a Python service that runs as a process: `python -m ... package.module:main`.
+"""Entry point that imports a Python service's `package.module:main` and runs it as a node process.
 
 As in a simulation, the service gets a NodeInfo and a running asyncio loop, and is cancelled when it
 should stop. It can install its own SIGTERM handler instead.

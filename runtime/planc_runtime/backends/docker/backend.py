@@ -1,4 +1,4 @@
-"""Entry point of the `docker` backend, which runs a scenario in a real asyncio loop."""
+"""Entry point of the `docker` backend, which runs test scenarios with each node in a container."""
 
 from __future__ import annotations
 

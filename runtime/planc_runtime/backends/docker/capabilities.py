@@ -1,4 +1,6 @@
-"""The capabilities of a Docker world, and the reasons for those that are missing."""
+"""Detection of the faults and features that the `docker` backend supports, with reasons for missing
+ones.
+"""
 
 from __future__ import annotations
 

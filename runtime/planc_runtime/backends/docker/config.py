@@ -1,4 +1,4 @@
-"""The `docker` section of planc.yaml, which selects the image of each service.
+"""Reader of the `docker` section of planc.yaml, which selects the image of each service.
 
     backends:
       docker:

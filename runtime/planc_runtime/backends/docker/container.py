@@ -1,4 +1,4 @@
-"""The container of a node: its creation, its output and its termination."""
+"""Wrapper of one Docker container that creates it, captures its output and terminates it."""
 
 from __future__ import annotations
 

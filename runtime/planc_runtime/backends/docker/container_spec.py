@@ -1,4 +1,5 @@
-"""Conversion of a backend-independent `Launch` to the settings of a container.
+"""Builder of a node's container settings, such as image, command and mounts, from its launch
+description.
 
 A node whose service has no image runs from this host's own files, with the same programs at the
 same paths. That is why a plan for `local` also works on `docker`. A node with an image runs the

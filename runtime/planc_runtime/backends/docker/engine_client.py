@@ -1,4 +1,4 @@
-"""Client for the local container engine, based on the Docker SDK.
+"""Asynchronous client for the local Docker engine, based on the Docker SDK.
 
 SDK calls block, so they run in a dedicated thread pool. The event loop keeps running, and these
 threads stay outside the test network. The engine must run on this host, because nodes share

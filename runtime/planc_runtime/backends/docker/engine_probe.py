@@ -1,4 +1,4 @@
-"""Availability check for the container engine, used before anything is started."""
+"""Check that the Docker engine is available, made before any container is started."""
 
 from __future__ import annotations
 

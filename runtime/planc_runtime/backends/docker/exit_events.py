@@ -1,4 +1,4 @@
-"""Subscription to the engine's events that report the exit status of a run's containers."""
+"""Watcher of Docker engine events that reports the exit status of a test run's containers."""
 
 from __future__ import annotations
 

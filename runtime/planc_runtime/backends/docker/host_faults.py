@@ -1,4 +1,4 @@
-"""Clock, disk and resource faults for containers, verified by reading values back."""
+"""Injection of clock, disk and resource limit faults into nodes that run in containers."""
 
 from __future__ import annotations
 

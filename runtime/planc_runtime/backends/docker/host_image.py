@@ -1,4 +1,4 @@
-"""A container image that exposes this host's own files and needs no registry.
+"""Builder of a minimal container image that runs the host's own programs through read-only mounts.
 
 Its containers see the same programs, Python and packages at the same paths as a `local` node, all
 read-only. The image contains only the mount points, and is imported into the engine on first use.

@@ -1,4 +1,5 @@
-"""Container labels that identify the run and the process that owns it.
+"""Docker labels that record which test run and process own a container, so that orphans can be
+found.
 
 The labels are the only thing that distinguishes planc's containers from others. A process is
 identified by its pid, start time and host, so a reused pid is not mistaken for it.

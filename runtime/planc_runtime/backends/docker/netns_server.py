@@ -1,4 +1,5 @@
-"""The netns server of a Docker world, which also injects host faults into the containers.
+"""Server in a privileged container that manages the test network and injects faults into node
+containers.
 
 Each world has one privileged container that shares the pid namespace of the engine's host, so the
 user needs only access to the engine. The server attaches the nodes' network namespaces and changes

@@ -1,4 +1,6 @@
-"""Client for the test network of a Docker world, whose server runs in a privileged container."""
+"""Launcher and client of the privileged container that manages the `docker` backend's test
+network.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""A node of the `docker` backend, which tracks its incarnations."""
+"""Lifecycle of one cluster node on the `docker` backend: starting, stopping and restarting its
+container.
+"""
 
 from __future__ import annotations
 

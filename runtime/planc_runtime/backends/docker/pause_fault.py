@@ -1,4 +1,4 @@
-"""The pause fault for containers, which freezes their control group."""
+"""Fault that pauses a node by freezing its container's control group."""
 
 from __future__ import annotations
 

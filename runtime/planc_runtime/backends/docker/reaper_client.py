@@ -1,4 +1,5 @@
-"""Client for the reaper process, and removal of the containers that earlier runs left behind.
+"""Launcher of the container cleanup process, and removal of containers that earlier runs left
+behind.
 
 If a reaper is killed together with its test process, the containers remain until the next world
 starts. That world removes all containers whose owner has exited.

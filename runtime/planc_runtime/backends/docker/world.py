@@ -1,4 +1,6 @@
-"""The world of the `docker` backend: addresses, directories, containers and their network."""
+"""Test cluster of one scenario on the `docker` backend, which owns its containers, network and
+directories.
+"""
 
 from __future__ import annotations
 

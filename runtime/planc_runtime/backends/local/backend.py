@@ -1,4 +1,6 @@
-"""Entry point of the `local` backend, which runs a scenario in a real asyncio loop."""
+"""Entry point of the `local` backend, which runs test scenarios with each node as a local
+process.
+"""
 
 from __future__ import annotations
 

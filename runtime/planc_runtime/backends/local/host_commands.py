@@ -1,4 +1,5 @@
-"""Auxiliary commands, such as setup commands and probes, that run on a host of a local world.
+"""Launcher of supervised auxiliary commands, such as setup steps and probes, on the `local`
+backend.
 
 Each has its own node supervisor, so all its processes exit with it, or with the world at the
 latest.

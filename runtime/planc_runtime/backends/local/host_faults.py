@@ -1,4 +1,4 @@
-"""Clock, disk and resource faults for local nodes, verified by reading values back."""
+"""Injection of clock, disk and resource limit faults into nodes that run as local processes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Setup of a local world's network and supervisor, according to the network mode."""
+"""Setup of the `local` backend's network (namespaces, proxy or plain loopback) and its supervisor
+process.
+"""
 
 from __future__ import annotations
 

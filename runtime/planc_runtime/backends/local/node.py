@@ -1,4 +1,6 @@
-"""A node of the `local` backend, which tracks its incarnations."""
+"""Lifecycle of one cluster node on the `local` backend: starting, stopping and restarting its
+process.
+"""
 
 from __future__ import annotations
 

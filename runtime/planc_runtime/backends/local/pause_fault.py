@@ -1,4 +1,4 @@
-"""The pause fault for local nodes, whose supervisor sends SIGSTOP and SIGCONT to all processes."""
+"""Fault that pauses and resumes all processes of a local node with SIGSTOP and SIGCONT."""
 
 from __future__ import annotations
 

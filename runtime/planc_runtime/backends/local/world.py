@@ -1,4 +1,6 @@
-"""The world of the `local` backend: addresses, directories and supervised node processes."""
+"""Test cluster of one scenario on the `local` backend, which owns its node processes, network and
+directories.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Entry point of the `sim` backend. A run depends only on its plan, its code and its seed."""
+"""Entry point of the `sim` backend, which runs test scenarios in a deterministic, seeded
+simulator.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Support for retry loops that block a node's event loop until a fault is healed.
+"""Handling of simulated nodes that block in a retry loop, so that virtual time advances and faults
+can heal.
 
 A blocking call normally advances only the node's own time, and the simulation catches up after the
 callback returns. A callback that retries until a fault is healed would never return. When a node

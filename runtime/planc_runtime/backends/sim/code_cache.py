@@ -1,4 +1,4 @@
-"""Bytecode cache that is shared by the incarnations of nodes and by forked runs.
+"""Bytecode cache that avoids recompiling Python modules each time a simulated node starts.
 
 Each incarnation executes its modules again and needs its own code objects, because the interpreter
 specializes code for the globals and classes that it sees. The cache therefore stores marshalled

@@ -1,4 +1,4 @@
-"""Durability model of directory entries, and their restoration after a power loss.
+"""Model of which directory entries on a simulated disk survive a power loss.
 
 Directories are tracked by identity rather than by path, so a renamed directory keeps its entries.
 """

@@ -1,4 +1,4 @@
-"""Durability model of one file: its contents on the medium, as opposed to the page cache.
+"""Model of which contents of one file on a simulated disk survive a power loss.
 
 A sync makes the file's current contents durable, however they were written. The simulator records
 the writes that it sees only to avoid rereading the whole file at every sync.

@@ -1,4 +1,4 @@
-"""Simulated name resolution. It resolves only simulated hosts, localhost and numeric addresses."""
+"""Simulated DNS resolver for the names of simulated hosts, localhost and numeric addresses."""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Fault injection for the simulator, with one method per optional backend capability."""
+"""Injection of network, clock, disk, process and resource faults into a simulated cluster.
+
+It has one method per optional backend capability.
+"""
 
 from __future__ import annotations
 

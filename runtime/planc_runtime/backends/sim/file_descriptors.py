@@ -1,4 +1,4 @@
-"""File descriptors and file objects of simulated nodes.
+"""File descriptor wrappers that report a simulated node's writes and syncs to the disk model.
 
 They report writes and syncs to the disk model, and raise the errors of disk faults.
 """

@@ -1,4 +1,6 @@
-"""Garbage collection policy: the loop collects during a run, and this module between runs."""
+"""Control of Python's garbage collector, which disables automatic collection during a
+simulation.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""One incarnation of a node: the simulated process from the call of `main` until its exit."""
+"""Lifecycle of one run of a simulated node's program, from the call of `main` until its exit or
+crash.
+"""
 
 from __future__ import annotations
 

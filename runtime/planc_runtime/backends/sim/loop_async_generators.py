@@ -1,4 +1,4 @@
-"""Event loop mixin that tracks async generators per process and finalizes abandoned ones."""
+"""Mixin of the simulated event loop that tracks async generators and finalizes abandoned ones."""
 
 from __future__ import annotations
 

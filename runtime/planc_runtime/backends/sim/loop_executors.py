@@ -1,4 +1,4 @@
-"""Event loop mixin for executors and signal handlers, which belong to the calling process.
+"""Mixin of the simulated event loop that implements executors and signal handlers for each process.
 
 Methods that have no simulated equivalent, such as subprocesses, raise an error that suggests an
 alternative.

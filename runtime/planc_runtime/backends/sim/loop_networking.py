@@ -1,4 +1,4 @@
-"""Event loop mixin that creates TCP connections, servers and UDP endpoints."""
+"""Mixin of the simulated event loop that creates TCP connections, servers and UDP endpoints."""
 
 from __future__ import annotations
 

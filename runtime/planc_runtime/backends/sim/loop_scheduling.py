@@ -1,4 +1,4 @@
-"""Event loop mixin with the ready queue and the timer heap.
+"""Mixin of the simulated event loop that schedules callbacks and timers in a deterministic order.
 
 Callbacks are totally ordered by due time and then by scheduling order. A process's timers follow
 its host's clock, whereas network events follow virtual time.

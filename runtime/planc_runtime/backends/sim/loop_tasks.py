@@ -1,4 +1,6 @@
-"""Event loop mixin that creates tasks and assigns each to a process."""
+"""Mixin of the simulated event loop that creates asyncio tasks and assigns each to a simulated
+process.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Log of the most recent messages between the nodes of a scenario.
+"""Bounded log of the most recent network messages between simulated nodes.
 
 A message is a datagram, or the data that a program writes to one connection at one instant. Traffic
 of clients and of the observer is omitted; the history records client requests.

@@ -1,4 +1,5 @@
-"""Per-process isolation of imported modules and environment variables.
+"""Import machinery that gives each simulated process its own Python modules and environment
+variables.
 
 Modules hold a program's state, so each incarnation of a node imports its own copies, both from the
 folders of `Launch.path` and from installed packages (`shared_packages` lists the exceptions). They

@@ -1,4 +1,6 @@
-"""Simulated network: host addresses, links, and the packets in flight."""
+"""Simulated network that assigns host addresses and delivers packets over the links between
+hosts.
+"""
 
 from __future__ import annotations
 

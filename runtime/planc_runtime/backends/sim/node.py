@@ -1,4 +1,6 @@
-"""Simulated node: the implementation of the backend's Node interface."""
+"""Lifecycle of one cluster node in the simulator: starting, stopping, killing and restarting its
+program.
+"""
 
 from __future__ import annotations
 

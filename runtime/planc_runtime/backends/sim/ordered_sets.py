@@ -1,4 +1,5 @@
-"""Insertion-ordered sets, and the compiler pass that makes node code use them.
+"""Sets with a deterministic iteration order, and the AST rewrite that makes simulated code use
+them.
 
 A set iterates in hash order. String hashes differ between interpreters (PYTHONHASHSEED), and plain
 objects hash by address, so a node that iterates over a set would be nondeterministic. Node modules

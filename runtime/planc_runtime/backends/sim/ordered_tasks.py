@@ -1,4 +1,5 @@
-"""Task and future classes with deterministic hashes.
+"""Asyncio task and future classes with deterministic hashes, so that sets of them iterate
+reproducibly.
 
 `asyncio.wait`, `TaskGroup` and `all_tasks` keep tasks in sets. The default hash is a memory
 address, so the order of such a set differs between interpreter runs. These classes hash to a

@@ -1,4 +1,6 @@
-"""Port table of a host, with the binding and sharing rules of socket(7)."""
+"""Table of the bound ports of a simulated host, with Linux's rules for binding and address
+reuse.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Simulated process: an incarnation of a node, a workload client, or the controller.
+"""Simulated process, which owns the callbacks, open resources and random state of a node or client.
 
 Callbacks, open resources and random numbers belong to the process in whose context the code runs.
 Nothing else distinguishes one node from another. A process is `blocked`, and its callbacks are

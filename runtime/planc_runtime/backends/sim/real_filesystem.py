@@ -1,4 +1,4 @@
-"""Unpatched file system access for the disk model."""
+"""Helpers that read the real file system for the disk model, bypassing the simulator's patches."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Policy that decides which installed packages are shared by all nodes and which are per node.
+"""Policy that decides which Python packages all simulated nodes share and which each imports
+separately.
 
 A package with module-level state must be imported once per node. However, importing is slow, and a
 C extension can be loaded only once per interpreter. These packages are therefore shared: the

@@ -1,4 +1,6 @@
-"""Simulated TCP handshake, which ends in a pair of transports or in the kernel's error."""
+"""Simulated TCP connection setup, which yields a pair of connected transports or a connection
+error.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""TCP segmentation, which decides how a byte stream is split into reads.
+"""Simulated TCP segmentation, which decides how a byte stream is split into reads.
 
 As on Linux, a write that fits into one segment arrives whole, a longer run of bytes can end at any
 segment boundary, and bytes that have arrived together are read together. The reads of one arrival

@@ -1,4 +1,4 @@
-"""Simulated TCP transport, with one instance at each end of a connection.
+"""Asyncio transport for one end of a simulated TCP connection, with flow control, FIN and RST.
 
 Written data enters the kernel buffers up to `WINDOW` and waits in the transport beyond that, so
 `drain()` blocks if the peer does not read. A closing end sends FIN, or RST if it has unread data.

@@ -1,4 +1,5 @@
-"""Event loop that traces every callback, for comparing two runs of one seed.
+"""Simulated event loop that records every callback, to locate nondeterminism between two runs of a
+seed.
 
 Two runs have identical traces until they diverge. The first differing callback was therefore
 scheduled by nondeterministic code, and the trace gives that code's line.

@@ -1,4 +1,7 @@
-"""Simulated UDP transport. A datagram without a receiver is dropped."""
+"""Asyncio transport that sends and receives UDP datagrams on the simulated network.
+
+A datagram without a receiver is dropped.
+"""
 
 from __future__ import annotations
 

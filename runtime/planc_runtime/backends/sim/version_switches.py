@@ -1,4 +1,5 @@
-"""Feature switches for the versions of the simulator.
+"""Feature flags that keep the behaviour of older simulator versions, so that saved seeds still
+reproduce.
 
 Saved findings pin a seed. A change that alters what a seed does to a working service therefore
 needs a new version and a switch here. Older versions keep their behaviour.

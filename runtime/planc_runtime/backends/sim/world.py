@@ -1,4 +1,4 @@
-"""Simulated world of one scenario: its hosts, its network and its nodes."""
+"""Test cluster of one scenario in the simulator, which owns its hosts, network and nodes."""
 
 from __future__ import annotations
 

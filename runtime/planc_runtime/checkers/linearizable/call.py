@@ -1,4 +1,6 @@
-"""An operation prepared for checking, with canonical values and totally ordered event times."""
+"""Data type for one operation in the linearizability checker, with normalized values and ordered
+times.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Sequential models of sets, lists, strings, counters, queues, stacks and locks."""
+"""Sequential specifications of sets, lists, strings, counters, queues, stacks and locks for
+linearizability checking.
+"""
 
 from __future__ import annotations
 

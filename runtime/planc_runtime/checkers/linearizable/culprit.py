@@ -1,4 +1,4 @@
-"""Selection of the culprit operation in a counterexample, and a sentence that explains it.
+"""Selection and explanation of the operation to blame in a linearizability counterexample.
 
 A counterexample is a set of operations that cannot all be correct, and logically none of them is
 more at fault than another. Readers, however, trust acknowledged writes and suspect reads. So among

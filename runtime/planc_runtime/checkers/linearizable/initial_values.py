@@ -1,4 +1,5 @@
-"""Initial object states, expressed as synthetic operations.
+"""Builder of synthetic operations that give objects their initial values before a linearizability
+check.
 
 A register that starts at 0 is treated as one to which 0 was written before the history began. Every
 algorithm therefore supports initial values without special cases. Counterexamples omit the

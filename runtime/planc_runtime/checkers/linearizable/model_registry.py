@@ -1,4 +1,6 @@
-"""Registry of the built-in models, and selection of a model from the names of operations."""
+"""Registry of the linearizability checker's data type models, which infers the model from operation
+names.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Sequential models of the objects under test: the protocol, registers and custom models.
+"""Sequential specifications for linearizability checking: the model interface, registers and custom
+models.
 
 A model is a pure function from a state and a call to the next state. The names of the operations
 select it:

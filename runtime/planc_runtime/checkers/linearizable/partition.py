@@ -1,4 +1,6 @@
-"""Partitioning of a history into independent objects, each with its model."""
+"""Partitioning of a history into independent objects, so that each is checked for linearizability
+separately.
+"""
 
 from __future__ import annotations
 

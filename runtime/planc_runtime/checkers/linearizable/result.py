@@ -1,4 +1,4 @@
-"""Result types for the check of one object: linearizable, violated or undecided."""
+"""Result types for the linearizability check of one object: linearizable, violated or undecided."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Performance measures over a window of a history, selected by their plan names."""
+"""Performance metrics, such as latency, throughput and availability, computed from an operation
+history.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Statistical comparison of two parts of a run, with the results no worse, worse or inconclusive.
+"""Statistical test of whether a performance metric is worse in one period of a run than in a
+baseline period.
 
 Two measurements always differ, so the difference must be compared with the noise. Both parts are
 cut into blocks of equal length, and the measure is evaluated per block. The ratios of all pairs of

@@ -1,4 +1,5 @@
-"""Interval bounds of a measure, and the three-valued comparison of two intervals.
+"""Three-valued comparison (true, false or inconclusive) of measurements that are known only as
+intervals.
 
 A comparison passes if it holds for every pair of values, fails if it holds for none, and is
 otherwise inconclusive. Negation, `and` and `or` then follow Kleene's logic.

@@ -1,4 +1,6 @@
-"""Evaluation of any registered measure over a window of a history."""
+"""Entry point that computes a named performance metric over a time window of an operation
+history.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Latency measures, taken from the intended start to avoid coordinated omission.
+"""Latency statistics of operations, measured from their scheduled start to avoid coordinated
+omission.
 
 An operation's latency is the time until it is served. An operation that was not served (a timeout,
 a lost connection or an error response) gives only a lower bound, the time until it ended. Every

@@ -1,4 +1,4 @@
-"""A measured value, with the interval that contains the true value."""
+"""Data type for a measured performance value and the interval that contains its true value."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Measures of time without service: recovery, downtime and availability over time.
+"""Computation of recovery time, downtime and time-based availability from the outages in a history.
 
 An outage counts from when the first client waited in it: a system that receives no requests is not
 down. It lasts until every kind of operation that worked before is served again. An outage that

@@ -1,4 +1,5 @@
-"""Measures of Prometheus metrics over a window: increase, rate, maximum, minimum and mean.
+"""Aggregation of scraped Prometheus metrics over a time window: increase, rate, maximum, minimum
+and mean.
 
 The engine scrapes each node repeatedly during a scenario. Counters are cumulative, so nothing is
 lost between two scrapes, but they reset when the process restarts. As in Prometheus, a decrease is

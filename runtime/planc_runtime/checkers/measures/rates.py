@@ -1,4 +1,5 @@
-"""Rate and ratio measures: availability, error rate, throughput, goodput and share of requests.
+"""Computation of availability, error rate, throughput, goodput and request ratios from an operation
+history.
 
 *Availability* is the fraction of operations that the system served. That includes ok operations and
 deliberate refusals, such as a mismatched cas (see `Operation.served`). For the fraction of *time*,

@@ -1,4 +1,4 @@
-"""Registry of measure implementations, and the inputs that they receive.
+"""Registry of the functions that compute performance metrics, and the types of their inputs.
 
 A module of this package implements a row of `planc_vocabulary.measures` by decorating a function
 with `@per_part` or `@per_window`. The package imports all of its modules, so none has to be listed.

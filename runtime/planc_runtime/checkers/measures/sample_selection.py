@@ -1,4 +1,6 @@
-"""Selection of the operations that a measure samples, and detection of misleading refusals."""
+"""Filters that select which operations count towards a performance metric and exclude misleading
+errors.
+"""
 
 from __future__ import annotations
 

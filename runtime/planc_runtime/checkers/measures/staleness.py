@@ -1,4 +1,4 @@
-"""The staleness measure: how long the value that a read returned had definitely been overwritten.
+"""Measurement of read staleness: how long ago the value that a read returned had been overwritten.
 
 A value is replaced when another write has ended that began after the value's own write had ended:
 then there is no order in which the value is still the newest. A delete writes none. The initial

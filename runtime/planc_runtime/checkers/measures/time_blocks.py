@@ -1,4 +1,6 @@
-"""Evaluation of a measure per block of time, which gives the samples for a baseline comparison."""
+"""Computation of a performance metric per time slice, which gives the samples for a baseline
+comparison.
+"""
 
 from __future__ import annotations
 

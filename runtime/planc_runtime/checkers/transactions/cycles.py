@@ -1,4 +1,4 @@
-"""Search for short cycles of a given kind within a component of the dependency graph.
+"""Search for short cycles in the transaction dependency graph, which prove isolation anomalies.
 
 The existence of a cycle is always decided exactly. The search for the shortest one has limited
 effort, so in a component of thousands of transactions the result may not be minimal.

@@ -1,4 +1,6 @@
-"""Explanations of dependency edges, and the common names of small cycles."""
+"""Human-readable explanations of the dependencies between transactions, and common names of anomaly
+cycles.
+"""
 
 from __future__ import annotations
 

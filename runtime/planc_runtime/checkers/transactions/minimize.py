@@ -1,4 +1,6 @@
-"""Shrinking of a set of transactions that has no valid version order."""
+"""Shrinking of a set of transactions that has no valid version order to a minimal
+counterexample.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Backtracking search for a version order among a few transactions."""
+"""Backtracking search that proves that no order of writes can explain the reads of a few
+transactions.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Saturation of ordering constraints for transactions whose version order is unknown.
+"""Fixed-point inference of ordering constraints between transactions whose write order is unknown.
 
 Each transaction has two events, its snapshot and its commit. Under serializability the two
 coincide. If r read a version written by w, no other write of that key commits between them. So a

@@ -1,4 +1,6 @@
-"""A subset of a history's transactions that is checked on its own."""
+"""Projection of a transaction history onto a subset of its transactions, so that they are checked
+alone.
+"""
 
 from __future__ import annotations
 

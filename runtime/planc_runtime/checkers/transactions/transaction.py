@@ -1,4 +1,5 @@
-"""Conversion of a history to transactions, which are lists of micro-operations.
+"""Parser that converts history operations to transactions of read, write and append
+micro-operations.
 
 A transaction is an operation named txn whose only argument is a list of [f, key, value], where f is
 "r", "w" (a register) or "append" (a list). An ok transaction returns the same list with the results

@@ -1,4 +1,4 @@
-"""The versions of each key, and the version order that the reads prove.
+"""Inference of each key's version order from the values that transactions read and wrote.
 
 A list reveals its order: every read is a prefix of the longest one, and appends missing from that
 read came later. For a register only two facts are known. The initial state comes first, and a

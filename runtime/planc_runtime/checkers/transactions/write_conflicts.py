@@ -1,4 +1,4 @@
-"""Write conflicts: transactions that wrote the same key in an order that no read reveals.
+"""Detection of transactions that wrote the same key in an order that no read reveals.
 
 Reads do not reveal the version order of a register, or of a list beyond its longest read. A valid
 history needs only some order that works. The order of the writes' completion bounds usually does,

@@ -1,1 +1,3 @@
-"""Detection of the network modes that this host allows, with fixes for those that it does not."""
+"""Detection of how this host can build a test network (root, user namespaces or a proxy), with
+remedies.
+"""

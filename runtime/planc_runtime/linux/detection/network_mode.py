@@ -1,4 +1,5 @@
-"""Selection of the network mode of the `local` backend, once per process.
+"""Selection of the best available way to build the test network: root, user namespaces, proxy or
+loopback.
 
 In order of preference, the modes are `root`, `userns` (namespaces owned by an unprivileged user),
 `redirect` (loopback addresses and a proxy, which need no privilege) and `loopback` (no link

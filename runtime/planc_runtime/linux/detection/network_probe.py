@@ -1,4 +1,4 @@
-"""A probe that tests a network mode on this host, in a separate process.
+"""Subprocess that tests whether this host can create network namespaces and inject network faults.
 
 It does not rely on what the kernel claims to support. It creates a bridge with two hosts and
 injects each kind of fault once. Everything that it creates disappears with the process.

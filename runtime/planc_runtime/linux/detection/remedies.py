@@ -1,4 +1,6 @@
-"""Suggested commands that allow this host to create the test network."""
+"""Suggested fixes for a host that lacks the permissions or kernel features to create the test
+network.
+"""
 
 from __future__ import annotations
 

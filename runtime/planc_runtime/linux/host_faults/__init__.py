@@ -1,4 +1,4 @@
-"""Faults of a node's host: clock, disk, CPU, memory and file descriptors.
+"""Injection of clock, disk, CPU, memory and file descriptor faults into real Linux processes.
 
 They apply to unmodified processes and need only the permissions that a parent has over its
 children. The node supervisor applies them (`injector`), and the test process tracks the active

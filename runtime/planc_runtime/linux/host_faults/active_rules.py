@@ -1,4 +1,5 @@
-"""The active clock, disk and resource rules of a host, combined into states for the injector.
+"""Tracker that merges a host's overlapping clock, disk and resource faults into one effective
+setting each.
 
 Offsets, drifts and delays are summed, and the lowest limit wins. Rules belong to the host, so they
 apply to every incarnation that starts while they are active.

@@ -1,4 +1,5 @@
-"""CPU throttling that stops a node's processes whenever they have used up their share.
+"""CPU limit fault that suspends a node's processes whenever they have used up their CPU time
+budget.
 
 The throttle keeps a budget instead of a fixed duty cycle. It reads the CPU clocks of the processes
 and subtracts their usage from what the share grants. A node that needs less than its share is never

@@ -1,4 +1,5 @@
-"""The effect counters of a node since a fault started, summed across incarnations.
+"""Accumulator of the counts of calls that a host fault affected, summed across restarts of the
+node.
 
 A node supervisor reports the counters of its incarnation in every response, and once more at the
 exit. If the fault kills the node, a response and the final report can arrive together with the same

@@ -1,4 +1,4 @@
-"""The handle of a host fault, shared by the `local` and `docker` backends."""
+"""Handle that heals an injected clock, disk or resource fault and reports its evidence."""
 
 from __future__ import annotations
 

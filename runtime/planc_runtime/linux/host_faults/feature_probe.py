@@ -1,4 +1,5 @@
-"""A probe that tests each host fault on a child process before any node starts.
+"""Probe that finds out which clock, disk and resource faults work on this host, by trying each on a
+child.
 
 Permissions vary with ptrace scopes, hardened kernels, container filters and architectures, so
 version numbers prove nothing. A child of the supervisor has the same permissions as a node, so what

@@ -1,4 +1,6 @@
-"""The injector that applies host faults to one incarnation, inside its node supervisor.
+"""Injector that applies clock, disk and resource faults to the running processes of one node.
+
+It runs inside the node supervisor.
 
 Requests carry a complete state and never a delta: {"what": "disk", "delay": 0.1, "fails": false}.
 The same message is used to inject a fault, to heal it, and to start an incarnation with an active

@@ -1,4 +1,6 @@
-"""Evidence for host faults, built from the values that the injector read back."""
+"""Builders of the evidence that a clock, disk or resource fault was applied, from values read back
+afterwards.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Counters of the calls that failed because of the descriptor or memory limit.
+"""Counter of a node's system calls that fail because of its file descriptor or memory limit.
 
 The kernel reports such a failure only to the caller. The calls are therefore inspected before they
 execute, and counted if they cannot succeed.

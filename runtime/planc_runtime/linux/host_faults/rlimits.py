@@ -1,4 +1,6 @@
-"""Changes to the descriptor and memory limits of running processes, with read-back."""
+"""Setter of the file descriptor and memory rlimits of running processes, which verifies each
+change.
+"""
 
 from __future__ import annotations
 

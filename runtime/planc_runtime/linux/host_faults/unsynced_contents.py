@@ -1,4 +1,4 @@
-"""An undo log of file contents, which holds the bytes that were overwritten since the last sync.
+"""Undo log of the file contents changed since the last fsync, used to simulate a power loss.
 
 For each changed file, it records the old size and saves overwritten bytes at the same offset in a
 file of the store. An append costs only a number.

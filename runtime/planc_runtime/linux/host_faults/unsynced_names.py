@@ -1,4 +1,4 @@
-"""An undo log of directory entries, which holds those that differ from their durable state.
+"""Undo log of the directory entries changed since the last fsync, used to simulate a power loss.
 
 Entries and directories are identified by identity and not by path, so a renamed directory keeps its
 entries. A hard link in the store keeps alive the file that a durable entry refers to.

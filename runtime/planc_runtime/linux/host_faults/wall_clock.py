@@ -1,4 +1,4 @@
-"""The wall clock fault for all processes of a node, including those that start later."""
+"""Fault that shifts the wall clock of all processes of a node, including those that start later."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Interception of a node's file changes, for the disk-full fault and the write journal.
+"""Seccomp handler of a node's file writes, which fails them on a full disk and journals them for
+power loss.
 
 Interception costs a few microseconds per write, including writes to sockets, so it is enabled only
 in scenarios with such faults. Calls outside the node's data directory continue unchanged.

@@ -1,4 +1,4 @@
-"""The journal of a node's unsynced changes, which a power cut rolls back.
+"""Journal of a node's unsynced file system changes, which the power loss fault rolls back.
 
 The model is that of the simulator's disk, a strict version of ext4. File content is durable up to
 the file's last sync, which also makes its name durable. Other names are durable after a sync of

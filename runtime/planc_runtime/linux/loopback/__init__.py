@@ -1,1 +1,1 @@
-"""Loopback addresses and ports for the network modes that have no namespaces."""
+"""Allocation of loopback addresses and ports for nodes that run without network namespaces."""

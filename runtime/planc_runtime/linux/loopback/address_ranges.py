@@ -1,4 +1,4 @@
-"""Reservation of a loopback range 127.A.B.0/24 for the lifetime of a world.
+"""Reservation of an exclusive loopback range 127.A.B.0/24 for the nodes of one test cluster.
 
 Every address in 127.0.0.0/8 is local, needs no setup or privilege, and has all 65,535 ports, so a
 node can keep the port numbers of its plan. Concurrent worlds (other terminals, xdist workers or

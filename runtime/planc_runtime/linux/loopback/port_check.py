@@ -1,4 +1,6 @@
-"""A check that a node's ports are free, which names the process that holds a busy port."""
+"""Selection of free TCP ports for nodes, and a check that names the process which holds a busy
+port.
+"""
 
 from __future__ import annotations
 

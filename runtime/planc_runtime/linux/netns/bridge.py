@@ -1,4 +1,4 @@
-"""The bridge of the test network, its hosts, and the nftables rules for partitions and refusals.
+"""Linux bridge that connects the nodes' network namespaces and partitions them with nftables rules.
 
 A host is a network namespace with one interface, used by a node, a load client or the test process.
 All hosts connect to one bridge in a separate namespace, isolated from the real network and its

@@ -1,4 +1,4 @@
-"""Script that executes a program on a host of the test network.
+"""Script that executes a program inside the network namespace of a test host.
 
     exec_on_host.py USERS NETWORK PROGRAM ARGUMENT...
 

@@ -1,4 +1,5 @@
-"""Verification of link faults with probes.
+"""Verification that an injected network fault is in effect, by sending probes over the affected
+links.
 
 A partition is verified by probes that increment its drop counters, a refusal by connection attempts
 that are reset, and a delay by the latency of probes. A link is not probed if another active fault

@@ -1,4 +1,4 @@
-"""Per-node hosts files, which are the only name resolution inside the test network.
+"""Writer of the per-node /etc/hosts files that provide name resolution inside the test network.
 
 Without them, servers that look up their clients would wait for an unreachable name server. The
 files are in the scenario directory and are mounted over /etc/hosts in each node's mount namespace.

@@ -1,4 +1,5 @@
-"""The user-space switch: a process that delays, drops and corrupts the frames of impaired links.
+"""User-space Ethernet switch process that delays, drops and corrupts frames to inject network
+faults.
 
 The kernel steers frames to one interface, and the switch sends them to the port of their
 destination. It receives link rules over a socket and exits when that socket closes.

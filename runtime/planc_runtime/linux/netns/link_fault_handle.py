@@ -1,4 +1,4 @@
-"""The handle of a link fault, which is active on creation and verified in the background.
+"""Handle of an injected network fault, which verifies the fault in the background and heals it.
 
 Verification can be as slow as the active faults make the link, so nothing waits for it. The fault
 lasts exactly from injection to removal. If it is not verified by then, the evidence is the

@@ -1,4 +1,7 @@
-"""Injection and healing of link faults on the test network; `fault_verification` checks them.
+"""Injection and healing of network faults, such as partitions and delays, between network
+namespaces.
+
+`fault_verification` checks them.
 
 The effect of a fault comes from the per-link packet counters of the kernel and the switch. Probes
 are not traffic of the system and are subtracted.

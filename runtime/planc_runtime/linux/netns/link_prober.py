@@ -1,4 +1,7 @@
-"""Link probes: frames with a private EtherType that show whether a link delivers traffic.
+"""Prober that sends raw Ethernet frames between test hosts to check whether a link delivers
+traffic.
+
+The frames have a private EtherType.
 
 They take the same path as all traffic between two hosts, and need no program on the target.
 """

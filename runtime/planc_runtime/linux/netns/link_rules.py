@@ -1,4 +1,4 @@
-"""Combination of the active link rules for each pair of hosts.
+"""Tracker that merges overlapping network faults into one effective rule for each pair of hosts.
 
 Delays and jitters are summed, probabilities are combined as independent events, the lowest rate
 wins, and any partition cuts the link. The simulator combines rules in the same way.

@@ -1,4 +1,6 @@
-"""Namespace system calls that the standard library of Python 3.11 lacks.
+"""Wrappers of the system calls that create and enter Linux network, user and mount namespaces.
+
+The standard library of Python 3.11 lacks them.
 
 Only descriptors keep a namespace alive. There is no entry in /run/netns and no helper process to
 clean up. A namespace disappears with its last process, socket and descriptor.

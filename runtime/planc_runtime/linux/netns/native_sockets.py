@@ -1,4 +1,4 @@
-"""Redirection of the sockets that native code creates to a host of the test network.
+"""Seccomp handler that creates the sockets of C libraries inside a test host's network namespace.
 
 C libraries such as libpq and librdkafka bypass Python's `socket`. A thread that acts as a host
 therefore installs a seccomp filter on the `socket` call, which its child threads inherit. The netns

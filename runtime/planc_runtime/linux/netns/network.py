@@ -1,4 +1,6 @@
-"""The test process' view of the test network: hosts, their contexts, and link faults."""
+"""Client API with which the test process creates network namespaces, runs code in them and injects
+link faults.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""The link faults and network features that one network mode provides on this host."""
+"""Data type that lists which network faults and features are available on this host, and why others
+are not.
+"""
 
 from __future__ import annotations
 

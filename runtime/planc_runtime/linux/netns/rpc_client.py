@@ -1,4 +1,5 @@
-"""RPC client for the netns server, with file descriptor passing.
+"""RPC client for the server that manages the test network's namespaces, with file descriptor
+passing.
 
 Calls block, because a response takes only a few system calls and the caller needs a requested
 socket immediately. The client is thread-safe.

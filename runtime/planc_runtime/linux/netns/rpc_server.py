@@ -1,4 +1,7 @@
-"""RPC server that owns the test network and runs inside the supervisor.
+"""RPC server that creates the test network's namespaces and sockets and applies link faults on
+request.
+
+It runs inside the supervisor.
 
 It handles requests one at a time and never waits for a packet. It also creates sockets for the test
 process. A socket stays in the namespace in which it was created, so a client can act as a separate

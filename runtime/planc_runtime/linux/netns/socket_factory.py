@@ -1,4 +1,5 @@
-"""Creation of this process' sockets on the host of the current context.
+"""Patch of Python's `socket` that creates each socket in the network namespace of the calling
+task's test host.
 
 A network namespace is a property of a socket, not of the code that uses it. No thread enters a
 namespace, and no privilege is needed. Code that uses Python's `socket` (asyncio, httpx, redis) is

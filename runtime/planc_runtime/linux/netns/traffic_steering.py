@@ -1,4 +1,5 @@
-"""Steering of the frames of impaired links, and only those, through the user-space switch.
+"""Nftables rules that divert the frames of impaired links from the kernel bridge to the user-space
+switch.
 
 An ingress rule on each bridge port looks up (port, destination) and forwards matches to the switch.
 Healthy links never leave the kernel. Partitioned links are not steered, because their packets must

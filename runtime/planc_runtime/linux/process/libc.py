@@ -1,4 +1,6 @@
-"""Process-related system calls that the standard library lacks, and reaping of children."""
+"""Wrappers of process-related Linux system calls that Python lacks, and helpers that reap
+children.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A size limit for a node's log, which keeps a node from filling the user's disk.
+"""Size limiter that truncates a node's log file, so that the node cannot fill the user's disk.
 
 The node writes directly to a plain file, and its supervisor polls the size. An oversized log keeps
 its beginning and its end, and a notice says how much was dropped.

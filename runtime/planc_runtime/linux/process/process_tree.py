@@ -1,4 +1,4 @@
-"""Reliable signalling of all descendants of this process.
+"""Race-free killing, pausing and resuming of all descendants of this process.
 
 A process tree can grow faster than it is traversed. A signal to a process group avoids that race,
 because the kernel delivers it to all members at once and restarts a concurrent fork. The functions

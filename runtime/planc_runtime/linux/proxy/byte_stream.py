@@ -1,4 +1,5 @@
-"""One direction of a proxied connection, which delivers bytes when they are due.
+"""Buffer for one direction of a proxied TCP connection, which delays or holds bytes according to
+link faults.
 
 FIN and RST are queued with the bytes, so a partitioned peer does not learn that the other end has
 closed or died.

@@ -1,4 +1,4 @@
-"""The relay of one proxied connection, with a byte stream in each direction."""
+"""Relay that forwards one TCP connection through the fault-injecting proxy in both directions."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Launcher that runs a program with its connections proxied as those of a host.
+"""Launcher that runs a program as a given test host, with its connections redirected to the fault
+proxy.
 
     python -c ... main() PREFIX ADDRESS PROGRAM ARGUMENT...
 

@@ -1,4 +1,6 @@
-"""A probe that tests connection redirection once on a child process."""
+"""Probe that checks whether this host allows redirecting a child process's connections with
+seccomp.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Probe connections through the proxy, which show whether and when bytes arrive."""
+"""Prober that opens test connections through the proxy to verify that a network fault is in
+effect.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""The state of one direction between two hosts in the proxy: delay, rate limit and partition.
+"""Fault state of a one-way link between two hosts in the TCP proxy: delay, rate limit and
+partition.
 
 It applies the combined active rule (`linux.netns.link_rules`). The byte streams of its connections
 update its counters.

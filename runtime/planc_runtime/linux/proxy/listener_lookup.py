@@ -1,4 +1,4 @@
-"""Lookup of listening sockets in /proc/net/tcp.
+"""Check in /proc/net/tcp of whether any socket listens on a given address and port.
 
 A connection to a closed port must be refused as it would be without the proxy. The proxy would
 accept it first and reset it later, which a health check would mistake for success.

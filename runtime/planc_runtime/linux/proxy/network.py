@@ -1,4 +1,6 @@
-"""The test process' view of the proxied network: hosts, their contexts, and link faults."""
+"""Client API with which the test process starts the TCP proxy, adds hosts to it and injects link
+faults.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A shared-memory table of the pairs of hosts that are partitioned or refused.
+"""Shared-memory table of the pairs of hosts whose traffic is currently dropped or refused.
 
 A node supervisor must decide on every datagram and connection of its node, and the table lets it do
 so without a request. Only the proxy server writes to it.

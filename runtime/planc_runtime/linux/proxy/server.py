@@ -1,4 +1,5 @@
-"""The proxy server: the process that relays the connections between the hosts of a world.
+"""TCP proxy server process that relays the connections between test hosts and applies network
+faults to them.
 
 It is started as `python -I -S -c ... main(control, inherited, prefix)`. It exits when `control`,
 the socket to the test process, closes. `inherited` is the lock of the address range. The server

@@ -1,4 +1,5 @@
-"""A patch of `socket.connect` that proxies this process' connections as the current context's host.
+"""Patch of `socket.connect` that routes the test process's own connections through the
+fault-injecting proxy.
 
 It covers code that uses Python's `socket` (asyncio, httpx, redis). Native code (libpq, gRPC,
 uvloop) reaches the nodes directly, so link faults do not affect it.

@@ -1,4 +1,5 @@
-"""Handlers that rewrite the addresses in a node's intercepted socket calls.
+"""Seccomp handlers that rewrite the addresses in a node's socket calls to route its traffic through
+the proxy.
 
 A `connect` to another node goes to the proxy. A `bind` to the wildcard address or localhost uses
 the node's own address, so that nodes do not take each other's ports. A datagram to a partitioned

@@ -1,4 +1,5 @@
-"""RPC client for the supervisor process, which starts and stops the nodes of a world.
+"""RPC client for the supervisor process, which starts and stops the node processes of a test
+cluster.
 
 The connection is also a liveness signal. When it closes for any reason, the supervisor kills all
 nodes.

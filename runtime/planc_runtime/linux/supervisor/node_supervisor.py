@@ -1,4 +1,5 @@
-"""The node supervisor: the parent process of one incarnation, which tracks all its descendants.
+"""Per-node supervisor process that starts a node's program, and monitors and kills all its
+descendants.
 
 It lives exactly as long as the incarnation and handles requests from the supervisor. If that
 channel closes, it kills all its processes.

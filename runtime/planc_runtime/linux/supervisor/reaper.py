@@ -1,4 +1,4 @@
-"""The reaper process, which cleans up if the supervisor and a node supervisor die together.
+"""Last-resort subreaper process that kills orphaned node processes if their supervisors die.
 
 The orphans of a node go to its node supervisor, or else to the supervisor. If both die at once, a
 daemon would be left running, so one more subreaper waits above them. If any two of the three are

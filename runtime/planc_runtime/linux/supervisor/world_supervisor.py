@@ -1,4 +1,4 @@
-"""The supervisor of a world, which relays messages between the test process and node supervisors.
+"""Top-level supervisor that relays messages between the test process and the node supervisors.
 
 It is started as `python -I -S -c ... main(control, inherited, mode, names)`. `control` is the
 socket to the test process, and its closing ends the world. Without a test network, `inherited` is

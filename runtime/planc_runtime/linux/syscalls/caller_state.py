@@ -1,4 +1,5 @@
-"""Access to the descriptors, paths and memory of a thread that waits in an intercepted call.
+"""Reader of the file descriptors, paths and memory of a thread that is blocked in an intercepted
+system call.
 
 The thread is blocked, so what is read from /proc is what the kernel will act on. Only a race with
 another thread of the same process could change it.

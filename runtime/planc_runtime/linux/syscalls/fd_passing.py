@@ -1,4 +1,5 @@
-"""Descriptor passing with `sendmmsg`, which planc's seccomp filters never intercept.
+"""Sender of a file descriptor over a Unix socket with `sendmmsg`, which planc's seccomp filters
+never intercept.
 
 A process that has just installed a filter must pass its listener on before any call can be handled.
 Python's `send_fds` uses `sendmsg`, which the filter may intercept, and that would deadlock.

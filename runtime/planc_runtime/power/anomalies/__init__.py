@@ -1,1 +1,3 @@
-"""Generators of realistic anomalies, grouped by the kind of object."""
+"""Generators that inject consistency anomalies into copies of a history, to test a checker's
+sensitivity.
+"""

@@ -1,4 +1,5 @@
-"""Counter anomalies: reads that miss an acknowledged amount or count it twice.
+"""Generators that inject counter anomalies into a history: reads that miss or double-count a
+change.
 
 All changes before a read are merged into one operation, which keeps the checked history small.
 """

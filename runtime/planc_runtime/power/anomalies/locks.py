@@ -1,4 +1,6 @@
-"""Lock anomalies: a second owner acquires a held lock, or a fencing token goes backwards."""
+"""Generators that inject lock anomalies into a history: two owners at once, and fencing token
+violations.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Message anomalies: lost, duplicated and reordered deliveries.
+"""Generators that inject lost, duplicated and reordered message deliveries into a history.
 
 Each checked history contains only the one or two messages involved.
 """

@@ -1,4 +1,4 @@
-"""Register anomalies: a read returns an old value although a newer write was acknowledged.
+"""Generators that inject stale register reads and lost writes into a history.
 
 Such a read is definitely invalid if a write was acknowledged before its invocation, and every write
 of the returned value completed before that write was invoked.

@@ -1,4 +1,4 @@
-"""Anomalies that substitute one operation's response for another's.
+"""Generators that inject anomalies into a history by replacing the responses of operations.
 
 They cover IDs, balances, replicas and custom models. No rule guarantees that the substituted
 response is invalid, so only those that the checker detects are counted.

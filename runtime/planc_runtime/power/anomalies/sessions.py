@@ -1,4 +1,4 @@
-"""Session anomalies: a read returns a version older than its session requires.
+"""Generator that injects session guarantee violations into a history: reads of too old a version.
 
 The session checkers' own rules supply the required version. The injected result is a value that
 this version had overwritten.

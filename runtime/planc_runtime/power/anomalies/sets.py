@@ -1,4 +1,4 @@
-"""Set and list anomalies: a read misses an element that was never removed.
+"""Generators that inject set and list anomalies into a history: reads that miss an added element.
 
 Each checked history concerns a single element. A valid history stays valid when all other elements
 are removed from its writes and reads.

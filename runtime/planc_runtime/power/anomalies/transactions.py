@@ -1,4 +1,4 @@
-"""Transaction anomalies: stale reads, aborted reads and garbage reads.
+"""Generators that inject stale, aborted and garbage reads into a history of transactions.
 
 Each checked history contains one transaction and its neighbours, restricted to that transaction's
 keys. Removing steps keeps a valid history valid as long as the writers of all remaining reads stay.

@@ -1,4 +1,4 @@
-"""Watch anomalies: events that are reordered, duplicated or missing."""
+"""Generators that inject reordered, duplicated and missing watch events into a history."""
 
 from __future__ import annotations
 

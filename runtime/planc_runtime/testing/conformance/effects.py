@@ -1,4 +1,4 @@
-"""Conformance tests for effect counters, which must be zero exactly if a fault affected nothing.
+"""Conformance tests that a backend's counters show correctly whether a fault affected anything.
 
 A backend may leave `Evidence.effect` as None, but the counts that it does report must be correct.
 """

@@ -1,4 +1,6 @@
-"""Conformance tests for the required interface: the lifecycle, logs and files of nodes."""
+"""Conformance tests for starting, stopping and killing nodes, and for access to their logs and
+files.
+"""
 
 from __future__ import annotations
 

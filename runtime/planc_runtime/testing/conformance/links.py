@@ -1,4 +1,5 @@
-"""Conformance tests for link faults, IPv6, multicast and the retransmission limit.
+"""Conformance tests for a backend's network: link faults, UDP, IPv6, multicast and TCP
+retransmission.
 
 Node n1 reaches n2 over the impaired link and n3 over a healthy one. The client reaches all nodes.
 """

@@ -1,4 +1,4 @@
-"""A decorator that runs an async test method in a world of the backend under test."""
+"""Decorator that runs an async conformance test on the backend under test."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Start-up hook that measures the coverage of each Python process of a node.
+"""Python start-up hook that measures code coverage in each Python process of a node.
 
 Python imports the first `sitecustomize` on its path. This one shadows the environment's own and
 therefore also runs it. It must work in any interpreter that a node uses, so it does not import

@@ -1,4 +1,5 @@
-"""Blocking TCP client sockets for a node's threads, as `requests` and `urllib` use them.
+"""Blocking TCP client sockets that let a node's threads use the simulated network, as `requests`
+needs.
 
 The node's event loop performs the I/O on the simulated network while the thread waits. The event
 loop itself must not block, and servers and datagrams require asyncio.

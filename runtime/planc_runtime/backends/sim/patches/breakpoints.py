@@ -1,4 +1,6 @@
-"""Patch for `breakpoint()` in simulated code. Virtual time stops while the debugger is open."""
+"""Patch that makes `breakpoint()` open a debugger in simulated code while virtual time is
+stopped.
+"""
 
 from __future__ import annotations
 

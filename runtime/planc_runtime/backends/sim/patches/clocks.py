@@ -1,4 +1,4 @@
-"""Patches for `time`, `datetime` and the time zone."""
+"""Patches that make `time` and `datetime` report the simulated host's clock and time zone."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Patch for `statvfs`. A simulated disk has a fixed size, and no free space while it is full."""
+"""Patch that makes `statvfs` report the size and free space of the simulated disk."""
 
 from __future__ import annotations
 

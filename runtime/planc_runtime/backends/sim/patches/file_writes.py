@@ -1,4 +1,6 @@
-"""Patches for the calls that write, sync, truncate, duplicate and close file descriptors."""
+"""Patches that route the write, sync, truncate, dup and close calls of `os` through the simulated
+disk.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Patch for `mmap`. Writes through a mapping are detected when the file is synced."""
+"""Patch for `mmap` that lets the simulated disk track writes to memory-mapped files."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Patches for path operations: open, rename, link, unlink, mkdir and the working directory.
+"""Patches that route open, rename, link, unlink, mkdir and chdir through a simulated node's disk.
 
 A node's relative paths start in its data directory, and name changes are reported to the disk
 model.

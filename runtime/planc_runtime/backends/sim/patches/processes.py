@@ -1,4 +1,6 @@
-"""Patches for process ids, host names, signals and child processes."""
+"""Patches that give simulated processes their own pids, host names and signals, and reject child
+processes.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Patches that seed `random`, `os.urandom` and `uuid` per process."""
+"""Patches that make `random`, `os.urandom` and `uuid` deterministic in each simulated process."""
 
 from __future__ import annotations
 

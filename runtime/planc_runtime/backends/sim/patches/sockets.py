@@ -1,4 +1,4 @@
-"""Patches for `socket` and `select.poll` in simulated code.
+"""Patches that make `socket` and `select.poll` use the simulated network instead of the real one.
 
 Libraries often create a socket only to pass it to asyncio (`sock=`). Binding such a socket reserves
 a port on the simulated host, and nothing on the real one.

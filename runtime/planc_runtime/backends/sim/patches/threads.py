@@ -1,4 +1,6 @@
-"""Patches for `threading` and `queue`: cooperative threads, and locks that wait in virtual time."""
+"""Patches that make `threading` and `queue` use the simulator's deterministic scheduler and virtual
+time.
+"""
 
 from __future__ import annotations
 

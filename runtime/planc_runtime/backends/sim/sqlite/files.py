@@ -1,4 +1,4 @@
-"""Open SQLite files on simulated hosts."""
+"""File object that performs SQLite's reads, writes and syncs on a simulated disk."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""SQLite file locks and write-ahead log index locks."""
+"""In-memory implementation of SQLite's file and write-ahead log locks for simulated processes."""
 
 from __future__ import annotations
 

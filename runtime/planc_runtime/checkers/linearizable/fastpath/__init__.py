@@ -1,1 +1,3 @@
-"""Single-pass fast paths that prove objects linearizable without creating Call objects."""
+"""Single-pass algorithms that quickly prove common histories linearizable, before the general
+checker runs.
+"""

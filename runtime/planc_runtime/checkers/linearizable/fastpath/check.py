@@ -1,4 +1,5 @@
-"""Selection and execution of the fast path for a history.
+"""Dispatcher that picks and runs the single-pass linearizability proof that fits a history's data
+type.
 
 Most histories use one kind of object, and most of those objects are linearizable. A fast path
 proves that without creating Call objects, and only the other objects are checked call by call.

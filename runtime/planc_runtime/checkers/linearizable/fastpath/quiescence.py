@@ -1,4 +1,5 @@
-"""Fast path for registers whose values repeat, which steps from one quiescent point to the next.
+"""Fast linearizability proof for registers with repeated values, which splits the history at
+quiescent points.
 
 An operation that overlaps no other on its key must see the state that its predecessor left, so it
 needs no search. A group of overlapping operations is tried in every order, which yields all

@@ -1,4 +1,5 @@
-"""Numpy version of the `quiescence` fast path, for registers whose values repeat.
+"""Vectorized linearizability proof for registers with repeated values, which splits the history at
+quiescent points.
 
 An operation that overlaps no other on its key usually determines the register's value, whatever
 came before: it is the value that was written or read. Such an operation is an *anchor*. The

@@ -1,4 +1,4 @@
-"""Columnar numpy representation of a register history.
+"""Conversion of a register history to numpy columns for the vectorized linearizability checks.
 
 Each operation refers to about six Python objects, so memory latency dominates the run time. The
 history is therefore read in blocks that stay in the CPU cache while one attribute after another is

@@ -1,4 +1,6 @@
-"""Result of a fast path: the objects that are proven linearizable, and the remaining operations."""
+"""Result type of a linearizability fast path: the objects that it proved, and the operations left
+to check.
+"""
 
 from __future__ import annotations
 

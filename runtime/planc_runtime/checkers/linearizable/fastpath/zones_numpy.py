@@ -1,4 +1,8 @@
-"""Numpy version of the zone test in `registers`, with the same results."""
+"""Vectorized Gibbons-Korach zone test, which proves registers with unique written values
+linearizable.
+
+Its results are the same as those of `registers`.
+"""
 
 from __future__ import annotations
 

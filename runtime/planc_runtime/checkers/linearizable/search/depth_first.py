@@ -1,4 +1,4 @@
-"""Resumable depth-first search over the configurations of one object."""
+"""Resumable depth-first search for a valid linearization of the operations on one object."""
 
 from __future__ import annotations
 

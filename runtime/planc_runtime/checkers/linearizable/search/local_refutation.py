@@ -1,4 +1,5 @@
-"""Local refutation: a check of only the calls just before the point where a search got stuck.
+"""Shortcut that proves a history non-linearizable from only the operations near where the search
+got stuck.
 
 At any time a register or a lock is in one of a few states. If the calls after that time cannot be
 linearized from any state, the whole history cannot be either. That proof needs a few dozen calls

@@ -1,4 +1,5 @@
-"""The calls of one object, preprocessed for the search into ordered returns and integer states.
+"""Preprocessing of one object's operations into the ordered, memoized form that the linearizability
+search uses.
 
 The search repeatedly computes the same state transitions. Each action therefore memoizes its
 transitions in a table from state ID to state ID, and equal calls share one table.

@@ -1,1 +1,1 @@
-"""Exact near-linear algorithms for objects in which each value is written at most once."""
+"""Near-linear linearizability checks for objects in which each value is written at most once."""

@@ -1,4 +1,6 @@
-"""Dispatch from a model to its near-linear algorithm, if it has one."""
+"""Dispatcher that selects the near-linear linearizability check for an object's data type, if one
+applies.
+"""
 
 from __future__ import annotations
 

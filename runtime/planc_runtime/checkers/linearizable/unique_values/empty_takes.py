@@ -1,4 +1,5 @@
-"""Check for queues and stacks that a take which returned nothing can have seen an empty container.
+"""Check that each dequeue or pop that returned nothing ran at a time when the container could be
+empty.
 
 The container can be empty at a given time under two conditions. No value that was later taken has
 its core (see `lifetimes`) there. And the values that were put earlier and never seen again do not

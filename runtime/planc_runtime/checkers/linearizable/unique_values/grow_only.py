@@ -1,4 +1,4 @@
-"""Exact linear-time check of grow-only sets and lists that are read as a whole.
+"""Linear-time linearizability check of grow-only sets and lists that are read as a whole.
 
 Elements are never removed, so the result of a read fixes its position among the reads: an earlier
 read returns a subset of a later one. The results also fix between which reads each element was

@@ -1,4 +1,5 @@
-"""Matching of unpopped stack values with the indeterminate pops that may have taken them.
+"""Matching of missing stack values to pops with unknown outcomes, for the stack linearizability
+check.
 
 A value must be gone by a given time in two cases:
 

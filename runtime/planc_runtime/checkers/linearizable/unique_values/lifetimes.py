@@ -1,4 +1,5 @@
-"""Value lifetimes, the common representation for checking queues and stacks with unique values.
+"""Extraction of each value's insertion and removal times, for checking queues and stacks for
+linearizability.
 
 A lifetime has four times: the start and end of the value's put, and the start and end of its take.
 The value is definitely in the container from the end of the put to the start of the take. That

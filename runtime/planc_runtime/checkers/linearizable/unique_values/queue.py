@@ -1,4 +1,4 @@
-"""Exact near-linear check of a queue whose messages are unique.
+"""Exact near-linear linearizability check of a FIFO queue whose messages are unique.
 
 It follows Henzinger, Sezgin and Vafeiadis, "Aspect-Oriented Linearizability Proofs" (CONCUR 2013).
 If all outcomes are known, the history is linearizable unless one of four anomalies occurs: a

@@ -1,4 +1,4 @@
-"""Exact near-linear check of a register whose written values are unique.
+"""Exact near-linear linearizability check of a register whose written values are unique.
 
 It follows Gibbons and Korach, "Testing Shared Memories" (SIAM J. Comput. 26, 1997). A value's write
 and the reads that return it form a cluster, which is contiguous in any linearization. A cas links

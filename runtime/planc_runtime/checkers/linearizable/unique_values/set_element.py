@@ -1,4 +1,5 @@
-"""Exact linear-time check of one set element under add, remove and contains.
+"""Exact linear-time linearizability check of the add, remove and contains operations on one set
+element.
 
 A set that is never read as a whole splits into its elements, which are checked separately. An
 element that is added and removed at most once has two possible histories. It is present from the

@@ -1,4 +1,6 @@
-"""Near-linear check of a stack whose values are unique. It is exact unless pops are indeterminate.
+"""Near-linear linearizability check of a stack whose values are unique.
+
+It is exact unless pops are indeterminate.
 
 If all pop outcomes are known, a history is linearizable exactly when its lifetimes can be nested
 (see `stack_nesting`) and each empty pop overlaps a time that no core covers. Splitting at such a

@@ -1,4 +1,4 @@
-"""Near-linear test of whether value lifetimes nest in LIFO order, the core of the stack checker.
+"""Near-linear test of whether the push-to-pop intervals of a stack's values can nest in LIFO order.
 
 It follows Abdulla, Grahn, Jonsson, Krishna and Mishra, "Efficient Linearizability Monitoring" (PLDI
 2025), and Lee and Mathur, "Efficient Decrease-and-Conquer Linearizability Monitoring" (OOPSLA
