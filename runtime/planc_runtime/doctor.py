@@ -16,11 +16,11 @@ from importlib.metadata import entry_points
 from typing import Any
 
 from planc_runtime.backends.docker import engine_probe
-from planc_runtime.backends.local.world import ON_ANY_NETWORK
+from planc_runtime.backends.local.cluster_environment import ON_ANY_NETWORK
 from planc_runtime.engine.startup.backend_registry import BUILT_IN, GROUP, find_backend
 from planc_runtime.errors import PlancError
 from planc_runtime.linux.detection import network_mode
-from planc_runtime.linux.detection.remedies import remedies
+from planc_runtime.linux.detection.network_setup_hints import remedies
 from planc_runtime.linux.host_faults import feature_probe
 from planc_runtime.linux.netns.network_capabilities import NetworkMode
 from planc_runtime.linux.netns.rpc_server import LOOPBACK, REDIRECT, ROOT, USERNS

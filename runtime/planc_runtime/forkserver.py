@@ -45,7 +45,7 @@ PRELOADED = (
     "planc_runtime.engine.options",
     "planc_runtime.engine.run",
     "planc_runtime.parent_watchdog",
-    "planc_runtime.power",
+    "planc_runtime.detection_power",
     "planc_runtime.pytest_plugin",
     "planc_runtime.report",
     "planc_runtime.results.merge",

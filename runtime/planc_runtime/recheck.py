@@ -19,9 +19,10 @@ from random import Random
 from typing import Any
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
-from planc_runtime.checkers.durability_evidence import Fault
+from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.checkers.linearizable import MODELS
 from planc_runtime.checkers.transactions.levels import LEVELS
+from planc_runtime.detection_power import with_power
 from planc_runtime.engine.verdicts.fault_coverage import durable_across, faults_of
 from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.history import History, Result, Verdict
@@ -34,7 +35,6 @@ from planc_runtime.history.importers.unsupported_workloads import (
 from planc_runtime.history.loader import is_of_another_tool, read_histories
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.interfaces.text_conversion import head_lines
-from planc_runtime.power import with_power
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.format_versions import UnsupportedVersion
 from planc_vocabulary.text_sanitizer import sanitize

@@ -21,8 +21,8 @@ sys.path.insert(0, str(Path(__file__).parents[1]))
 
 from benchmarks.checkers import made
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
+from planc_runtime.detection_power import power_of, with_power
 from planc_runtime.history import History
-from planc_runtime.power import power_of, with_power
 
 TURNS = 5
 MIXED = ("read",) * 5 + ("write",) * 3 + ("cas",) * 2

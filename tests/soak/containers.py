@@ -20,7 +20,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).parents[1]))
 
 from planc_runtime.checkers.linearizable import MODELS, Model
-from planc_runtime.checkers.linearizable.call import Call
+from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.linearizable.container_models import Element
 from planc_runtime.checkers.linearizable.fastpath.check import run_fast_path
 from planc_runtime.checkers.linearizable.result import Linearizable, Violation

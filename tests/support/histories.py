@@ -13,7 +13,7 @@ from itertools import permutations
 from typing import Any
 
 from planc_runtime.checkers.linearizable import ILLEGAL, Model
-from planc_runtime.checkers.linearizable.call import Call
+from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.realtime_order import precedes
 from planc_runtime.history import History, Operation, Outcome
 

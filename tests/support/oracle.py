@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from planc_runtime.checkers.linearizable import ILLEGAL, Model
-from planc_runtime.checkers.linearizable.call import Call
+from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.history import Operation, Outcome
 from support.histories import op
 

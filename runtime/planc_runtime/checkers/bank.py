@@ -12,8 +12,8 @@ from typing import Any
 
 from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.checkers.describe import describe, plural
 from planc_runtime.checkers.linearizable.container_models import number
+from planc_runtime.checkers.operation_formatting import describe, plural
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
 

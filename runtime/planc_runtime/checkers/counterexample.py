@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from planc_runtime.checkers.describe import action
+from planc_runtime.checkers.operation_formatting import action
 from planc_runtime.history import Operation, Outcome
 
 MAX_OPERATIONS = 100

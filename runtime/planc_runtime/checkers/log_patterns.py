@@ -13,7 +13,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.checkers.describe import plural, seconds
+from planc_runtime.checkers.operation_formatting import plural, seconds
 from planc_runtime.history.log_timestamps import LogSizes
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals

@@ -29,17 +29,17 @@ from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.counter_bounds import COUNTS, CounterBounds
 from planc_runtime.checkers.counterexample import counterexample_data
-from planc_runtime.checkers.describe import (
+from planc_runtime.checkers.durability_coverage_check import stored
+from planc_runtime.checkers.final_read_deduplication import NO_NEW_KEYS, without_repeated
+from planc_runtime.checkers.linearizable.container_models import elements, number
+from planc_runtime.checkers.missed_write_detection import Miss, misses
+from planc_runtime.checkers.operation_formatting import (
     describe,
     describe_missing,
     list_some,
     plural,
     value_text,
 )
-from planc_runtime.checkers.durability_evidence import stored
-from planc_runtime.checkers.final_reads import NO_NEW_KEYS, without_repeated
-from planc_runtime.checkers.linearizable.container_models import elements, number
-from planc_runtime.checkers.missed_writes import Miss, misses
 from planc_runtime.checkers.realtime_order import (
     BEGINNING,
     Moment,

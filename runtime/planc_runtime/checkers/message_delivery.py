@@ -7,8 +7,13 @@ from itertools import pairwise
 from typing import Any
 
 from planc_runtime.checkers.budget import Budget
-from planc_runtime.checkers.describe import describe, plural, value_text
-from planc_runtime.checkers.message_channels import TAKES, Channel, channels, delivered_messages
+from planc_runtime.checkers.message_history_extraction import (
+    TAKES,
+    Channel,
+    channels,
+    delivered_messages,
+)
+from planc_runtime.checkers.operation_formatting import describe, plural, value_text
 from planc_runtime.checkers.realtime_order import precedes
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict

@@ -15,12 +15,15 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from planc_runtime.checkers.budget import Budget, OutOfBudget
-from planc_runtime.checkers.describe import plural
 from planc_runtime.checkers.linearizable import linearizable
-from planc_runtime.checkers.linearizable.call import Call
+from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.linearizable.models import ILLEGAL, Model, ModelFailed
 from planc_runtime.checkers.linearizable.partition import partition_history
-from planc_runtime.checkers.linearizable.vacuity import vacuity_reason, without_initial_state_reads
+from planc_runtime.checkers.linearizable.vacuous_history_detection import (
+    vacuity_reason,
+    without_initial_state_reads,
+)
+from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.checkers.realtime_order import NEVER
 from planc_runtime.checkers.verdicts import UNTESTED, inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Result, Verdict

@@ -13,9 +13,9 @@ from typing import Any
 from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.counter_bounds import COUNTS, CounterBounds
-from planc_runtime.checkers.describe import describe, plural, value_text
-from planc_runtime.checkers.final_reads import without_repeated
+from planc_runtime.checkers.final_read_deduplication import without_repeated
 from planc_runtime.checkers.linearizable.container_models import elements, number, repeated
+from planc_runtime.checkers.operation_formatting import describe, plural, value_text
 from planc_runtime.checkers.realtime_order import invocation, precedes
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict

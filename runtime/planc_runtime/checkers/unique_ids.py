@@ -7,7 +7,7 @@ from typing import Any
 
 from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.checkers.describe import plural, value_text
+from planc_runtime.checkers.operation_formatting import plural, value_text
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
 

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable, Sequence
 from typing import Any
 
 from planc_runtime.checkers.counterexample import IMPOSSIBLE, Dependency, counterexample_data
-from planc_runtime.checkers.describe import describe_all
+from planc_runtime.checkers.operation_formatting import describe_all
 from planc_runtime.history import Operation, Result, Verdict
 from planc_runtime.interfaces.text_conversion import head_lines
 

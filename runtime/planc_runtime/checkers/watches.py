@@ -19,8 +19,8 @@ from typing import Any
 
 from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.checkers.describe import plural, value_text
 from planc_runtime.checkers.linearizable.container_models import number
+from planc_runtime.checkers.operation_formatting import plural, value_text
 from planc_runtime.checkers.realtime_order import changed_nothing, completion, invocation, precedes
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict

@@ -15,7 +15,7 @@ from itertools import chain, count
 
 from junit_xml import TestCase, TestSuite
 
-from planc_runtime.power import power_of
+from planc_runtime.detection_power import power_of
 from planc_runtime.report.model import PlanReport, ScenarioReport
 from planc_runtime.report.plain_text import describe, in_short
 from planc_runtime.results.junit import junit_document, suite_element

@@ -10,7 +10,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, TypeVar
 
-from planc_runtime.backends.legacy import adapt_world, place_node
+from planc_runtime.backends.legacy_plugin_adapter import adapt_world, place_node
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.interfaces.node import Launch, Node, NodeInfo, Peer, Placement

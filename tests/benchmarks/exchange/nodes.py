@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from exchange import FOLLOWERS, streams
-from planc_runtime.backends.sim.world import SimWorld
+from planc_runtime.backends.sim.cluster_environment import SimWorld
 from planc_runtime.interfaces.node import Launch, NodeInfo
 
 

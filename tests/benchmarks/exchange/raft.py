@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from exchange import OPERATION
-from planc_runtime.backends.sim.world import SimWorld
+from planc_runtime.backends.sim.cluster_environment import SimWorld
 from planc_runtime.interfaces.node import Launch, NodeInfo, Peer
 
 SYSTEMS = Path(__file__).parents[3] / "plans" / "consensus" / "systems"

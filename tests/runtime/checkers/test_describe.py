@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from planc_runtime.checkers.describe import action
+from planc_runtime.checkers.operation_formatting import action
 from planc_runtime.history.normalize import normalize_operation
 from planc_vocabulary.operation_semantics import Meaning
 from support.histories import op, unknown

@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.checkers.log_patterns import Log
-from planc_runtime.checkers.logged_exceptions import (
+from planc_runtime.checkers.log_exception_parser import (
     LoggedException,
     exceptions_in,
     summarize_exceptions,
 )
+from planc_runtime.checkers.log_patterns import Log
 from planc_runtime.history.log_timestamps import LogSizes
 
 ROOT = Path("/project")

@@ -11,7 +11,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
-from planc_runtime.checkers.durability_evidence import Evidence, Fault
+from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
 from planc_runtime.checkers.linearizable import MODELS
 from planc_runtime.history import Operation, Outcome, Result, Verdict
 from support.histories import Shape, brute_force, failed, history, op, unknown, valid_history

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from planc_runtime.checkers.log_patterns import Log
-from planc_runtime.checkers.reached_states import was_reached
+from planc_runtime.checkers.reached_log_markers import was_reached
 from planc_runtime.history.log_timestamps import LogSizes
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals

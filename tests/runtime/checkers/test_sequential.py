@@ -11,7 +11,10 @@ from hypothesis import strategies as st
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import ILLEGAL, MODELS
-from planc_runtime.checkers.linearizable.vacuity import vacuity_reason, without_initial_state_reads
+from planc_runtime.checkers.linearizable.vacuous_history_detection import (
+    vacuity_reason,
+    without_initial_state_reads,
+)
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
 from support.histories import Shape, history, op, valid_history
 

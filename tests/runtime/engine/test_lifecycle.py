@@ -17,8 +17,8 @@ from typing import Any
 
 import pytest
 
+from planc_runtime.backends.sim.cluster_environment import SimWorld
 from planc_runtime.backends.sim.fault_handles import SimFaultHandle
-from planc_runtime.backends.sim.world import SimWorld
 from planc_runtime.engine.state.event_log import EventLog
 from planc_runtime.errors import CannotRun
 from planc_runtime.history import History

@@ -8,7 +8,7 @@ from typing import TypeVar
 
 from planc_runtime.backend_support import interruptible_loop
 from planc_runtime.backends.docker import config
-from planc_runtime.backends.docker.world import DockerWorld
+from planc_runtime.backends.docker.cluster_environment import DockerWorld
 from planc_runtime.interfaces.backend import Settings, World
 
 T = TypeVar("T")

@@ -8,9 +8,9 @@ import threading
 from collections.abc import Callable
 from typing import Any
 
-from planc_runtime.backends.docker import labels
+from planc_runtime.backends.docker import ownership_labels
 from planc_runtime.backends.docker.engine_client import EngineClient
-from planc_runtime.backends.docker.labels import Labels
+from planc_runtime.backends.docker.ownership_labels import Labels
 
 ExitCallback = Callable[[str, int], None]
 """Called in the event loop with the container's id and its status."""
@@ -24,7 +24,7 @@ class ExitWatcher:
         self._loop = asyncio.get_running_loop()
         self._events: Any = engine.client.api.events(
             decode=True,
-            filters={"event": "die", "label": f"{labels.RUN}={run_labels.run}"},
+            filters={"event": "die", "label": f"{ownership_labels.RUN}={run_labels.run}"},
         )
         self._thread = threading.Thread(target=self._listen, name="planc-events", daemon=True)
         self._thread.start()

@@ -8,15 +8,15 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.backend_support import fault_effects
+from planc_runtime.backend_support import fault_effect_reports
 from planc_runtime.backends.docker.node import PERIOD, DockerNode
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
 from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, ResourceRule
 from planc_runtime.linux.host_faults import readback_evidence
-from planc_runtime.linux.host_faults.active_rules import State
 from planc_runtime.linux.host_faults.bit_flips import BitFlipper
 from planc_runtime.linux.host_faults.effect_counter import EffectCounter
 from planc_runtime.linux.host_faults.fault_handle import HostFaultHandle, inactive_handle, inject
+from planc_runtime.linux.host_faults.fault_rule_merging import State
 from planc_runtime.linux.host_faults.power_loss import roll_back
 
 SendState = Callable[[int, State], Awaitable[State]]
@@ -145,7 +145,7 @@ class _CpuQuota:
         await self._node.update_cpu_quota()
         stops = _cpu_usage(await container.stats())["throttled"] - self._before.get("throttled", 0)
         description = f"{name} was throttled by the kernel in {stops} periods"
-        effect = fault_effects.limit_effect(self._rule, name, {"stopped": stops})
+        effect = fault_effect_reports.limit_effect(self._rule, name, {"stopped": stops})
         return replace(installed(description, stops=stops), effect=effect)
 
 

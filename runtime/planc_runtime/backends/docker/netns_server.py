@@ -28,7 +28,7 @@ from planc_runtime.linux.host_faults import feature_probe
 from planc_runtime.linux.host_faults.injector import HostFaultInjector, State
 from planc_runtime.linux.netns.rpc_server import ROOT, NetnsServer, Reply
 from planc_runtime.linux.process import libc, procfs
-from planc_runtime.linux.process.cpu_wait import CpuWaitMeter
+from planc_runtime.linux.process.cpu_contention_meter import CpuWaitMeter
 
 SOCKET = "netns.sock"
 _START_TIMEOUT = 10.0

@@ -11,9 +11,9 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.backends.docker import host_image, netns_server
+from planc_runtime.backends.docker import host_image_builder, netns_server
 from planc_runtime.backends.docker.engine_client import EngineClient, explain
-from planc_runtime.backends.docker.labels import Labels
+from planc_runtime.backends.docker.ownership_labels import Labels
 from planc_runtime.errors import CannotRun
 from planc_runtime.linux.netns.bridge import NETWORK, NETWORK6
 from planc_runtime.linux.netns.network import TESTER, NetnsNetwork
@@ -102,14 +102,17 @@ def _run(engine: EngineClient, run_labels: Labels, image: str, names: Path) -> A
     settings = api.create_host_config(
         cap_add=list(_LINUX_CAPABILITIES),
         # Mount the whole scenario directory, which receives the hosts files and write journals.
-        mounts=[*host_image.mounts(), host_image.bind_mount(names.parent, writable=True)],
+        mounts=[
+            *host_image_builder.mounts(),
+            host_image_builder.bind_mount(names.parent, writable=True),
+        ],
         network_mode="none",
         pid_mode="host",
         security_opt=["seccomp=unconfined", "apparmor=unconfined"],
     )
     # The server sets per-namespace sysctls in /proc/sys.
     settings["ReadonlyPaths"] = []
-    import_path = ":".join(map(str, host_image.IMPORT_PATH))
+    import_path = ":".join(map(str, host_image_builder.IMPORT_PATH))
     made = api.create_container(
         image,
         entrypoint=[sys.executable],

@@ -13,13 +13,13 @@ from typing import NamedTuple
 from planc_runtime.backend_support.launch.config_files import write_files
 from planc_runtime.backend_support.local_storage import LocalFiles, LocalLog
 from planc_runtime.backends.docker.container import Container, status_of
-from planc_runtime.backends.docker.container_spec import SpecBuilder
+from planc_runtime.backends.docker.container_spec_builder import SpecBuilder
 from planc_runtime.backends.docker.engine_client import EngineClient
-from planc_runtime.backends.docker.network_holders import NetworkHolders
+from planc_runtime.backends.docker.netns_holder_containers import NetworkHolders
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
 from planc_runtime.interfaces.node import Launch, NodeState, Placement, StopPolicy
-from planc_runtime.linux.host_faults.active_rules import ActiveRules, State
+from planc_runtime.linux.host_faults.fault_rule_merging import ActiveRules, State
 
 PERIOD = 100_000
 """The period of the CPU quota in microseconds, which is the kernel's default."""

@@ -12,9 +12,9 @@ import subprocess
 import sys
 from pathlib import Path
 
-from planc_runtime.backends.docker import labels
+from planc_runtime.backends.docker import ownership_labels
 from planc_runtime.backends.docker.engine_client import EngineClient
-from planc_runtime.backends.docker.labels import Labels
+from planc_runtime.backends.docker.ownership_labels import Labels
 from planc_runtime.backends.docker.reaper_main import ORDERLY
 from planc_runtime.errors import CannotRun
 
@@ -28,7 +28,7 @@ class Reaper:
     def __init__(self, engine: EngineClient, run_labels: Labels) -> None:
         self._engine = engine
         self.run_labels = run_labels
-        label = f"{labels.RUN}={run_labels.run}"
+        label = f"{ownership_labels.RUN}={run_labels.run}"
         command = [sys.executable, "-I", "-S", str(_SCRIPT), engine.socket, label]
         self._process = subprocess.Popen(
             command,
@@ -70,8 +70,10 @@ def remove_orphans(engine: EngineClient) -> int:
 
     orphans = [
         container["Id"]
-        for container in engine.client.api.containers(all=True, filters={"label": labels.RUN})
-        if labels.is_orphan(container["Labels"])
+        for container in engine.client.api.containers(
+            all=True, filters={"label": ownership_labels.RUN}
+        )
+        if ownership_labels.is_orphan(container["Labels"])
     ]
     for orphan in orphans:
         try:

@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable
 from typing import TypeVar
 
 from planc_runtime.backend_support import interruptible_loop
-from planc_runtime.backends.local.world import LocalWorld
+from planc_runtime.backends.local.cluster_environment import LocalWorld
 from planc_runtime.interfaces.backend import Settings, World
 
 T = TypeVar("T")

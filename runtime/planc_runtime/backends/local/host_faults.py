@@ -9,14 +9,14 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, TypeAlias
 
-from planc_runtime.backend_support import fault_effects
+from planc_runtime.backend_support import fault_effect_reports
 from planc_runtime.interfaces.fault_evidence import Evidence, skipped
 from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, ResourceRule
 from planc_runtime.linux.host_faults import readback_evidence
-from planc_runtime.linux.host_faults.active_rules import State
 from planc_runtime.linux.host_faults.bit_flips import BitFlipper
 from planc_runtime.linux.host_faults.effect_counter import EffectCounter
 from planc_runtime.linux.host_faults.fault_handle import HostFaultHandle, inactive_handle, inject
+from planc_runtime.linux.host_faults.fault_rule_merging import State
 from planc_runtime.linux.host_faults.power_loss import roll_back
 
 if TYPE_CHECKING:
@@ -79,7 +79,7 @@ class LocalHostFaults:
                 asked = await self._send_state(node, state)
                 affected = meter.end(asked)
                 proofs.append(readback_evidence.limit_removed(name, rule, state["what"], asked[1]))
-            effect = fault_effects.limit_effect(rule, name, affected)
+            effect = fault_effect_reports.limit_effect(rule, name, affected)
             return replace(readback_evidence.weakest(proofs), effect=effect)
 
         def states() -> list[State]:

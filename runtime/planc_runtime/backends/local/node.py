@@ -17,7 +17,7 @@ from planc_runtime.backend_support.local_storage import LocalFiles, LocalLog
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
 from planc_runtime.interfaces.node import Launch, NodeState, Placement, StopPolicy
-from planc_runtime.linux.host_faults.active_rules import ActiveRules
+from planc_runtime.linux.host_faults.fault_rule_merging import ActiveRules
 from planc_runtime.linux.supervisor.client import Exit, Incarnation, SupervisorClient
 
 COVERAGE_TIMEOUT = 2.0

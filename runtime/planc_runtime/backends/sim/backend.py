@@ -10,15 +10,15 @@ import sys
 from collections.abc import Awaitable, Callable
 from typing import TypeVar
 
-from planc_runtime.backends.sim import tracing
+from planc_runtime.backends.sim import determinism_tracing
+from planc_runtime.backends.sim.cluster_environment import SimWorld
 from planc_runtime.backends.sim.code_cache import dataclasses_compiled_once
+from planc_runtime.backends.sim.deterministic_task_hashes import silence
 from planc_runtime.backends.sim.errors import Deadlock, NothingScheduled
 from planc_runtime.backends.sim.event_loop import SimLoop
 from planc_runtime.backends.sim.garbage_collection import COLLECTION_POLICY
-from planc_runtime.backends.sim.ordered_tasks import silence
 from planc_runtime.backends.sim.stdlib_patching import install
 from planc_runtime.backends.sim.watchdog import Watchdog
-from planc_runtime.backends.sim.world import SimWorld
 from planc_runtime.interfaces.backend import Settings, World
 
 T = TypeVar("T")
@@ -42,8 +42,12 @@ class SimBackend:
 
 def _execute(settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
     """Create a world, run `main` in it, and dispose of it."""
-    traced = os.environ.get(tracing.TRACE_VARIABLE)
-    loop = tracing.TracedLoop(settings.directory / tracing.TRACE_FILE) if traced else SimLoop()
+    traced = os.environ.get(determinism_tracing.TRACE_VARIABLE)
+    loop = (
+        determinism_tracing.TracedLoop(settings.directory / determinism_tracing.TRACE_FILE)
+        if traced
+        else SimLoop()
+    )
     world = SimWorld(settings, loop)
     sys.meta_path.insert(0, loop.modules)
     try:

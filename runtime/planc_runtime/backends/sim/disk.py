@@ -28,7 +28,7 @@ from pathlib import Path
 from typing import BinaryIO
 
 from planc_runtime.backend_support.file_damage import SizeChange, open_writable
-from planc_runtime.backends.sim.disk_entries import (
+from planc_runtime.backends.sim.directory_durability_model import (
     Entries,
     Entry,
     Folder,
@@ -37,7 +37,7 @@ from planc_runtime.backends.sim.disk_entries import (
     Symlink,
     locate,
 )
-from planc_runtime.backends.sim.disk_file import PAGE, File
+from planc_runtime.backends.sim.file_durability_model import PAGE, File
 from planc_runtime.backends.sim.real_filesystem import (
     REAL_OPEN,
     Key,

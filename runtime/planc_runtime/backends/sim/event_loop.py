@@ -12,8 +12,9 @@ import gc
 from heapq import heappop
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.backends.sim import failed_tasks
+from planc_runtime.backends.sim import failed_task_detection
 from planc_runtime.backends.sim.callbacks import Callback
+from planc_runtime.backends.sim.deterministic_task_hashes import restart_numbering
 from planc_runtime.backends.sim.errors import (
     Deadlock,
     Livelock,
@@ -21,20 +22,19 @@ from planc_runtime.backends.sim.errors import (
     ProcessGone,
     name_of,
 )
-from planc_runtime.backends.sim.failed_tasks import FailedTasks
+from planc_runtime.backends.sim.failed_task_detection import FailedTasks
 from planc_runtime.backends.sim.loop_async_generators import AsyncGeneratorMixin
 from planc_runtime.backends.sim.loop_executors import ExecutorMixin
 from planc_runtime.backends.sim.loop_networking import NetworkingMixin
 from planc_runtime.backends.sim.loop_scheduling import SchedulingMixin
 from planc_runtime.backends.sim.loop_tasks import TaskMixin
 from planc_runtime.backends.sim.module_isolation import ModuleSwitch
-from planc_runtime.backends.sim.ordered_tasks import restart_numbering
 from planc_runtime.backends.sim.process import PROCESS, Process
 from planc_runtime.errors import NotSupported, PlancError
 
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.network import Network
-    from planc_runtime.backends.sim.version_switches import Behaviour
+    from planc_runtime.backends.sim.version_feature_flags import Behaviour
 
 _NEVER_RETRIEVED = " exception was never retrieved"
 """The suffix of asyncio's message for a failed task that is garbage collected."""
@@ -73,7 +73,7 @@ class SimLoop(
         self.refused: list[NotSupported] = []
         """Unsupported operations that nodes attempted, even if they caught the exception."""
         self.background = FailedTasks()
-        self._next_scan = failed_tasks.SCAN_INTERVAL
+        self._next_scan = failed_task_detection.SCAN_INTERVAL
         self._next_collection = COLLECT_EVERY
         self._collections = 0
         self.suspensions = 0
@@ -98,7 +98,7 @@ class SimLoop(
                     self.now = handle.due
                     spins = 0
                     if self.now >= self._next_scan:
-                        self._next_scan = self.now + failed_tasks.SCAN_INTERVAL
+                        self._next_scan = self.now + failed_task_detection.SCAN_INTERVAL
                         self.background.scan(self.now)
                 while timers and timers[0][0] <= self.now:
                     another = heappop(timers)[2]

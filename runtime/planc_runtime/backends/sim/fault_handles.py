@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 
-from planc_runtime.backend_support import fault_effects
+from planc_runtime.backend_support import fault_effect_reports
 from planc_runtime.backends.sim.network import Network
 from planc_runtime.backends.sim.network_link import Link
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
@@ -59,7 +59,7 @@ def impair_links(
         healed = installed(
             f"{_names(links)} healed at {network.loop.now:.3f} s; packets: {text}", **counts
         )
-        effect = fault_effects.link_effect(rule, _names(links), {**counts, "reset": reset})
+        effect = fault_effect_reports.link_effect(rule, _names(links), {**counts, "reset": reset})
         return replace(healed, effect=effect)
 
     return SimFaultHandle(installed(proof, links=len(links), reset=reset), undo)

@@ -12,13 +12,13 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.backend_support import fault_effects
+from planc_runtime.backend_support import fault_effect_reports
 from planc_runtime.backend_support.file_damage import damage as damaged
 from planc_runtime.backend_support.file_damage import damage_evidence
 from planc_runtime.backends.sim.disk import Disk
 from planc_runtime.backends.sim.fault_handles import SimFaultHandle, impair_links, skipped_fault
 from planc_runtime.backends.sim.host import Host
-from planc_runtime.backends.sim.incarnation import Incarnation
+from planc_runtime.backends.sim.node_process_lifecycle import Incarnation
 from planc_runtime.errors import NotSupported, StepFailed
 from planc_runtime.interfaces.backend import Damage, FaultHandle
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
@@ -111,7 +111,7 @@ class FaultMixin:
         before = clock.reads
 
         def undo() -> Evidence:
-            effect = fault_effects.clock_effect(node, clock.reads - before)
+            effect = fault_effect_reports.clock_effect(node, clock.reads - before)
             clock.offset -= rule.offset
             self._drift(host, -rule.drift)
             return replace(self._clock_proof(host), effect=effect)
@@ -143,7 +143,7 @@ class FaultMixin:
             disk.remove(rule)
             self._known(node).host.healed_at = self.loop.now
             counts = {name: n - before.get(name, 0) for name, n in sorted(disk.counts.items())}
-            effect = fault_effects.disk_effect(rule, node, counts)
+            effect = fault_effect_reports.disk_effect(rule, node, counts)
             description = f"disk of {node} healed at {self.loop.now:.3f} s: {effect.summary}"
             return replace(_qualify_evidence(disk, installed(description, **counts)), effect=effect)
 
@@ -175,7 +175,7 @@ class FaultMixin:
             names=lost.names,
         )
         cut = _qualify_evidence(target.host.disk, cut)
-        return replace(cut, effect=fault_effects.power_cut_effect(node, lost.seen))
+        return replace(cut, effect=fault_effect_reports.power_cut_effect(node, lost.seen))
 
     async def flip_bits(self, node: str, glob: str, count: int) -> Evidence:
         disk = self._known(node).host.disk
@@ -207,7 +207,7 @@ class FaultMixin:
             target.host.healed_at = self.loop.now
             self._apply_resources(target)
             counts = {name: target.host.counts[name] - before[name] for name in _LIMITED}
-            effect = fault_effects.limit_effect(rule, node, counts)
+            effect = fault_effect_reports.limit_effect(rule, node, counts)
             return replace(self._resource_proof(target), effect=effect)
 
         return self._keep(SimFaultHandle(self._resource_proof(target), undo))
@@ -236,7 +236,7 @@ class FaultMixin:
             host.names_failing -= 1
             host.healed_at = self.loop.now
             again = "resolves names again" if host.resolves else "still cannot resolve"
-            effect = fault_effects.name_effect(node, host.counts["unresolved"] - before)
+            effect = fault_effect_reports.name_effect(node, host.counts["unresolved"] - before)
             return replace(installed(f"{node} {again} at {self.loop.now:.3f} s"), effect=effect)
 
         proof = f"{node} cannot resolve names since {self.loop.now:.3f} s"

@@ -13,8 +13,8 @@ from collections.abc import Callable
 from fcntl import F_GETFL, fcntl
 from typing import Any
 
-from planc_runtime.backends.sim import blocking_retries
-from planc_runtime.backends.sim.disk_file import File
+from planc_runtime.backends.sim import blocking_retry_loops
+from planc_runtime.backends.sim.file_durability_model import File
 from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.real_filesystem import key_of, proc_fd_path, real, status
 
@@ -103,7 +103,7 @@ class Descriptor:
         try:
             self.disk.require_space(offset + length, size)
         except OSError:
-            blocking_retries.denied(self.process)
+            blocking_retry_loops.denied(self.process)
             raise
 
     def wrote(self, count: int, data: Any = None, offset: int | None = None) -> None:
@@ -148,7 +148,7 @@ def begin_sync(process: Process, on_failure: Callable[[], None] = lambda: None) 
     if disk.fails_sync:
         disk.counts["failed"] += 1
         on_failure()
-        blocking_retries.denied(process)
+        blocking_retry_loops.denied(process)
         raise OSError(errno.EIO, os.strerror(errno.EIO))
     disk.counts["syncs"] += not process.dead
     return not process.dead

@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from planc_runtime.backends.sim.event_loop import SimLoop
     from planc_runtime.backends.sim.network import Network
     from planc_runtime.backends.sim.tcp_transport import StreamTransport
-    from planc_runtime.backends.sim.version_switches import Behaviour
+    from planc_runtime.backends.sim.version_feature_flags import Behaviour
 
     class _Base(asyncio.BaseEventLoop):
         network: Network

@@ -10,7 +10,12 @@ from contextvars import Context
 from typing import TYPE_CHECKING, Any, TypeVar
 from weakref import WeakKeyDictionary, ref
 
-from planc_runtime.backends.sim.ordered_tasks import EagerTask, SimFuture, SimTask, remember
+from planc_runtime.backends.sim.deterministic_task_hashes import (
+    EagerTask,
+    SimFuture,
+    SimTask,
+    remember,
+)
 from planc_runtime.backends.sim.process import PROCESS, Process
 
 if TYPE_CHECKING:

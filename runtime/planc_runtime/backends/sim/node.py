@@ -12,14 +12,14 @@ from typing import TYPE_CHECKING
 from planc_runtime.backend_support.launch.config_files import write_files
 from planc_runtime.backend_support.local_storage import LocalFiles, LocalLog
 from planc_runtime.backends.sim.host import Host
-from planc_runtime.backends.sim.incarnation import Incarnation, Main
 from planc_runtime.backends.sim.module_isolation import resolve
+from planc_runtime.backends.sim.node_process_lifecycle import Incarnation, Main
 from planc_runtime.errors import CannotRun, NotSupported, StepFailed
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
 from planc_runtime.interfaces.node import Launch, NodeState, Placement, StopPolicy
 
 if TYPE_CHECKING:
-    from planc_runtime.backends.sim.world import SimWorld
+    from planc_runtime.backends.sim.cluster_environment import SimWorld
 
 
 class SimNode:

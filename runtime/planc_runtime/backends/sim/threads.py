@@ -19,7 +19,7 @@ from collections import deque
 from collections.abc import Callable
 from typing import Any
 
-from planc_runtime.backends.sim import blocking_retries
+from planc_runtime.backends.sim import blocking_retry_loops
 from planc_runtime.backends.sim.callbacks import Callback
 from planc_runtime.backends.sim.errors import ProcessGone, program_line
 from planc_runtime.backends.sim.process import PROCESS, Process
@@ -231,7 +231,7 @@ class ThreadScheduler:
                 self._hang()
             else:
                 process.occupy(due - process.now())
-                if not blocking_retries.catch_up(process):
+                if not blocking_retry_loops.catch_up(process):
                     first.step()
         return True
 

@@ -6,9 +6,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from planc_runtime.checkers.budget import Budget, OutOfBudget
-from planc_runtime.checkers.describe import plural
-from planc_runtime.checkers.linearizable.call import Call
-from planc_runtime.checkers.linearizable.culprit import with_culprit
+from planc_runtime.checkers.linearizable.call_record import Call
+from planc_runtime.checkers.linearizable.culprit_selection import with_culprit
 from planc_runtime.checkers.linearizable.fastpath.check import ProvenObjects, run_fast_path
 from planc_runtime.checkers.linearizable.minimize import violation_of
 from planc_runtime.checkers.linearizable.models import Model, ModelFailed
@@ -21,11 +20,12 @@ from planc_runtime.checkers.linearizable.result import (
 )
 from planc_runtime.checkers.linearizable.search.search import search
 from planc_runtime.checkers.linearizable.unique_values.dispatch import check_without_search
-from planc_runtime.checkers.linearizable.vacuity import (
+from planc_runtime.checkers.linearizable.vacuous_history_detection import (
     UNCHANGED,
     vacuity_reason,
     without_initial_state_reads,
 )
+from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.checkers.verdicts import UNTESTED, inconclusive, passed, violated
 from planc_runtime.history import History, Outcome, Verdict
 

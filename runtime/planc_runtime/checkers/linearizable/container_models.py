@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Sequence
 from typing import Any, ClassVar
 
-from planc_runtime.checkers.linearizable.call import Call, make_call
+from planc_runtime.checkers.linearizable.call_record import Call, make_call
 from planc_runtime.checkers.linearizable.models import ILLEGAL, NamedModel, Verb
 from planc_runtime.history.operation import Operation
 

@@ -14,7 +14,7 @@ from math import inf, isnan
 from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.checkers.linearizable.call import Call
+from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.linearizable.container_models import number
 from planc_runtime.checkers.linearizable.models import Model
 from planc_runtime.history import Operation, Outcome

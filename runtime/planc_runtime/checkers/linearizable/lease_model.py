@@ -18,7 +18,7 @@ from math import inf, isnan
 from typing import Any, ClassVar, cast
 
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.checkers.linearizable.call import Call, make_call
+from planc_runtime.checkers.linearizable.call_record import Call, make_call
 from planc_runtime.checkers.linearizable.container_models import number
 from planc_runtime.checkers.linearizable.models import ILLEGAL, NamedModel, Verb
 from planc_runtime.history.operation import Operation

@@ -15,10 +15,9 @@ from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import replace
 
 from planc_runtime.checkers.budget import Budget, OutOfBudget
-from planc_runtime.checkers.describe import action, seconds
-from planc_runtime.checkers.linearizable.call import Call
+from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.linearizable.container_models import Lock
-from planc_runtime.checkers.linearizable.culprit import (
+from planc_runtime.checkers.linearizable.culprit_selection import (
     find_culprit,
     held_twice,
     weaken,
@@ -28,6 +27,7 @@ from planc_runtime.checkers.linearizable.lease_model import Lease
 from planc_runtime.checkers.linearizable.models import Model, Register, refused, written_value
 from planc_runtime.checkers.linearizable.result import Violation
 from planc_runtime.checkers.linearizable.search.search import Refutation, refute_locally, search
+from planc_runtime.checkers.operation_formatting import action, seconds
 from planc_runtime.checkers.realtime_order import NEVER
 
 _STATES = 300_000

@@ -16,7 +16,7 @@ from collections.abc import Callable, Hashable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, ClassVar, Final, Protocol
 
-from planc_runtime.checkers.linearizable.call import Call, make_call
+from planc_runtime.checkers.linearizable.call_record import Call, make_call
 from planc_runtime.history.operation import Operation
 
 

@@ -7,13 +7,13 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from typing import Any
 
-from planc_runtime.checkers.describe import format_value
-from planc_runtime.checkers.linearizable.call import Call
+from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.linearizable.container_models import Element, Set
 from planc_runtime.checkers.linearizable.initial_values import initial_calls, initial_value_error
 from planc_runtime.checkers.linearizable.model_registry import MODELS, choose_model
 from planc_runtime.checkers.linearizable.models import Custom, Model
 from planc_runtime.checkers.linearizable.operation_keys import key_of
+from planc_runtime.checkers.operation_formatting import format_value
 from planc_runtime.history import History, Operation, Outcome
 
 _ELEMENT = Element()

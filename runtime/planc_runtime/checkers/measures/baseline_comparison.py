@@ -17,7 +17,7 @@ from enum import StrEnum
 from functools import lru_cache
 from math import comb, inf, isinf, nan
 
-from planc_runtime.checkers.measures.bounds import Bounds, decide
+from planc_runtime.checkers.measures.interval_comparison import Bounds, decide
 from planc_runtime.history.verdict import Result
 
 CONFIDENCE = 0.95

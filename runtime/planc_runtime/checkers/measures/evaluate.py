@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
-from planc_runtime.checkers.measures.bounds import Bounds
+from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
 from planc_runtime.checkers.measures.registry import IMPLEMENTATIONS, MeasureInput, Part, Reading
 from planc_runtime.checkers.measures.sample_selection import (

@@ -17,14 +17,14 @@ from dataclasses import replace
 from heapq import nlargest
 from math import ceil, inf
 
-from planc_runtime.checkers.describe import describe, plural
-from planc_runtime.checkers.measures.bounds import Bounds
+from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
 from planc_runtime.checkers.measures.registry import Part, per_part
 from planc_runtime.checkers.measures.sample_selection import (
     without_conflicts,
     without_refused_connections,
 )
+from planc_runtime.checkers.operation_formatting import describe, plural
 from planc_runtime.history import Operation, Outcome, Timeline, Window
 from planc_runtime.interfaces.unit_formatting import show
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from math import isinf
 from typing import Any
 
-from planc_runtime.checkers.measures.bounds import Bounds
+from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.interfaces.unit_formatting import show
 
 

@@ -11,8 +11,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from math import inf, isinf
 
-from planc_runtime.checkers.describe import plural, seconds
-from planc_runtime.checkers.measures.bounds import Bounds
+from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
 from planc_runtime.checkers.measures.outage_detection import (
     KindService,
@@ -24,6 +23,7 @@ from planc_runtime.checkers.measures.outage_detection import (
 )
 from planc_runtime.checkers.measures.registry import MeasureInput, per_window
 from planc_runtime.checkers.measures.sample_selection import GRACE
+from planc_runtime.checkers.operation_formatting import plural, seconds
 from planc_runtime.history import FaultWindow, History, Intervals, Operation, Timeline, WindowKind
 from planc_runtime.interfaces.unit_formatting import show
 

@@ -22,8 +22,8 @@ from dataclasses import dataclass
 from functools import cached_property
 from itertools import pairwise
 
-from planc_runtime.checkers.describe import plural, seconds
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
+from planc_runtime.checkers.operation_formatting import plural, seconds
 from planc_runtime.history import Intervals
 from planc_runtime.interfaces.unit_formatting import show
 

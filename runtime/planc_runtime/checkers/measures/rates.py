@@ -13,8 +13,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from statistics import median
 
-from planc_runtime.checkers.describe import describe, plural
-from planc_runtime.checkers.measures.bounds import Bounds
+from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
 from planc_runtime.checkers.measures.payload_size import payload
 from planc_runtime.checkers.measures.registry import MeasureInput, Part, per_part, per_window
@@ -23,6 +22,7 @@ from planc_runtime.checkers.measures.sample_selection import (
     in_window,
     stall_threshold,
 )
+from planc_runtime.checkers.operation_formatting import describe, plural
 from planc_runtime.history import Intervals, Operation, Timeline, Window, WindowKind
 from planc_runtime.interfaces.unit_formatting import show
 

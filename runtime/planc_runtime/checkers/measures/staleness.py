@@ -19,12 +19,12 @@ from itertools import accumulate
 from math import inf
 
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.checkers.describe import describe, plural
-from planc_runtime.checkers.measures.bounds import Bounds
+from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.checkers.measures.latency import least_samples, statistic
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
 from planc_runtime.checkers.measures.registry import MeasureInput, per_window
 from planc_runtime.checkers.measures.sample_selection import GRACE
+from planc_runtime.checkers.operation_formatting import describe, plural
 from planc_runtime.checkers.realtime_order import changed_nothing
 from planc_runtime.history import History, Operation, Outcome
 from planc_runtime.history.normalize import normalize_history

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from planc_runtime.checkers.measures.bounds import Bounds
+from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.checkers.measures.latency import least_samples
 from planc_runtime.checkers.measures.measurement import Measurement
 from planc_runtime.checkers.measures.registry import IMPLEMENTATIONS, Part

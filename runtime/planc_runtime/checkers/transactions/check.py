@@ -11,22 +11,22 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.checkers.budget import Budget, OutOfBudget
-from planc_runtime.checkers.describe import plural, value_text
+from planc_runtime.checkers.operation_formatting import plural, value_text
 from planc_runtime.checkers.transactions.cycles import (
     Component,
     Cycle,
     build_components,
     contract_cycle,
 )
-from planc_runtime.checkers.transactions.dependencies import Dependencies
+from planc_runtime.checkers.transactions.dependency_graph_builder import Dependencies
 from planc_runtime.checkers.transactions.graph import Graph, Kind
 from planc_runtime.checkers.transactions.levels import LEVELS, Level
 from planc_runtime.checkers.transactions.read_anomalies import future_reads, remove_aborted_writes
 from planc_runtime.checkers.transactions.read_atomic import find_fractured_read
-from planc_runtime.checkers.transactions.transaction import transactions
-from planc_runtime.checkers.transactions.version_order import find_unorderable
-from planc_runtime.checkers.transactions.versions import collect
-from planc_runtime.checkers.transactions.violations import (
+from planc_runtime.checkers.transactions.transaction_parser import transactions
+from planc_runtime.checkers.transactions.version_inference import collect
+from planc_runtime.checkers.transactions.version_order_solver import find_unorderable
+from planc_runtime.checkers.transactions.violation_reports import (
     CYCLES,
     cycle_violation,
     direct_violation,

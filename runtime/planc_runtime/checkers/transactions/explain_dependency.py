@@ -6,10 +6,10 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterator, Sequence
 
-from planc_runtime.checkers.describe import value_text
+from planc_runtime.checkers.operation_formatting import value_text
 from planc_runtime.checkers.transactions.cycles import Edge
 from planc_runtime.checkers.transactions.graph import Kind
-from planc_runtime.checkers.transactions.versions import Key, successions
+from planc_runtime.checkers.transactions.version_inference import Key, successions
 
 
 def explain_edge(edge: Edge, keys: Sequence[Key]) -> str:

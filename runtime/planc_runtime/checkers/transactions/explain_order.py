@@ -4,14 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from planc_runtime.checkers.describe import describe, value_text
+from planc_runtime.checkers.operation_formatting import describe, value_text
 from planc_runtime.checkers.transactions.cycles import Edge, contract_cycle, contract_path
-from planc_runtime.checkers.transactions.dependencies import Dependencies
+from planc_runtime.checkers.transactions.dependency_graph_builder import Dependencies
 from planc_runtime.checkers.transactions.explain_dependency import explain_edge
 from planc_runtime.checkers.transactions.graph import Kind
-from planc_runtime.checkers.transactions.order_search import CaseSplit, CycleRefutation, Refutation
-from planc_runtime.checkers.transactions.saturation import Inference, Step
-from planc_runtime.checkers.transactions.transaction import Transaction
+from planc_runtime.checkers.transactions.order_constraint_inference import Inference, Step
+from planc_runtime.checkers.transactions.transaction_parser import Transaction
+from planc_runtime.checkers.transactions.version_order_backtracking import (
+    CaseSplit,
+    CycleRefutation,
+    Refutation,
+)
 
 _MAX_LINES = 40
 

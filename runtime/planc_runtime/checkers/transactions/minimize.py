@@ -8,8 +8,8 @@ from collections.abc import Iterator, Sequence
 
 from planc_runtime.checkers.budget import Budget, OutOfBudget
 from planc_runtime.checkers.transactions.graph import Kind
-from planc_runtime.checkers.transactions.order_search import CaseSplit, Refutation
 from planc_runtime.checkers.transactions.subhistory import Subhistory
+from planc_runtime.checkers.transactions.version_order_backtracking import CaseSplit, Refutation
 
 _EFFORT = 200_000
 """The number of states that shrinking may spend."""

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Collection, Hashable, Iterator, Sequence
 from typing import Any
 
-from planc_runtime.checkers.describe import value_text
-from planc_runtime.checkers.transactions.transaction import Transaction
-from planc_runtime.checkers.transactions.versions import Anomaly, Key
+from planc_runtime.checkers.operation_formatting import value_text
+from planc_runtime.checkers.transactions.transaction_parser import Transaction
+from planc_runtime.checkers.transactions.version_inference import Anomaly, Key
 
 
 def remove_aborted_writes(

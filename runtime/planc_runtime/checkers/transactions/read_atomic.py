@@ -14,9 +14,9 @@ from collections.abc import Collection, Sequence
 from typing import Any
 
 from planc_runtime.checkers.transactions.cycles import Cycle, Edge, build_components
-from planc_runtime.checkers.transactions.dependencies import Dependencies
+from planc_runtime.checkers.transactions.dependency_graph_builder import Dependencies
 from planc_runtime.checkers.transactions.graph import Kind
-from planc_runtime.checkers.transactions.versions import unseen
+from planc_runtime.checkers.transactions.version_inference import unseen
 
 
 def find_fractured_read(found: Dependencies) -> Cycle | None:

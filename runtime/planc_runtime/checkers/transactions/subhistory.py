@@ -9,12 +9,12 @@ from typing import Any
 
 from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.transactions.cycles import build_components
-from planc_runtime.checkers.transactions.dependencies import Dependencies
+from planc_runtime.checkers.transactions.dependency_graph_builder import Dependencies
 from planc_runtime.checkers.transactions.graph import Kind
-from planc_runtime.checkers.transactions.order_search import Refutation, refute
-from planc_runtime.checkers.transactions.saturation import EventGraph
-from planc_runtime.checkers.transactions.transaction import Transaction
-from planc_runtime.checkers.transactions.versions import Key
+from planc_runtime.checkers.transactions.order_constraint_inference import EventGraph
+from planc_runtime.checkers.transactions.transaction_parser import Transaction
+from planc_runtime.checkers.transactions.version_inference import Key
+from planc_runtime.checkers.transactions.version_order_backtracking import Refutation, refute
 from planc_runtime.checkers.transactions.write_conflicts import find_conflicts
 
 

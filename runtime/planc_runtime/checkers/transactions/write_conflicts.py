@@ -16,8 +16,8 @@ from itertools import pairwise
 
 from planc_runtime.checkers.realtime_order import Moment, completion
 from planc_runtime.checkers.transactions.graph import Kind
-from planc_runtime.checkers.transactions.transaction import Transaction
-from planc_runtime.checkers.transactions.versions import Key, unseen
+from planc_runtime.checkers.transactions.transaction_parser import Transaction
+from planc_runtime.checkers.transactions.version_inference import Key, unseen
 
 Pair = tuple[int, int]
 

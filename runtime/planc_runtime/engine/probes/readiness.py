@@ -6,7 +6,7 @@ import asyncio
 import re
 from dataclasses import dataclass
 
-from planc_runtime.checkers.logged_exceptions import LoggedException, exceptions_in
+from planc_runtime.checkers.log_exception_parser import LoggedException, exceptions_in
 from planc_runtime.clients.error_hints import suggest_fix
 from planc_runtime.engine.nodes.http_requests import describe_request, quoted
 from planc_runtime.engine.nodes.log_tail import last_lines

@@ -5,7 +5,7 @@ from __future__ import annotations
 from importlib import import_module
 from importlib.metadata import EntryPoint, entry_points
 
-from planc_runtime.backends.legacy import adapt
+from planc_runtime.backends.legacy_plugin_adapter import adapt
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import Backend
 from planc_vocabulary.platform_support import REMEDY, unsupported_reason

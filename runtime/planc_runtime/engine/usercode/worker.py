@@ -161,7 +161,7 @@ class Worker(asyncio.Protocol):
         """Check a history with a user-defined model, and analyze the power of the check."""
         from planc_runtime.checkers import HISTORY_CHECKS
         from planc_runtime.checkers.budget import Budget
-        from planc_runtime.power import with_power
+        from planc_runtime.detection_power import with_power
 
         options = {"model": load_reference(reference, list(map(Path, folders)))}
 

@@ -21,7 +21,7 @@ from planc_runtime.checkers.measures.baseline_comparison import (
     times,
     widened,
 )
-from planc_runtime.checkers.measures.bounds import Bounds
+from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.checkers.measures.sample_selection import (
     DOUBTFUL_REFUSALS,
     without_doubtful_refusals,

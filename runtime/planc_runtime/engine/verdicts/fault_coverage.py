@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from planc_runtime.checkers.durability_evidence import Evidence, Fault
+from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
 from planc_runtime.checkers.fencing import is_accepted
 from planc_runtime.faults.active import HEALED_BY_START
 from planc_runtime.history.history import History

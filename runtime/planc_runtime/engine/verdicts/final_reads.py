@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.counter_bounds import COUNTS
-from planc_runtime.checkers.final_reads import NO_NEW_KEYS
+from planc_runtime.checkers.final_read_deduplication import NO_NEW_KEYS
 from planc_runtime.checkers.realtime_order import changed_nothing
 from planc_runtime.clients.connect import connect
 from planc_runtime.clients.spec import Endpoint

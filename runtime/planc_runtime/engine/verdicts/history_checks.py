@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 
 from planc_runtime.checkers import NEED_FINAL_READS, NEED_FINAL_READS_OF_EACH_NODE
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.checkers.durability_evidence import Evidence, Fault
+from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
 from planc_runtime.checkers.windowed_history import windowed
 from planc_runtime.engine.loads.reserved_keys import keeps_evidence
 from planc_runtime.engine.nodes.topology import Topology

@@ -9,7 +9,7 @@ from math import inf, isinf
 from typing import Any
 
 from planc_runtime.checkers.measures import Measurement, better_when, measure, of_metric, show
-from planc_runtime.checkers.measures.bounds import Bounds, decide, decide_within
+from planc_runtime.checkers.measures.interval_comparison import Bounds, decide, decide_within
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
 from planc_runtime.engine.monitor.resource_gauges import ResourceGauges
 from planc_runtime.engine.nodes.node import ClusterNode

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from planc_runtime.checkers import logged_exceptions
+from planc_runtime.checkers import log_exception_parser
 from planc_runtime.checkers.log_patterns import Log
 from planc_runtime.engine import replay_command
 from planc_runtime.engine.conditions import WaitTimedOut
@@ -247,7 +247,10 @@ class ScenarioOutcome:
         if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
             logs = [Log(node.name, node.save_log(), LogSizes()) for node in self.topology.nodes()]
             summary.because = "\n".join(
-                [summary.because, *logged_exceptions.summarize_exceptions(logs, self.config.root)]
+                [
+                    summary.because,
+                    *log_exception_parser.summarize_exceptions(logs, self.config.root),
+                ]
             )
 
     def _fail_unexpected_exits(self) -> None:

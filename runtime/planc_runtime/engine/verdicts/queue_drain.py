@@ -6,7 +6,7 @@ from collections.abc import Hashable
 from dataclasses import dataclass
 from typing import Any
 
-from planc_runtime.checkers.message_channels import Channel, channels, delivered_messages
+from planc_runtime.checkers.message_history_extraction import Channel, channels, delivered_messages
 from planc_runtime.clients.connect import connect
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.engine.clients.call_recording import complete_operation

@@ -6,10 +6,10 @@ from collections.abc import Mapping
 from typing import Any
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
+from planc_runtime.detection_power import with_power
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Result, Verdict
-from planc_runtime.power import with_power
 
 
 def run_checker(

@@ -13,7 +13,7 @@ import os
 import signal
 import time
 
-from planc_runtime.linux.process import process_tree, procfs
+from planc_runtime.linux.process import process_tree_signals, procfs
 
 _TICK = 0.002
 """The minimum number of seconds between two checks of the CPU usage."""
@@ -95,7 +95,7 @@ class CpuThrottle:
 
     def _send(self, number: int) -> None:
         for group in self._groups:
-            process_tree.send_group(group, number)
+            process_tree_signals.send_group(group, number)
 
     def _count(self) -> None:
         now = time.monotonic()

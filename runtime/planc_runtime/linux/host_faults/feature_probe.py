@@ -20,14 +20,14 @@ from collections.abc import Callable
 from typing import NamedTuple, NoReturn
 
 from planc_runtime.linux.host_faults import cpu_throttle, rlimits, wall_clock
+from planc_runtime.linux.host_faults.fsync_faults import SyncHandler
 from planc_runtime.linux.host_faults.rlimits import Limits
-from planc_runtime.linux.host_faults.sync_faults import SyncHandler
 from planc_runtime.linux.host_faults.vdso_patch import Unpatchable
 from planc_runtime.linux.process import libc
 from planc_runtime.linux.syscalls import seccomp, syscall_sets
-from planc_runtime.linux.syscalls.broker import SyscallBroker
 from planc_runtime.linux.syscalls.caller_state import Caller
 from planc_runtime.linux.syscalls.seccomp import Call
+from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
 
 _TIMEOUT = 30.0
 """Timeout in seconds. A kernel that refuses something does so immediately."""

@@ -17,17 +17,17 @@ from typing import Any
 
 from planc_runtime.linux.host_faults import rlimits
 from planc_runtime.linux.host_faults.cpu_throttle import CpuThrottle
-from planc_runtime.linux.host_faults.free_space import FreeSpaceHandler
-from planc_runtime.linux.host_faults.rlimit_hits import RlimitHitCounter
+from planc_runtime.linux.host_faults.fsync_faults import SyncHandler
+from planc_runtime.linux.host_faults.rlimit_failure_counter import RlimitHitCounter
 from planc_runtime.linux.host_faults.rlimits import Limits
-from planc_runtime.linux.host_faults.sync_faults import SyncHandler
+from planc_runtime.linux.host_faults.statfs_interceptor import FreeSpaceHandler
 from planc_runtime.linux.host_faults.wall_clock import TreeClock
 from planc_runtime.linux.host_faults.write_interceptor import WriteInterceptor
 from planc_runtime.linux.host_faults.write_journal import Journal
 from planc_runtime.linux.process import procfs
 from planc_runtime.linux.proxy.route_resolver import RouteResolver
 from planc_runtime.linux.proxy.syscall_redirector import Redirector
-from planc_runtime.linux.syscalls.broker import SyscallBroker
+from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
 
 State = dict[str, Any]
 

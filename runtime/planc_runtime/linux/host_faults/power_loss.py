@@ -10,8 +10,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from planc_runtime.linux.host_faults.unsynced_contents import DurableState, copy
-from planc_runtime.linux.host_faults.unsynced_names import Entry, Identity, UnsyncedNames
+from planc_runtime.linux.host_faults.directory_undo_log import Entry, Identity, UnsyncedNames
+from planc_runtime.linux.host_faults.file_content_undo_log import DurableState, copy
 from planc_runtime.linux.host_faults.write_journal import Journal, files_below, journal_path
 
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections import Counter
 from dataclasses import replace
 
-from planc_runtime.backend_support import fault_effects
+from planc_runtime.backend_support import fault_effect_reports
 from planc_runtime.interfaces.fault_evidence import (
     Evidence,
     InjectionStatus,
@@ -17,7 +17,7 @@ from planc_runtime.interfaces.fault_evidence import (
     sum_effects,
 )
 from planc_runtime.interfaces.fault_rules import DiskRule, ResourceRule
-from planc_runtime.linux.host_faults.active_rules import State
+from planc_runtime.linux.host_faults.fault_rule_merging import State
 from planc_runtime.linux.host_faults.power_loss import Loss
 
 _FULL = "refused with ENOSPC if they need space"
@@ -62,7 +62,9 @@ def disk_fault_healed(name: str, rule: DiskRule, counts: Counter[str]) -> Eviden
             f"{counts['seen']} syncs of {name} during the fault, {affected} of them {_disk(rule)}"
         )
     data = {what: counts[what] for what in ("seen", "delayed", "failed", "refused", "asked")}
-    return replace(installed(text, **data), effect=fault_effects.disk_effect(rule, name, counts))
+    return replace(
+        installed(text, **data), effect=fault_effect_reports.disk_effect(rule, name, counts)
+    )
 
 
 def power_cut(name: str, loss: Loss | None) -> Evidence:

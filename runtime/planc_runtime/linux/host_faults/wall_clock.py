@@ -8,7 +8,7 @@ import time
 from collections.abc import Iterable
 
 from planc_runtime.linux.host_faults.vdso_patch import Clock, Unpatchable
-from planc_runtime.linux.process import process_tree, procfs
+from planc_runtime.linux.process import process_tree_signals, procfs
 
 ClockParameters = tuple[int, int, int]
 """The base, rate and offset of a clock; see `vdso_code`."""
@@ -86,7 +86,7 @@ def _patch_running(clock: Clock) -> None:
     held = procfs.is_stopped(clock.pid)
     deadline = time.monotonic() + _STOP_TIMEOUT
     while True:
-        process_tree.send(clock.pid, signal.SIGSTOP)
+        process_tree_signals.send(clock.pid, signal.SIGSTOP)
         while not procfs.is_stopped(clock.pid) and time.monotonic() < deadline:
             time.sleep(_TICK)
         try:
@@ -97,7 +97,7 @@ def _patch_running(clock: Clock) -> None:
                 return
         finally:
             if not held:
-                process_tree.send(clock.pid, signal.SIGCONT)
+                process_tree_signals.send(clock.pid, signal.SIGCONT)
         if held or time.monotonic() > deadline:
             raise Unpatchable(f"pid {clock.pid} is stopped inside the code to be patched")
         time.sleep(_TICK)

@@ -12,12 +12,12 @@ import os
 from collections.abc import Callable
 from typing import NamedTuple
 
-from planc_runtime.linux.host_faults.unsynced_contents import END
+from planc_runtime.linux.host_faults.file_content_undo_log import END
 from planc_runtime.linux.host_faults.write_journal import Journal
 from planc_runtime.linux.syscalls import syscall_sets
-from planc_runtime.linux.syscalls.broker import SyscallBroker
 from planc_runtime.linux.syscalls.caller_state import AT_FDCWD, Caller, Cursor
 from planc_runtime.linux.syscalls.seccomp import Call
+from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
 
 _REMOVE_FOLDER = 0x200
 _ANONYMOUS = 0x20

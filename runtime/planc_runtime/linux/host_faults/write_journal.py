@@ -18,8 +18,12 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.linux.host_faults.unsynced_contents import DurableState, Range, UnsyncedContents
-from planc_runtime.linux.host_faults.unsynced_names import UnsyncedNames
+from planc_runtime.linux.host_faults.directory_undo_log import UnsyncedNames
+from planc_runtime.linux.host_faults.file_content_undo_log import (
+    DurableState,
+    Range,
+    UnsyncedContents,
+)
 
 _LARGEST_MAP = 64 << 20
 """The maximum size of a memory-mapped file, which must be copied at every sync."""

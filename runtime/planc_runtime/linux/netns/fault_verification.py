@@ -22,7 +22,7 @@ from planc_runtime.interfaces.fault_evidence import (
 )
 from planc_runtime.interfaces.fault_rules import LinkRule, Pairs
 from planc_runtime.linux.netns.bridge import Pair
-from planc_runtime.linux.netns.link_rules import shape_of
+from planc_runtime.linux.netns.link_rule_merging import shape_of
 
 if TYPE_CHECKING:
     from planc_runtime.linux.netns.network import NetnsNetwork

@@ -14,7 +14,7 @@ from collections import Counter
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from planc_runtime.backend_support import fault_effects
+from planc_runtime.backend_support import fault_effect_reports
 from planc_runtime.interfaces.fault_evidence import (
     Evidence,
     combine_evidence,
@@ -35,7 +35,7 @@ from planc_runtime.linux.netns.fault_verification import (
 )
 from planc_runtime.linux.netns.link_fault_handle import LinkFaultHandle as LinkFaultHandle
 from planc_runtime.linux.netns.link_fault_handle import inactive_handle
-from planc_runtime.linux.netns.link_rules import shape_of
+from planc_runtime.linux.netns.link_rule_merging import shape_of
 from planc_runtime.linux.netns.rpc_client import NetnsError
 
 if TYPE_CHECKING:
@@ -70,7 +70,7 @@ async def impair(network: NetnsNetwork, pairs: Pairs, rule: LinkRule) -> LinkFau
         healed = await _verify_healed(network, pairs, affected, changes)
         return replace(
             healed,
-            effect=fault_effects.link_effect(
+            effect=fault_effect_reports.link_effect(
                 rule, describe_links(pairs), {**affected, "reset": ends}
             ),
         )

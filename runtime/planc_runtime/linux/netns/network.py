@@ -19,7 +19,7 @@ from planc_runtime.interfaces.node import Placement
 from planc_runtime.linux.netns import socket_factory
 from planc_runtime.linux.netns.link_faults import LinkFaultHandle, hide_names, impair
 from planc_runtime.linux.netns.link_prober import Prober
-from planc_runtime.linux.netns.link_rules import ActiveLinkRules
+from planc_runtime.linux.netns.link_rule_merging import ActiveLinkRules
 from planc_runtime.linux.netns.network_capabilities import NetworkMode
 from planc_runtime.linux.netns.rpc_client import NetnsClient, NetnsError
 

@@ -19,7 +19,7 @@ from typing import Any
 from planc_runtime.linux.netns import hosts_files, namespaces, tcp_reset
 from planc_runtime.linux.netns.bridge import INTERFACE, Bridge, Pair
 from planc_runtime.linux.netns.link_prober import open_probe_socket
-from planc_runtime.linux.netns.native_sockets import NativeSocketHandler
+from planc_runtime.linux.netns.native_socket_redirection import NativeSocketHandler
 from planc_runtime.linux.netns.traffic_steering import Steering
 
 USERNS, ROOT, REDIRECT, LOOPBACK = "userns", "root", "redirect", "loopback"

@@ -15,7 +15,7 @@ import threading
 from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
 
-from planc_runtime.linux.netns.native_sockets import redirect_thread
+from planc_runtime.linux.netns.native_socket_redirection import redirect_thread
 from planc_runtime.linux.netns.rpc_client import NetnsClient, NetnsError
 
 _FAMILIES = frozenset({socket.AF_INET, socket.AF_INET6})

@@ -21,7 +21,7 @@ from typing import Any
 
 from planc_runtime.linux.netns import namespaces, nftables
 from planc_runtime.linux.netns.bridge import INTERFACE, Bridge, Host, Pair
-from planc_runtime.linux.netns.impairment_switch import Switch
+from planc_runtime.linux.netns.userspace_ethernet_switch import Switch
 from planc_runtime.linux.process import libc
 
 ENTRANCE, SWITCH = "steer", "switch"

@@ -7,7 +7,7 @@ import socket
 from collections.abc import Callable
 from typing import cast
 
-from planc_runtime.linux.proxy.byte_stream import ByteStream, End, reset
+from planc_runtime.linux.proxy.delayed_byte_stream import ByteStream, End, reset
 from planc_runtime.linux.proxy.link_state import Link
 
 

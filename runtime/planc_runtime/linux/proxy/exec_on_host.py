@@ -20,8 +20,8 @@ from planc_runtime.linux.process import libc
 from planc_runtime.linux.proxy.route_resolver import RouteResolver
 from planc_runtime.linux.proxy.syscall_redirector import Redirector
 from planc_runtime.linux.syscalls import seccomp, syscall_sets
-from planc_runtime.linux.syscalls.broker import SyscallBroker
 from planc_runtime.linux.syscalls.fd_passing import send_descriptor
+from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
 
 _NOT_FOUND = 127
 

@@ -13,8 +13,8 @@ from planc_runtime.linux.process import libc
 from planc_runtime.linux.proxy import sockaddr
 from planc_runtime.linux.proxy.syscall_redirector import read_address, rewrite
 from planc_runtime.linux.syscalls import seccomp, syscall_sets
-from planc_runtime.linux.syscalls.broker import SyscallBroker
 from planc_runtime.linux.syscalls.fd_passing import send_descriptor
+from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
 
 _ELSEWHERE = ("127.64.0.254", 9)
 """The address that the child connects to, on which nothing listens."""

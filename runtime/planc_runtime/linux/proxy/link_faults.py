@@ -7,7 +7,7 @@ from collections import Counter
 from dataclasses import asdict, replace
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.backend_support import fault_effects
+from planc_runtime.backend_support import fault_effect_reports
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.fault_evidence import (
     Evidence,
@@ -67,7 +67,7 @@ async def impair(network: RedirectNetwork, pairs: Pairs, rule: LinkRule) -> Link
         healed = await _verify_healed(network, pairs, affected, changes)
         return replace(
             healed,
-            effect=fault_effects.link_effect(
+            effect=fault_effect_reports.link_effect(
                 rule, describe_links(pairs), {**affected, "reset": ends}
             ),
         )

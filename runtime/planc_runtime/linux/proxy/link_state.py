@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.backend_support.delay_threshold import DELAY_THRESHOLD
 
 if TYPE_CHECKING:
-    from planc_runtime.linux.proxy.byte_stream import ByteStream
+    from planc_runtime.linux.proxy.delayed_byte_stream import ByteStream
 
 CHUNK_SIZE = 4096
 """The chunk size on a rate-limited link, so that a large write does not arrive in one burst."""

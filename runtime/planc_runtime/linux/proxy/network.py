@@ -19,7 +19,7 @@ from planc_runtime.interfaces.node import Placement
 from planc_runtime.linux.loopback import port_check
 from planc_runtime.linux.loopback.address_ranges import AddressRange
 from planc_runtime.linux.netns.link_faults import LinkFaultHandle
-from planc_runtime.linux.netns.link_rules import ActiveLinkRules
+from planc_runtime.linux.netns.link_rule_merging import ActiveLinkRules
 from planc_runtime.linux.netns.network_capabilities import NetworkMode
 from planc_runtime.linux.netns.rpc_client import NetnsClient
 from planc_runtime.linux.netns.socket_factory import ContextExecutor

@@ -19,9 +19,9 @@ from planc_runtime.linux.proxy import sockaddr
 from planc_runtime.linux.proxy.listener_lookup import is_listening
 from planc_runtime.linux.proxy.route_resolver import RouteResolver
 from planc_runtime.linux.syscalls import syscall_sets
-from planc_runtime.linux.syscalls.broker import SyscallBroker
 from planc_runtime.linux.syscalls.caller_state import Caller, signed
 from planc_runtime.linux.syscalls.seccomp import Call
+from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
 
 _LOCALHOST = "127.0.0.1"
 _ANYWHERE = ("0.0.0.0", _LOCALHOST)

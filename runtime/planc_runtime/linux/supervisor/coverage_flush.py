@@ -11,7 +11,7 @@ import signal
 import socket
 import time
 
-from planc_runtime.linux.process import process_tree, procfs
+from planc_runtime.linux.process import process_tree_signals, procfs
 
 ADDRESS_VARIABLE = "PLANC_SAVER"
 TIMEOUT = 2.0
@@ -45,7 +45,7 @@ class CoverageFlusher:
         waiting = {pid for pid in alive if pid in self._measured and not procfs.is_stopped(pid)}
         self._saved.clear()
         for pid in waiting:
-            process_tree.send(pid, SIGNAL)
+            process_tree_signals.send(pid, SIGNAL)
         deadline = time.monotonic() + within
         while waiting - self._saved and self._read(deadline - time.monotonic()):
             pass

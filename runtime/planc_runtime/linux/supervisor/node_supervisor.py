@@ -18,7 +18,7 @@ import socket
 import time
 
 from planc_runtime.linux.host_faults.injector import HostFaultInjector
-from planc_runtime.linux.process import libc, process_tree, procfs
+from planc_runtime.linux.process import libc, process_tree_signals, procfs
 from planc_runtime.linux.process.log_limit import BoundedLog
 from planc_runtime.linux.supervisor import coverage_flush
 from planc_runtime.linux.supervisor.json_lines import LineBuffer, Message, encode
@@ -115,7 +115,7 @@ class NodeSupervisor:
             # The supervisor died before it read the last message.
             chunk = b""
         if not chunk:
-            process_tree.kill_everything(self._collect)
+            process_tree_signals.kill_everything(self._collect)
             return False
         for message in self._lines.feed(chunk):
             self._handle(message)
@@ -134,10 +134,10 @@ class NodeSupervisor:
                 self._send_message(reply=message["id"], **self._injector.apply(message["state"]))
             case "pause":
                 self._injector.paused(True)
-                pids, stopped = process_tree.pause(message["within"])
+                pids, stopped = process_tree_signals.pause(message["within"])
                 self._send_message(reply=message["id"], pids=pids, done=stopped)
             case "resume":
-                pids, running = process_tree.resume(message["within"])
+                pids, running = process_tree_signals.resume(message["within"])
                 self._injector.paused(False)
                 self._send_message(reply=message["id"], pids=pids, done=running)
 
@@ -145,7 +145,7 @@ class NodeSupervisor:
         """Reap children and advance a pending stop. Return False if no process is left."""
         alive = libc.reap(self._collect)
         if alive and self._main_status not in (None, 0) and self._stop_signal is None:
-            process_tree.kill_everything(self._collect)
+            process_tree_signals.kill_everything(self._collect)
             alive = False
         elif alive and self._deadline is not None and time.monotonic() >= self._deadline:
             self._forced = True
@@ -162,7 +162,7 @@ class NodeSupervisor:
         top = [p.pid for p in procfs.descendants(os.getpid()) if p.parent == os.getpid()]
         reached = [self._main] if self._main in top else top
         for pid in reached:
-            process_tree.send(pid, number)
+            process_tree_signals.send(pid, number)
         return reached
 
     def _send_stop_signal(self, number: int) -> None:
@@ -173,7 +173,7 @@ class NodeSupervisor:
         for process in procfs.descendants(os.getpid()):
             if process.parent == os.getpid() and process.pid not in self._signalled:
                 self._signalled.add(process.pid)
-                process_tree.send(process.pid, number)
+                process_tree_signals.send(process.pid, number)
 
     def _kill(self, *, save: float) -> None:
         if self._flusher is not None and save > 0:
@@ -181,7 +181,7 @@ class NodeSupervisor:
         self._request_time()
         # After the main process is reaped, its pid may be reused.
         group = self._main if self._main_status is None else None
-        self._ended.update(process_tree.kill_everything(self._collect, group))
+        self._ended.update(process_tree_signals.kill_everything(self._collect, group))
 
     def _request_time(self) -> float:
         """Record a termination request, and return the time of the first one."""

@@ -10,7 +10,7 @@ from __future__ import annotations
 import os
 from typing import NoReturn
 
-from planc_runtime.linux.process import libc, process_tree
+from planc_runtime.linux.process import libc, process_tree_signals
 
 
 def fork_reaper(*passed_on: int) -> int | None:
@@ -50,5 +50,5 @@ def _run_reaper(supervisor: int, passed_on: tuple[int, ...]) -> NoReturn:
         _, ended = os.waitpid(supervisor, 0)
         status = os.waitstatus_to_exitcode(ended)
     finally:
-        process_tree.kill_everything(lambda pid, status: None)
+        process_tree_signals.kill_everything(lambda pid, status: None)
         os._exit(status if status >= 0 else 128 - status)

@@ -19,7 +19,7 @@ from typing import NoReturn
 from planc_runtime.linux.host_faults import feature_probe
 from planc_runtime.linux.host_faults.feature_probe import ProbeResult
 from planc_runtime.linux.netns.rpc_server import LOOPBACK, REDIRECT, NetnsServer, enter_namespaces
-from planc_runtime.linux.process import libc, process_tree
+from planc_runtime.linux.process import libc, process_tree_signals
 from planc_runtime.linux.supervisor.json_lines import LineBuffer, Message, encode
 from planc_runtime.linux.supervisor.node_supervisor import NodeSupervisor
 from planc_runtime.linux.supervisor.reaper import fork_reaper, watch
@@ -80,7 +80,7 @@ class Supervisor:
             os.waitpid(connection.pid, 0)
         if self._server is not None:
             self._server.close()
-        process_tree.kill_everything(lambda pid, status: None)
+        process_tree_signals.kill_everything(lambda pid, status: None)
 
     def _receive(self) -> bool:
         """Handle pending requests from the test process. Return False if it has disconnected."""
@@ -150,7 +150,7 @@ class Supervisor:
         own = {connection.pid for connection in self._nodes.values()}
         if self._server is not None:
             own |= self._server.processes
-        return process_tree.kill_orphans(own)
+        return process_tree_signals.kill_orphans(own)
 
     def _send_message(self, message: Message) -> None:
         _send(self._control, message)
@@ -189,7 +189,7 @@ def _supervise_node(
     except BaseException:
         sys.excepthook(*sys.exc_info())
     finally:
-        process_tree.kill_everything(lambda pid, status: None)
+        process_tree_signals.kill_everything(lambda pid, status: None)
         os._exit(status)
 
 

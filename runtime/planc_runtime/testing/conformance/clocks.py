@@ -9,7 +9,7 @@ from planc_runtime.interfaces.backend import FaultHandle, HasClocks
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import ClockRule
 from planc_runtime.testing.cluster_fixture import ClusterFixture
-from planc_runtime.testing.conformance.scenario import scenario
+from planc_runtime.testing.conformance.async_test_decorator import scenario
 
 _READING = 5.0
 """Seconds that may pass between reading two clocks on a busy host."""

@@ -12,7 +12,7 @@ from planc_runtime.interfaces.backend import DamagesFiles, FaultHandle, HasDisks
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import DiskRule
 from planc_runtime.testing.cluster_fixture import ClusterFixture
-from planc_runtime.testing.conformance.scenario import scenario
+from planc_runtime.testing.conformance.async_test_decorator import scenario
 
 
 def _disks(cluster: ClusterFixture) -> HasDisks:

@@ -14,7 +14,7 @@ from planc_runtime.interfaces.backend import Backend, Settings, World
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.node import NodeState
 from planc_runtime.testing.cluster_fixture import PORTS, READY_WITHIN, ClusterFixture
-from planc_runtime.testing.conformance.scenario import scenario
+from planc_runtime.testing.conformance.async_test_decorator import scenario
 
 _MODULE = """
 from planc_runtime.testing.echo_service import Service

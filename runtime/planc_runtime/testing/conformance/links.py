@@ -13,7 +13,7 @@ from planc_runtime.interfaces.backend import FaultHandle, HasLinks
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import LinkRule, Pairs
 from planc_runtime.testing.cluster_fixture import ClusterFixture
-from planc_runtime.testing.conformance.scenario import scenario
+from planc_runtime.testing.conformance.async_test_decorator import scenario
 
 Pair = tuple[str, str]
 THERE: Pair = ("n1", "n2")

@@ -8,7 +8,7 @@ from planc_runtime.interfaces.backend import HasNames, HasProbes, HasResources
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import ResourceRule
 from planc_runtime.testing.cluster_fixture import ClusterFixture, NoResponse
-from planc_runtime.testing.conformance.scenario import scenario
+from planc_runtime.testing.conformance.async_test_decorator import scenario
 
 
 async def _cannot_read(cluster: ClusterFixture) -> bool:

@@ -9,7 +9,7 @@ from planc_runtime.interfaces.backend import SendsSignals
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.node import NodeState
 from planc_runtime.testing.cluster_fixture import READY_WITHIN, ClusterFixture
-from planc_runtime.testing.conformance.scenario import scenario
+from planc_runtime.testing.conformance.async_test_decorator import scenario
 
 
 def _sending(cluster: ClusterFixture) -> SendsSignals:

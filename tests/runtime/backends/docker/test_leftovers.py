@@ -15,11 +15,11 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.backends.docker import labels
+from planc_runtime.backends.docker import ownership_labels
 from planc_runtime.backends.docker.backend import DockerBackend
+from planc_runtime.backends.docker.cluster_environment import DockerWorld
 from planc_runtime.backends.docker.config import DockerConfig
 from planc_runtime.backends.docker.engine_client import EngineClient
-from planc_runtime.backends.docker.world import DockerWorld
 from planc_runtime.interfaces.backend import Settings
 from support.docker import require_engine
 
@@ -54,7 +54,9 @@ def victim(engine: EngineClient, tmp_path: Path) -> Iterator[tuple[subprocess.Po
 
 
 def _of(engine: EngineClient, run: str) -> list[str]:
-    found = engine.client.api.containers(all=True, filters={"label": f"{labels.RUN}={run}"})
+    found = engine.client.api.containers(
+        all=True, filters={"label": f"{ownership_labels.RUN}={run}"}
+    )
     return [container["Id"] for container in found]
 
 

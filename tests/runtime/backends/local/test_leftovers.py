@@ -17,7 +17,7 @@ from typing import Any
 import pytest
 
 from planc_runtime.backends.local.backend import LocalBackend
-from planc_runtime.backends.local.world import LocalWorld
+from planc_runtime.backends.local.cluster_environment import LocalWorld
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.fault_evidence import InjectionStatus

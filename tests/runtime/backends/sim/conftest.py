@@ -11,8 +11,8 @@ from typing import Any, TypeVar
 import pytest
 
 from planc_runtime.backends.sim import SimBackend
+from planc_runtime.backends.sim.cluster_environment import SimWorld
 from planc_runtime.backends.sim.node import SimNode
-from planc_runtime.backends.sim.world import SimWorld
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Launch, NodeInfo, StopPolicy
 from planc_vocabulary.simulator_versions import CURRENT

@@ -11,8 +11,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
-from planc_runtime.checkers.describe import duration
 from planc_runtime.checkers.linearizable.models import Register
+from planc_runtime.checkers.operation_formatting import duration
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
 from support.histories import Shape, brute_force, history, op, unknown, valid_history
 

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import MODELS
-from planc_runtime.checkers.linearizable.vacuity import vacuity_reason
+from planc_runtime.checkers.linearizable.vacuous_history_detection import vacuity_reason
 from planc_runtime.history import Operation, Outcome, Result, Verdict
 from support.histories import brute_force, history, op
 

@@ -18,12 +18,15 @@ from planc_runtime.checkers.linearizable.fastpath.opcodes import NotApplicable
 from planc_runtime.checkers.linearizable.fastpath.registers import in_python, with_numpy
 from planc_runtime.checkers.linearizable.minimize import cut_after, smallest_violation
 from planc_runtime.checkers.linearizable.result import Linearizable
+from planc_runtime.checkers.linearizable.search.call_preprocessing import PreparedCalls
 from planc_runtime.checkers.linearizable.search.depth_first import CacheWidth, DepthFirstSearch
-from planc_runtime.checkers.linearizable.search.prepared_calls import PreparedCalls
 from planc_runtime.checkers.linearizable.search.search import search
 from planc_runtime.checkers.linearizable.unique_values.queue import check_unique_messages
 from planc_runtime.checkers.linearizable.unique_values.register import check_unique_values
-from planc_runtime.checkers.linearizable.vacuity import vacuity_reason, without_initial_state_reads
+from planc_runtime.checkers.linearizable.vacuous_history_detection import (
+    vacuity_reason,
+    without_initial_state_reads,
+)
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
 from support.histories import (
     Shape,

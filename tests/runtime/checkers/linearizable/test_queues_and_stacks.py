@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import MODELS
-from planc_runtime.checkers.linearizable.call import Call
+from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.linearizable.result import CheckResult, Linearizable, Violation
 from planc_runtime.checkers.linearizable.unique_values import indeterminate_pops
 from planc_runtime.checkers.linearizable.unique_values.queue import check_unique_messages

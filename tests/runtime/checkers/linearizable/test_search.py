@@ -14,12 +14,12 @@ from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.budget import OutOfBudget
 from planc_runtime.checkers.linearizable import MODELS
 from planc_runtime.checkers.linearizable import minimize as minimizing
-from planc_runtime.checkers.linearizable.call import Call
+from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.linearizable.search import depth_first, local_refutation
 from planc_runtime.checkers.linearizable.search import search as searching
+from planc_runtime.checkers.linearizable.search.call_preprocessing import PreparedCalls
 from planc_runtime.checkers.linearizable.search.depth_first import CacheWidth, DepthFirstSearch
 from planc_runtime.checkers.linearizable.search.local_refutation import RegisterInAnyState
-from planc_runtime.checkers.linearizable.search.prepared_calls import PreparedCalls
 from planc_runtime.checkers.linearizable.search.search import search
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
 from support.histories import Shape, brute_force, history, op, unknown, valid_history

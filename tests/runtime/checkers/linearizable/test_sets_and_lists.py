@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import MODELS, Model
-from planc_runtime.checkers.linearizable.call import Call
+from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.linearizable.container_models import Element
 from planc_runtime.checkers.linearizable.result import CheckResult, Linearizable, Violation
 from planc_runtime.checkers.linearizable.unique_values.dispatch import check_without_search

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 from planc_runtime.checkers.measures import Measurement, measure
-from planc_runtime.checkers.measures.bounds import Bounds, decide, decide_within
+from planc_runtime.checkers.measures.interval_comparison import Bounds, decide, decide_within
 from planc_runtime.history import (
     FaultWindow,
     History,

@@ -12,7 +12,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from planc_runtime.checkers.measures import MEASURES, Measurement, measure, show
-from planc_runtime.checkers.measures.bounds import Bounds
+from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.checkers.measures.latency import latency, percentile, send_lag
 from planc_runtime.checkers.measures.resource_growth import slope, slope_between, student
 from planc_runtime.history import (

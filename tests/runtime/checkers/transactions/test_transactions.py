@@ -17,11 +17,11 @@ from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import MODELS
 from planc_runtime.checkers.realtime_order import precedes
 from planc_runtime.checkers.transactions.cycles import build_components
-from planc_runtime.checkers.transactions.dependencies import Dependencies
+from planc_runtime.checkers.transactions.dependency_graph_builder import Dependencies
 from planc_runtime.checkers.transactions.graph import Graph, Kind, by_scipy, by_tarjan
 from planc_runtime.checkers.transactions.levels import LEVELS
-from planc_runtime.checkers.transactions.transaction import transactions
-from planc_runtime.checkers.transactions.versions import collect
+from planc_runtime.checkers.transactions.transaction_parser import transactions
+from planc_runtime.checkers.transactions.version_inference import collect
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
 from support.histories import Shape, failed, history, op, unknown, valid_history
 

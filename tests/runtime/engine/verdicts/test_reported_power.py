@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.power import power_of
+from planc_runtime.detection_power import power_of
 
 RUN = "async with s.run(load, seconds=3.0) as run:\n    pass\n"
 

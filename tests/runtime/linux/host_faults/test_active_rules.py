@@ -5,13 +5,13 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, ResourceRule
-from planc_runtime.linux.host_faults import active_rules
-from planc_runtime.linux.host_faults.active_rules import ActiveRules
+from planc_runtime.linux.host_faults import fault_rule_merging
+from planc_runtime.linux.host_faults.fault_rule_merging import ActiveRules
 
 SECOND = 10**9
 
 
-def wall(state: active_rules.State, now: int) -> int:
+def wall(state: fault_rule_merging.State, now: int) -> int:
     """Return the time that the patched vDSO reports at the real time `now`."""
     base, rate, offset = map(int, state["words"])
     return now + ((now - base) * rate >> 32) + offset
@@ -28,7 +28,7 @@ class Time:
 @pytest.fixture
 def time_(monkeypatch: pytest.MonkeyPatch) -> Time:
     time = Time()
-    monkeypatch.setattr(active_rules, "time", time)
+    monkeypatch.setattr(fault_rule_merging, "time", time)
     return time
 
 

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from tests.runtime.linux.host_faults.conftest import Run, Stage
 
-from planc_runtime.backends.local.world import LocalWorld
+from planc_runtime.backends.local.cluster_environment import LocalWorld
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.fault_rules import DiskRule
 from planc_runtime.linux.host_faults import feature_probe, vdso_patch

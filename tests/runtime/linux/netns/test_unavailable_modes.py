@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.linux.detection.remedies import remedies
+from planc_runtime.linux.detection.network_setup_hints import remedies
 from planc_vocabulary.network_mode_variable import VARIABLES
 from support import denied
 

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.linux.process import cpu_wait
-from planc_runtime.linux.process.cpu_wait import CpuWaitMeter
+from planc_runtime.linux.process import cpu_contention_meter
+from planc_runtime.linux.process.cpu_contention_meter import CpuWaitMeter
 
 SUPERVISOR, NODE, STRANGER = 10, 11, 12
 
@@ -44,7 +44,7 @@ def test_the_wait_is_attributed_by_who_used_the_cpus(
 ) -> None:
     meter = CpuWaitMeter(tmp_path)
     with monkeypatch.context() as patch:
-        patch.setattr(cpu_wait.time, "monotonic", iter([0.0, 1.0]).__next__)
+        patch.setattr(cpu_contention_meter.time, "monotonic", iter([0.0, 1.0]).__next__)
         write_proc(tmp_path, 0, 0, 0)
         first = meter.read([SUPERVISOR])
         write_proc(tmp_path, ran, waited, others)

@@ -4,7 +4,7 @@ import signal
 
 import pytest
 
-from planc_runtime.linux.process import process_tree, procfs
+from planc_runtime.linux.process import process_tree_signals, procfs
 
 
 @pytest.fixture
@@ -20,7 +20,7 @@ def sent(monkeypatch: pytest.MonkeyPatch) -> list[tuple[int, int]]:
     monkeypatch.setattr(procfs, "descendants", descendants)
     monkeypatch.setattr(procfs, "is_stopped", lambda pid: True)
     monkeypatch.setattr(
-        process_tree, "send_group", lambda pid, number: signals.append((pid, number))
+        process_tree_signals, "send_group", lambda pid, number: signals.append((pid, number))
     )
     return signals
 
@@ -28,7 +28,7 @@ def sent(monkeypatch: pytest.MonkeyPatch) -> list[tuple[int, int]]:
 def test_a_process_forked_during_the_traversal_is_signalled_once(
     sent: list[tuple[int, int]],
 ) -> None:
-    assert process_tree.pause(1.0) == ([1, 2], True)
+    assert process_tree_signals.pause(1.0) == ([1, 2], True)
     assert sent == [(10, signal.SIGSTOP), (20, signal.SIGSTOP)]
 
 
@@ -36,4 +36,4 @@ def test_a_process_that_does_not_stop_is_not_reported_as_stopped(
     sent: list[tuple[int, int]], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(procfs, "is_stopped", lambda pid: pid != 2)
-    assert process_tree.pause(0.05) == ([1, 2], False)
+    assert process_tree_signals.pause(0.05) == ([1, 2], False)

@@ -8,7 +8,7 @@ import os
 import time
 from typing import Any
 
-from planc_runtime.backends.sim import blocking_retries
+from planc_runtime.backends.sim import blocking_retry_loops
 from planc_runtime.backends.sim.clock import EPOCH
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
 from planc_runtime.backends.sim.process import PROCESS, Process
@@ -46,7 +46,7 @@ def apply(patches: Patches) -> None:
 def _sleep(process: Process, seconds: float) -> None:
     if seconds < 0:
         raise ValueError("sleep length must be non-negative")
-    blocking_retries.sleep(process, seconds)
+    blocking_retry_loops.sleep(process, seconds)
 
 
 def _clock_gettime(process: Process, clock: int) -> float:

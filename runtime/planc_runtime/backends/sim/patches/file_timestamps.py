@@ -6,8 +6,8 @@ import os
 from typing import Any
 
 from planc_runtime.backends.sim.clock import EPOCH
-from planc_runtime.backends.sim.disk_file import File
 from planc_runtime.backends.sim.file_descriptors import descriptors
+from planc_runtime.backends.sim.file_durability_model import File
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
 from planc_runtime.backends.sim.patches.path_operations import absolute_path
 from planc_runtime.backends.sim.process import Process

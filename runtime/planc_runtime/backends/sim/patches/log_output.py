@@ -10,7 +10,7 @@ import logging
 import sys
 from typing import Any
 
-from planc_runtime.backends.sim.incarnation import Incarnation
+from planc_runtime.backends.sim.node_process_lifecycle import Incarnation
 from planc_runtime.backends.sim.patches.patcher import Patches
 from planc_runtime.backends.sim.process import PROCESS
 

@@ -14,18 +14,18 @@ from math import inf
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.linearizable.fastpath.opcodes import NotApplicable, attempted
 from planc_runtime.checkers.linearizable.fastpath.result import FastPathResult, build_result
-from planc_runtime.checkers.linearizable.unique_values.empty_takes import invalid_empty_take
-from planc_runtime.checkers.linearizable.unique_values.indeterminate_pops import (
-    can_be_nested,
-    deadlines,
-    never_popped,
-)
-from planc_runtime.checkers.linearizable.unique_values.lifetimes import (
+from planc_runtime.checkers.linearizable.unique_values.element_lifetime_intervals import (
     PUT_BY,
     PUT_FROM,
     TAKEN_BY,
     TAKEN_FROM,
     Lifetime,
+)
+from planc_runtime.checkers.linearizable.unique_values.empty_dequeue_check import invalid_empty_take
+from planc_runtime.checkers.linearizable.unique_values.indeterminate_pops import (
+    can_be_nested,
+    deadlines,
+    never_popped,
 )
 from planc_runtime.checkers.linearizable.unique_values.queue import overtaken, overtook_unseen
 from planc_runtime.checkers.linearizable.unique_values.stack_nesting import find_unnestable

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from enum import IntEnum
 
 from planc_runtime.checkers.budget import Budget
-from planc_runtime.checkers.linearizable.search.prepared_calls import (
+from planc_runtime.checkers.linearizable.search.call_preprocessing import (
     IMPOSSIBLE,
     PreparedCalls,
     Return,

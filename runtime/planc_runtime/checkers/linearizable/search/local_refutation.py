@@ -17,7 +17,7 @@ from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import replace
 from math import inf
 
-from planc_runtime.checkers.linearizable.call import Call
+from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.linearizable.container_models import Lock
 from planc_runtime.checkers.linearizable.lease_model import Lease
 from planc_runtime.checkers.linearizable.models import Model, Register

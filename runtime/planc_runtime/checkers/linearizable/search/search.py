@@ -25,11 +25,11 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from planc_runtime.checkers.budget import Budget, OutOfBudget
-from planc_runtime.checkers.linearizable.call import Call
+from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.linearizable.models import Model
+from planc_runtime.checkers.linearizable.search.call_preprocessing import PreparedCalls
 from planc_runtime.checkers.linearizable.search.depth_first import CacheWidth, DepthFirstSearch
 from planc_runtime.checkers.linearizable.search.local_refutation import excerpts, in_any_state
-from planc_runtime.checkers.linearizable.search.prepared_calls import PreparedCalls
 
 _SHARE = 4
 """One attempt may spend the remaining budget divided by this number."""

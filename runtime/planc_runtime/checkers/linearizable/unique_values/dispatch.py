@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from planc_runtime.checkers.budget import Budget
-from planc_runtime.checkers.linearizable.call import Call
+from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.linearizable.container_models import Element, List, Queue, Set, Stack
 from planc_runtime.checkers.linearizable.models import Model, Register
 from planc_runtime.checkers.linearizable.result import CheckResult

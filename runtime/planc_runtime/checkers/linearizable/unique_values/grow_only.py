@@ -18,10 +18,10 @@ from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import dataclass, field
 from itertools import groupby, pairwise
 
-from planc_runtime.checkers.describe import value_text
-from planc_runtime.checkers.linearizable.call import Call
+from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.linearizable.container_models import elements, listed, repeated
 from planc_runtime.checkers.linearizable.result import CheckResult, Linearizable, Violation
+from planc_runtime.checkers.operation_formatting import value_text
 
 _Value = Sequence[Hashable] | frozenset[Hashable]
 

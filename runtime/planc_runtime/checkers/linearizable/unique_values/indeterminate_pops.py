@@ -19,16 +19,16 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from math import inf
 
-from planc_runtime.checkers.linearizable.unique_values.empty_takes import (
-    empty_times,
-    invalid_empty_take,
-)
-from planc_runtime.checkers.linearizable.unique_values.lifetimes import (
+from planc_runtime.checkers.linearizable.unique_values.element_lifetime_intervals import (
     PUT_BY,
     PUT_FROM,
     TAKEN_BY,
     TAKEN_FROM,
     Lifetime,
+)
+from planc_runtime.checkers.linearizable.unique_values.empty_dequeue_check import (
+    empty_times,
+    invalid_empty_take,
 )
 from planc_runtime.checkers.linearizable.unique_values.stack_nesting import find_unnestable
 

@@ -26,22 +26,22 @@ from collections.abc import Sequence
 from math import inf
 from operator import itemgetter
 
-from planc_runtime.checkers.linearizable.call import Call
+from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.linearizable.result import CheckResult, Linearizable, Violation
-from planc_runtime.checkers.linearizable.unique_values.empty_takes import (
-    describe_unknown_takes,
-    empty_take_violation,
-    format_values,
-    invalid_empty_take,
-    left_before,
-)
-from planc_runtime.checkers.linearizable.unique_values.lifetimes import (
+from planc_runtime.checkers.linearizable.unique_values.element_lifetime_intervals import (
     PUT_BY,
     PUT_FROM,
     TAKEN_BY,
     ContainerHistory,
     Lifetime,
     container_history,
+)
+from planc_runtime.checkers.linearizable.unique_values.empty_dequeue_check import (
+    describe_unknown_takes,
+    empty_take_violation,
+    format_values,
+    invalid_empty_take,
+    left_before,
 )
 
 

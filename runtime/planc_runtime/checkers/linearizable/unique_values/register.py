@@ -20,11 +20,11 @@ from itertools import pairwise
 from math import inf
 
 from planc_runtime.checkers.budget import Budget
-from planc_runtime.checkers.describe import seconds, value_text
-from planc_runtime.checkers.linearizable.call import Call
+from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.linearizable.minimize import shrink
 from planc_runtime.checkers.linearizable.models import Register, refused, written_value
 from planc_runtime.checkers.linearizable.result import CheckResult, Linearizable, Violation
+from planc_runtime.checkers.operation_formatting import seconds, value_text
 from planc_runtime.checkers.realtime_order import BEGINNING, NEVER, Moment
 
 

@@ -16,9 +16,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from planc_runtime.checkers.describe import value_text
-from planc_runtime.checkers.linearizable.call import Call
+from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.linearizable.result import CheckResult, Linearizable, Violation
+from planc_runtime.checkers.operation_formatting import value_text
 from planc_runtime.checkers.realtime_order import BEGINNING, NEVER, Moment
 
 

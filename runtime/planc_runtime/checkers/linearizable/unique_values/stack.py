@@ -20,9 +20,15 @@ from collections.abc import Sequence
 from dataclasses import replace
 from math import inf
 
-from planc_runtime.checkers.linearizable.call import Call
+from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.linearizable.result import CheckResult, Linearizable, Violation
-from planc_runtime.checkers.linearizable.unique_values.empty_takes import (
+from planc_runtime.checkers.linearizable.unique_values.element_lifetime_intervals import (
+    TAKEN_BY,
+    TAKEN_FROM,
+    ContainerHistory,
+    container_history,
+)
+from planc_runtime.checkers.linearizable.unique_values.empty_dequeue_check import (
     describe_unknown_takes,
     empty_take_violation,
     format_values,
@@ -34,12 +40,6 @@ from planc_runtime.checkers.linearizable.unique_values.indeterminate_pops import
     deadlines,
     never_popped,
     shortage,
-)
-from planc_runtime.checkers.linearizable.unique_values.lifetimes import (
-    TAKEN_BY,
-    TAKEN_FROM,
-    ContainerHistory,
-    container_history,
 )
 from planc_runtime.checkers.linearizable.unique_values.stack_nesting import (
     find_unnestable,

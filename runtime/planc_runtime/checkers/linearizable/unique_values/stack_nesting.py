@@ -28,7 +28,7 @@ from heapq import heappop, heappush
 from itertools import pairwise
 from math import inf
 
-from planc_runtime.checkers.linearizable.unique_values.lifetimes import (
+from planc_runtime.checkers.linearizable.unique_values.element_lifetime_intervals import (
     PUT_BY,
     PUT_FROM,
     TAKEN_BY,

@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 
 from planc_runtime.backends.sim import SimBackend
-from planc_runtime.backends.sim.world import SimWorld
+from planc_runtime.backends.sim.cluster_environment import SimWorld
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Launch, NodeInfo
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import httpx
 
 from planc_runtime.backends.sim import SimBackend
-from planc_runtime.backends.sim.world import SimWorld
+from planc_runtime.backends.sim.cluster_environment import SimWorld
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Launch, NodeInfo, Placement
 

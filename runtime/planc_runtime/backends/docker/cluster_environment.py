@@ -1,0 +1,262 @@
+"""Test cluster of one scenario on the `docker` backend, which owns its containers, network and
+directories.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import contextvars
+import itertools
+from pathlib import Path
+from random import Random
+from typing import Any
+
+from planc_runtime.backend_support.file_damage import damage as damaged
+from planc_runtime.backend_support.file_damage import damage_evidence
+from planc_runtime.backend_support.launch import node_coverage
+from planc_runtime.backends.docker import capabilities, pause_fault
+from planc_runtime.backends.docker.config import DockerConfig
+from planc_runtime.backends.docker.container_spec_builder import SpecBuilder
+from planc_runtime.backends.docker.engine_client import EngineClient
+from planc_runtime.backends.docker.exit_events import ExitWatcher
+from planc_runtime.backends.docker.host_faults import DockerHostFaults
+from planc_runtime.backends.docker.host_image_builder import ensure_image
+from planc_runtime.backends.docker.netns_holder_containers import NetworkHolders
+from planc_runtime.backends.docker.network import ContainerNetwork, open_network
+from planc_runtime.backends.docker.node import DockerNode, HostFaultCalls
+from planc_runtime.backends.docker.ownership_labels import Labels
+from planc_runtime.backends.docker.reaper_client import Reaper, remove_orphans
+from planc_runtime.errors import CannotRun, NotSupported, PlancError
+from planc_runtime.interfaces.backend import Damage, FaultHandle, Settings
+from planc_runtime.interfaces.fault_evidence import Evidence
+from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, LinkRule, Pairs, ResourceRule
+from planc_runtime.interfaces.node import Placement
+from planc_runtime.linux.host_faults.fault_rule_merging import State
+
+_FIRST_PORT = 20000
+"""The first port to assign if a plan requests any port. Each node has its own port space."""
+_STOP_TIMEOUT = 3.0
+"""Seconds that nodes under coverage get to exit gracefully and save their data."""
+
+
+class DockerWorld:
+    """A `World` of containers. Create it with `open()`."""
+
+    name = "docker"
+    real_time = True
+
+    def __init__(
+        self, settings: Settings, engine: EngineClient, reaper: Reaper, options: DockerConfig
+    ) -> None:
+        self._settings = settings
+        self._engine = engine
+        self._reaper = reaper
+        self._options = options
+        self._run_labels = reaper.run_labels
+        self._nodes: dict[str, DockerNode] = {}
+        self._ports = itertools.count(_FIRST_PORT)
+        self._faults = DockerHostFaults(self._send_state, settings.seed)
+        self._watch = ExitWatcher(engine, self._run_labels, self._on_exit)
+        self._endings: set[asyncio.Task[None]] = set()
+        self._network: ContainerNetwork | None = None
+        self._loop = asyncio.get_running_loop()
+        self._began = self._loop.time()
+
+    @classmethod
+    async def open(cls, settings: Settings, options: DockerConfig) -> DockerWorld:
+        """Connect to the engine and start the test network. Raises CannotRun if either fails."""
+        engine = EngineClient.connect()
+        try:
+            world = cls(settings, engine, Reaper(engine, Labels.new()), options)
+        except BaseException:
+            engine.close()
+            raise
+        try:
+            await world._set_up()
+        except BaseException:
+            await world.close()
+            raise
+        return world
+
+    async def _set_up(self) -> None:
+        for name in ("data", "logs"):
+            _make(self._settings.directory / name)
+        await self._engine.request(remove_orphans, self._engine)
+        image = await self._engine.request(ensure_image, self._engine)
+        names = self._settings.directory.absolute() / "names"
+        network = await open_network(
+            self._engine, self._run_labels, image, names, self._settings.seed
+        )
+        self._network = network
+        self._holders = NetworkHolders(self._engine, self._run_labels, image, network)
+        self._specs = SpecBuilder(self._settings, self._options, self._run_labels, image, names)
+        self.capabilities, self.missing = capabilities.detect(
+            network.capabilities, network.missing, await self._engine.request(self._engine.info)
+        )
+        self._began = self._loop.time()
+
+    @property
+    def network(self) -> ContainerNetwork:
+        assert self._network is not None
+        return self._network
+
+    def now(self) -> float:
+        return self._loop.time() - self._began
+
+    async def create_node(self, name: str, ports: dict[str, int]) -> DockerNode:
+        return self.node(self.place(name, ports))
+
+    def place(self, name: str, ports: dict[str, int]) -> Placement:
+        """Reserve an address, ports and directories. Port 0 requests any port."""
+        if name in self._nodes:
+            raise PlancError(f"a node {name!r} already exists")
+        data = self._settings.directory.absolute() / "data" / name
+        _make(data)
+        address, address6 = self.network.reserve(name)
+        placement = Placement(
+            name=name,
+            address=address,
+            ports={key: port or next(self._ports) for key, port in ports.items()},
+            data=data,
+            log=self._settings.directory.absolute() / "logs" / f"{name}.log",
+            address6=address6,
+        )
+        self._holders.begin(name)
+        fault_calls = HostFaultCalls(self._send_state, self._forget)
+        node = DockerNode(placement, self._engine, self._specs, self._holders, fault_calls)
+        self._nodes[name] = node
+        return placement
+
+    def node(self, placement: Placement) -> DockerNode:
+        return self._nodes[placement.name]
+
+    def uses_image(self, service: str) -> bool:
+        """Return whether the programs of a service come from an image instead of this host."""
+        return self._options.image_of(service) is not None
+
+    def host(self, name: str) -> contextvars.Context:
+        """Return a context of this process whose sockets are on a host of the test network."""
+        return self.network.host(name)
+
+    async def impair(self, pairs: Pairs, rule: LinkRule) -> FaultHandle:
+        await self._holders.ready({name for pair in pairs for name in pair})
+        return await self.network.impair(pairs, rule)
+
+    async def pause(self, node: str) -> FaultHandle:
+        return await pause_fault.pause(self._nodes[node])
+
+    async def send_signal(self, node: str, name: str) -> Evidence:
+        return await self._nodes[node].signal(name)
+
+    async def set_clock(self, node: str, rule: ClockRule) -> FaultHandle:
+        return await self._faults.set_clock(self._nodes[node], rule)
+
+    async def set_resources(self, node: str, rule: ResourceRule) -> FaultHandle:
+        return await self._faults.set_resources(self._nodes[node], rule)
+
+    async def flip_bits(self, node: str, glob: str, count: int) -> Evidence:
+        return await self._faults.flip_bits(self._nodes[node], glob, count)
+
+    async def damage_files(self, node: str, glob: str, damage: Damage, draw: Random) -> Evidence:
+        data = self._nodes[node].placement.data
+        return damage_evidence(
+            node, glob, await asyncio.to_thread(damaged, data, glob, damage, draw)
+        )
+
+    async def set_disk(self, node: str, rule: DiskRule) -> FaultHandle:
+        wanted = {"fill_disk": rule.full, "slow_disk": rule.delay, "fail_fsync": rule.fail_sync}
+        self._require(node, *(name for name, asked in wanted.items() if asked))
+        return await self._faults.set_disk(self._nodes[node], rule)
+
+    async def lose_unsynced(self, node: str) -> Evidence:
+        self._require(node, "lose_unsynced")
+        return await self._faults.cut_power(self._nodes[node], self._specs.store(node))
+
+    async def fail_names(self, node: str) -> FaultHandle:
+        await self._holders.of(node)
+        return await self.network.fail_names(node)
+
+    async def probe(self, node: str) -> dict[str, Any]:
+        """Measure all processes of a node together; see `HasProbes`."""
+        incarnation = self._nodes[node].incarnation
+        found: dict[str, Any] = self.network.rpc.request(
+            "measure", pid=incarnation.pid if incarnation else -1
+        )
+        return found
+
+    def cpu_wait(self) -> float:
+        """See `MeasuresCpuWait`."""
+        pids = [
+            node.incarnation.pid
+            for node in self._nodes.values()
+            if node.incarnation and node.incarnation.pid
+        ]
+        return float(self.network.rpc.request("cpu_wait", pids=pids)["seconds"])
+
+    def _require(self, node: str, *wanted: str) -> None:
+        """Raise NotSupported unless the node's program was started with its system calls
+        intercepted.
+        """
+        container = self._nodes[node].container
+        for capability in wanted:
+            reason = self.missing.get(capability, "")
+            if capability not in self._settings.faults:
+                reason = "the fault was not declared before the nodes started (Settings.faults)"
+            elif container is not None and not container.spec.watched:
+                reason = capabilities.IMAGE_REASON
+            if reason:
+                raise NotSupported(self.name, f"{capability.replace('_', ' ')} here: {reason}")
+
+    async def _forget(self, pid: int) -> State:
+        """Report a container's exit to the netns server, unless the server has exited too."""
+        with contextlib.suppress(CannotRun):
+            found: State = self.network.rpc.request("ended", pid=pid)
+            return found
+        return {}
+
+    async def _send_state(self, pid: int, state: State) -> State:
+        found: State = self.network.rpc.request("host_fault", pid=pid, state=state)
+        return found
+
+    def _on_exit(self, container: str, code: int) -> None:
+        for node in self._nodes.values():
+            if node.container is not None and node.container.id == container:
+                ending = asyncio.ensure_future(node.on_exit(code))
+                self._endings.add(ending)
+                ending.add_done_callback(self._endings.discard)
+
+    async def close(self) -> None:
+        """Terminate all nodes and remove all containers, in bounded time."""
+        try:
+            await self._end_nodes()
+            if self._network is not None:
+                await self._holders.close()
+            await self._reaper.finish()
+        finally:
+            # Without this, a second Ctrl-C would leave the containers running until this process
+            # exits.
+            self._reaper.disconnect()
+            self._watch.close()
+            if self._network is not None:
+                self._network.close()
+            self._engine.close()
+            node_coverage.remove_partial_data(self._settings.directory)
+
+    async def _end_nodes(self) -> None:
+        """Kill the nodes, or stop them gracefully if they must save coverage data."""
+        running = [node for node in self._nodes.values() if node.incarnation is not None]
+        endings = [node.stop() if self._settings.coverage else node.kill() for node in running]
+        if endings:
+            _, late = await asyncio.wait(map(asyncio.ensure_future, endings), timeout=_STOP_TIMEOUT)
+            for task in late:
+                task.cancel()
+        with contextlib.suppress(asyncio.TimeoutError):
+            await asyncio.wait_for(asyncio.gather(*self._endings), _STOP_TIMEOUT)
+
+
+def _make(folder: Path) -> None:
+    try:
+        folder.mkdir(parents=True, exist_ok=True)
+    except OSError as error:
+        raise CannotRun(f"cannot create the directory {folder}: {error.strerror}") from None

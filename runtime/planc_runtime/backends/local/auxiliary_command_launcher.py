@@ -1,0 +1,77 @@
+"""Launcher of supervised auxiliary commands, such as setup steps and probes, on the `local`
+backend.
+
+Each has its own node supervisor, so all its processes exit with it, or with the world at the
+latest.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+import os
+from dataclasses import replace
+from pathlib import Path
+
+from planc_runtime.backend_support.launch import command_line
+from planc_runtime.interfaces.backend import HostCommand
+from planc_runtime.linux.host_faults.fault_rule_merging import State
+from planc_runtime.linux.supervisor.client import Incarnation, SupervisorClient
+
+
+class SupervisedCommand:
+    """A command under a node supervisor; see `interfaces.backend.RunningCommand`."""
+
+    def __init__(self, control: SupervisorClient, incarnation: Incarnation) -> None:
+        self._control = control
+        self._incarnation = incarnation
+
+    @property
+    def pid(self) -> int:
+        return self._incarnation.started.result().pid
+
+    async def wait(self) -> int:
+        return await asyncio.shield(self._incarnation.done)
+
+    async def kill(self) -> None:
+        await self._control.send(self._incarnation, "kill", save=0)
+        await asyncio.shield(self._incarnation.ended)
+
+
+class CommandLauncher:
+    """The launcher of a world's commands. `directory` is the scenario directory."""
+
+    def __init__(self, control: SupervisorClient, directory: Path) -> None:
+        self._control = control
+        self._directory = directory
+        self._numbers = itertools.count(1)
+
+    async def run(
+        self, host: str, command: HostCommand, clock: list[State], proxy: dict[str, str] | None
+    ) -> SupervisedCommand:
+        """Start a program on a host. Raises CannotRun if the exec fails.
+
+        `clock` is the host's clock fault, if any, and `proxy` is the host's proxy configuration.
+        """
+        launch, (name, *arguments) = command.launch, command.argv
+        if launch is None:
+            env, folder = {**os.environ, **command.env}, Path.cwd()
+        else:
+            # The command is not part of the node, so its coverage is not measured.
+            launch = replace(launch, coverage=False)
+            env = {**command_line.environment(launch, self._directory), **command.env}
+            folder = launch.cwd or launch.info.data
+        program = command_line.find_program(name, folder, env)
+        incarnation = await self._control.start(
+            f"{host}#command-{next(self._numbers)}",
+            [program, *arguments],
+            env,
+            folder,
+            command.output,
+            False,
+            clock,
+            proxy=proxy,
+            errors=command.errors,
+            auxiliary=True,
+        )
+        return SupervisedCommand(self._control, incarnation)

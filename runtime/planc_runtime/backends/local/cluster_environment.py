@@ -1,0 +1,325 @@
+"""Test cluster of one scenario on the `local` backend, which owns its node processes, network and
+directories.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import contextvars
+import os
+import shutil
+import time
+from pathlib import Path
+from random import Random
+from typing import Any
+
+from planc_runtime.backend_support.file_damage import damage as damaged
+from planc_runtime.backend_support.file_damage import damage_evidence
+from planc_runtime.backend_support.launch import node_coverage
+from planc_runtime.backends.local import pause_fault
+from planc_runtime.backends.local.auxiliary_command_launcher import (
+    CommandLauncher,
+    SupervisedCommand,
+)
+from planc_runtime.backends.local.host_faults import LocalHostFaults
+from planc_runtime.backends.local.network_setup import Network, open_network
+from planc_runtime.backends.local.node import LocalNode
+from planc_runtime.errors import CannotRun, NotSupported, PlancError
+from planc_runtime.interfaces.backend import Damage, FaultHandle, HostCommand, Settings
+from planc_runtime.interfaces.fault_evidence import Evidence
+from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, LinkRule, Pairs, ResourceRule
+from planc_runtime.interfaces.node import Placement
+from planc_runtime.linux.netns.network import NetnsNetwork
+from planc_runtime.linux.process import procfs
+from planc_runtime.linux.process.cpu_contention_meter import CpuWaitMeter
+from planc_runtime.linux.proxy.network import RedirectNetwork
+from planc_runtime.linux.supervisor.client import SupervisorClient
+
+ON_ANY_NETWORK = frozenset({"crash", "stop", "restart", "pause", "signal", "probe"})
+"""The capabilities that every host and network mode has."""
+
+_NEED_FILE_INTERCEPTION = frozenset({"fill_disk", "lose_unsynced"})
+"""Faults that require all changes to a node's files to be intercepted."""
+
+LIMITS = frozenset({"exhaust_files", "limit_memory"})
+"""Faults whose effect is a refused request for a resource."""
+
+_MAX_DATA_PATH = 60
+"""The longest data path that leaves 47 of the 107 bytes of a Unix socket path to the node."""
+
+_STORES = "unsynced"
+"""The subdirectory of the scenario for the write journals."""
+
+_SUPERVISOR_LOG = "supervisor.log"
+
+_KILL_TIMEOUT = 3.0
+"""Seconds allowed for saving coverage data and killing the nodes."""
+_CLOSE_TIMEOUT = 1.5
+"""Seconds that the supervisor gets to clean up before it is killed, plus any time left over."""
+_EXIT_TIMEOUT = 0.5
+"""Seconds within which killed processes must be gone, plus any time left over."""
+
+
+class LocalWorld:
+    """A `World` of real processes. Create it with `open()`."""
+
+    name = "local"
+    real_time = True
+
+    def __init__(self, settings: Settings, network: Network, control: SupervisorClient) -> None:
+        self.capabilities = ON_ANY_NETWORK | network.capabilities | control.capabilities
+        self.missing = {**network.missing, **control.missing}
+        self._settings = settings
+        self._network = network
+        self._control = control
+        self._host_faults = LocalHostFaults(control, settings.seed)
+        self._commands = CommandLauncher(control, settings.directory)
+        self._cpu_meter = CpuWaitMeter()
+        self._nodes: dict[str, LocalNode] = {}
+        self._data = _short_data_path(settings)
+        self._loop = asyncio.get_running_loop()
+        self._began = self._loop.time()
+
+    @classmethod
+    async def open(cls, settings: Settings) -> LocalWorld:
+        """Create the network and start the supervisor. Raises CannotRun if either fails."""
+        logs = settings.directory / "logs"
+        _make(settings.directory / "data")
+        _make(logs)
+        network, control = await open_network(settings, logs / _SUPERVISOR_LOG)
+        return cls(settings, network, control)
+
+    def now(self) -> float:
+        return self._loop.time() - self._began
+
+    @property
+    def broken(self) -> str | None:
+        """A description of the failure if the supervisor or the proxy was terminated externally."""
+        if self._control.lost:
+            return (
+                f"the supervisor of the nodes (pid {self._control.supervisor_pid}) was terminated "
+                "externally"
+            )
+        return self._network.broken
+
+    async def create_node(self, name: str, ports: dict[str, int]) -> LocalNode:
+        return self.node(self.place(name, ports))
+
+    def place(self, name: str, ports: dict[str, int]) -> Placement:
+        """Reserve an address, ports and directories. Port 0 requests any free port."""
+        if name in self._nodes:
+            raise PlancError(f"a node {name!r} already exists")
+        address = self._network.place(name)
+        data = self._data / name
+        _make(data)
+        placement = Placement(
+            name=name,
+            address=address,
+            ports={key: port or self._network.choose_port(name) for key, port in ports.items()},
+            data=data,
+            log=self._settings.directory.absolute() / "logs" / f"{name}.log",
+            address6=self._network.address6(name),
+        )
+        self._nodes[name] = LocalNode(
+            placement,
+            self._control,
+            self._settings.directory,
+            self._require_free,
+            self._watched_files(placement),
+            self._network.proxy_config(name),
+        )
+        return placement
+
+    def node(self, placement: Placement) -> LocalNode:
+        return self._nodes[placement.name]
+
+    def host(self, name: str) -> contextvars.Context:
+        """Return a context of this process whose sockets belong to a separate host, if possible."""
+        return self._network.host(name)
+
+    async def exec_command(self, host: str, command: HostCommand) -> SupervisedCommand:
+        """Run a program on a host, with the same network, names and clock as the host's node."""
+        self._network.host(host)
+        node = self._nodes.get(host)
+        clock = [node.host_rules.clock()] if node is not None and node.host_rules.clocks else []
+        return await self._commands.run(host, command, clock, self._network.proxy_config(host))
+
+    def open_socket_channel(self) -> int | None:
+        """See `CanExec`."""
+        return self._network.open_socket_channel()
+
+    async def impair(self, pairs: Pairs, rule: LinkRule) -> FaultHandle:
+        if not isinstance(self._network, NetnsNetwork | RedirectNetwork):
+            raise self._cannot("partition")
+        return await self._network.impair(pairs, rule)
+
+    async def pause(self, node: str) -> FaultHandle:
+        return await pause_fault.pause(self._nodes[node], self._control)
+
+    async def send_signal(self, node: str, name: str) -> Evidence:
+        return await self._nodes[node].signal(name)
+
+    async def set_clock(self, node: str, rule: ClockRule) -> FaultHandle:
+        return await self._host_faults.set_clock(self._nodes[node], rule)
+
+    async def set_disk(self, node: str, rule: DiskRule) -> FaultHandle:
+        if rule.full:
+            self._require("fill_disk")
+        return await self._host_faults.set_disk(self._nodes[node], rule)
+
+    async def set_resources(self, node: str, rule: ResourceRule) -> FaultHandle:
+        return await self._host_faults.set_resources(self._nodes[node], rule)
+
+    async def flip_bits(self, node: str, glob: str, count: int) -> Evidence:
+        return await self._host_faults.flip_bits(self._nodes[node], glob, count)
+
+    async def damage_files(self, node: str, glob: str, damage: Damage, draw: Random) -> Evidence:
+        data = self._nodes[node].placement.data
+        return damage_evidence(
+            node, glob, await asyncio.to_thread(damaged, data, glob, damage, draw)
+        )
+
+    async def lose_unsynced(self, node: str) -> Evidence:
+        self._require("lose_unsynced")
+        return await self._host_faults.cut_power(self._nodes[node], self._store(node))
+
+    def _watched_files(self, placement: Placement) -> dict[str, Any] | None:
+        """Return the calls that a node's supervisor must intercept, or None if no fault needs any.
+
+        Interception costs a few microseconds per call and must start before the first instruction.
+        """
+        asked = self._settings.faults & self.capabilities
+        seen: dict[str, Any] = dict.fromkeys(asked & LIMITS, True)
+        if asked & _NEED_FILE_INTERCEPTION:
+            store = str(self._store(placement.name)) if "lose_unsynced" in asked else None
+            seen.update(data=str(placement.data.resolve()), store=store)
+        return seen or None
+
+    def _store(self, node: str) -> Path:
+        return self._settings.directory.absolute() / _STORES / node
+
+    def _require(self, capability: str) -> None:
+        if capability not in self.capabilities:
+            raise self._cannot(capability)
+        if capability not in self._settings.faults:
+            reason = "the fault was not declared before the nodes started (Settings.faults)"
+            raise NotSupported(self.name, capability.replace("_", " "), help=reason)
+
+    def _cannot(self, capability: str) -> NotSupported:
+        reason = self.missing.get(capability, "")
+        return NotSupported(self.name, capability.replace("_", " "), help=reason)
+
+    async def probe(self, node: str) -> dict[str, Any]:
+        """Measure all processes of a node together; see `HasProbes`."""
+        pids = self._pids(self._nodes[node])
+        return {
+            "memory": sum(map(procfs.resident_bytes, pids)),
+            "files": sum(map(procfs.open_files, pids)),
+            "processes": len(pids),
+            "threads": sum(map(procfs.thread_count, pids)),
+        }
+
+    def cpu_wait(self) -> float:
+        """See `MeasuresCpuWait`."""
+        starts = [
+            node.incarnation.started
+            for node in self._nodes.values()
+            if node.incarnation is not None
+        ]
+        running = (s for s in starts if s.done() and not s.cancelled() and s.exception() is None)
+        return self._cpu_meter.read(started.result().node_supervisor for started in running)
+
+    def listeners(self, node: str) -> list[str]:
+        """See `ReportsListeners`."""
+        found = (procfs.listening(pid) for pid in self._pids(self._nodes[node]))
+        return sorted({endpoint for endpoints in found for endpoint in endpoints})
+
+    async def fail_names(self, node: str) -> FaultHandle:
+        if not isinstance(self._network, NetnsNetwork):
+            raise self._cannot("fail_names")
+        return await self._network.fail_names(node)
+
+    def _require_free(self, placement: Placement) -> None:
+        self._network.require_free(placement, self._owner)
+
+    def _owner(self, pid: int) -> str | None:
+        """Return the name of the node that a process belongs to."""
+        mine = (name for name, node in self._nodes.items() if pid in self._pids(node))
+        return next(mine, None)
+
+    def _pids(self, node: LocalNode) -> list[int]:
+        if node.incarnation is None:
+            return []
+        node_supervisor = node.incarnation.started.result().node_supervisor
+        return [process.pid for process in procfs.descendants(node_supervisor)]
+
+    async def close(self) -> None:
+        """Terminate all nodes and the supervisor, in bounded time.
+
+        Raises CannotRun if a process survives, because that matters more than any verdict.
+        """
+        running = {name: self._pids(node) for name, node in self._nodes.items()}
+        until = time.monotonic() + _KILL_TIMEOUT + _CLOSE_TIMEOUT
+        try:
+            await self._end_nodes()
+            await self._control.close(max(_CLOSE_TIMEOUT, until - time.monotonic()))
+            await _require_ended(running, max(until, time.monotonic() + _EXIT_TIMEOUT))
+        finally:
+            # Without this, a second Ctrl-C would leave the nodes running until this process exits.
+            self._control.drop()
+            self._network.close()
+            node_coverage.remove_partial_data(self._settings.directory)
+            shutil.rmtree(self._settings.directory / _STORES, ignore_errors=True)
+            _remove_empty(self._settings.directory / "logs" / _SUPERVISOR_LOG)
+
+    async def _end_nodes(self) -> None:
+        kills = [node.kill() for node in self._nodes.values() if node.incarnation is not None]
+        if kills:
+            _, late = await asyncio.wait(map(asyncio.ensure_future, kills), timeout=_KILL_TIMEOUT)
+            for task in late:
+                task.cancel()
+
+
+async def _require_ended(running: dict[str, list[int]], deadline: float) -> None:
+    """Wait for processes to exit. Raises CannotRun with those that miss the deadline."""
+    while left := {name: alive for name, pids in running.items() if (alive := _alive(pids))}:
+        if time.monotonic() > deadline:
+            description = ", ".join(
+                f"{name} (pid {', '.join(map(str, p))})" for name, p in left.items()
+            )
+            raise CannotRun(
+                f"some processes could not be terminated: {description}",
+                help="a process in uninterruptible sleep survives SIGKILL; check its disk",
+            )
+        await asyncio.sleep(0.01)
+
+
+def _alive(pids: list[int]) -> list[int]:
+    entries = [procfs.read(pid) for pid in pids]
+    return [entry.pid for entry in entries if entry is not None and entry.state not in procfs.GONE]
+
+
+def _remove_empty(log: Path) -> None:
+    """Remove the supervisor's log if it is empty, which it is unless the supervisor failed."""
+    with contextlib.suppress(OSError):
+        if log.stat().st_size == 0:
+            log.unlink()
+
+
+def _short_data_path(settings: Settings) -> Path:
+    """Return a path to the data directories that is short enough for Unix sockets inside them."""
+    data = settings.directory.absolute() / "data"
+    if settings.alias is None or len(os.fsencode(data)) <= _MAX_DATA_PATH:
+        return data
+    _make(settings.alias.parent)
+    settings.alias.unlink(missing_ok=True)
+    settings.alias.symlink_to(data)
+    return settings.alias
+
+
+def _make(folder: Path) -> None:
+    try:
+        folder.mkdir(parents=True, exist_ok=True)
+    except OSError as error:
+        raise CannotRun(f"cannot create the directory {folder}: {error.strerror}") from None

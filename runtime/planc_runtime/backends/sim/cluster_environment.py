@@ -1,0 +1,183 @@
+"""Test cluster of one scenario in the simulator, which owns its hosts, network and nodes."""
+
+from __future__ import annotations
+
+import contextvars
+import random
+import sys
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Any
+
+from planc_runtime.backends.sim.event_loop import SimLoop
+from planc_runtime.backends.sim.fault_handles import SimFaultHandle
+from planc_runtime.backends.sim.fault_injection import CAPABILITIES, FaultMixin
+from planc_runtime.backends.sim.host import Host
+from planc_runtime.backends.sim.module_isolation import PrivateState
+from planc_runtime.backends.sim.network import Network
+from planc_runtime.backends.sim.node import SimNode
+from planc_runtime.backends.sim.node_process_lifecycle import Incarnation
+from planc_runtime.backends.sim.process import Process
+from planc_runtime.backends.sim.version_feature_flags import Behaviour
+from planc_runtime.errors import NotSupported, PlancError
+from planc_runtime.interfaces.backend import Settings
+from planc_runtime.interfaces.node import Launch, Placement
+
+CONTROLLER = "planc"
+"""The name of the host that the scenario itself runs on."""
+_FIRST_PID = 1000
+
+
+class SimWorld(FaultMixin):
+    """See `World` for the contract."""
+
+    name = "sim"
+    real_time = False
+    capabilities = CAPABILITIES
+
+    def __init__(self, settings: Settings, loop: SimLoop) -> None:
+        self.settings = settings
+        self.loop = loop
+        loop.behaviour = Behaviour.of(settings.simulator)
+        self.seed = f"{settings.seed}"
+        self.network = loop.network = Network(loop, self.seed)
+        self.incarnations: list[Incarnation] = []
+        self.on_event: Callable[[float, str, Mapping[str, Any]], None] | None = None
+        """Called for node and link events with (seconds, kind, fields)."""
+        self.on_output: Callable[[str, int, float], None] | None = None
+        self._nodes: dict[str, SimNode] = {}
+        self._fault_handles: list[SimFaultHandle] = []
+        self._host_processes: dict[str, Process] = {}
+        self._pids = 0
+        loop.kernel = self._process("kernel", Host("kernel", "10.77.255.254", 0.0))
+        loop.controller = self._host_process(CONTROLLER, "10.77.255.1")
+        loop.processes = [loop.controller]
+
+    @property
+    def remarks(self) -> Sequence[str]:
+        for incarnation in self.incarnations:
+            self.loop.background.report(incarnation, self.now())
+        return [*self.loop.background.remarks, *self.loop.behaviour.remarks]
+
+    @property
+    def refused(self) -> Sequence[NotSupported]:
+        return self.loop.refused
+
+    def messages(self) -> Iterator[Mapping[str, Any]]:
+        return self.network.messages.rows()
+
+    def prepare_user_code(self) -> None:
+        self.loop.modules.enable_user_code()
+
+    def now(self) -> float:
+        return self.loop.now
+
+    async def create_node(self, name: str, ports: dict[str, int]) -> SimNode:
+        return self.node(self.place(name, ports))
+
+    def place(self, name: str, ports: dict[str, int]) -> Placement:
+        """Reserve an address, ports and directories. Port 0 selects any free port."""
+        if name in self.network.hosts:
+            raise PlancError(f"there is already a node or host {name!r}")
+        index = len(self._nodes)
+        host = self._add_host(name, f"10.77.{index // 250}.{index % 250 + 1}")
+        directory = self.settings.directory.absolute()
+        placement = Placement(
+            name=name,
+            address=host.address,
+            ports={key: port or host.ports.ephemeral("tcp") for key, port in ports.items()},
+            data=directory / "data" / name,
+            log=directory / "logs" / f"{name}.log",
+        )
+        placement.data.mkdir(parents=True, exist_ok=True)
+        host.disk.mount(placement.data)
+        (directory / "logs").mkdir(parents=True, exist_ok=True)
+        self._nodes[name] = SimNode(self, placement, host)
+        self.network.messages.nodes.add(name)
+        return placement
+
+    def node(self, placement: Placement) -> SimNode:
+        return self._nodes[placement.name]
+
+    def host(self, name: str) -> contextvars.Context:
+        """Return a context that runs on the named host, which is created on first use."""
+        if name == CONTROLLER:
+            return self.loop.controller.context.copy()
+        if name in self._nodes and name not in self._host_processes:
+            self._host_processes[name] = self._process(f"beside-{name}", self._nodes[name].host)
+            self.loop.processes.append(self._host_processes[name])
+        if name not in self._host_processes:
+            index = len(self._host_processes)
+            address = f"10.77.{200 + index // 250}.{index % 250 + 1}"
+            self._host_processes[name] = self._host_process(name, address)
+            self.loop.processes.append(self._host_processes[name])
+        process = self._host_processes[name]
+        context = contextvars.copy_context()
+        context.run(process.enter)
+        return context
+
+    async def close(self) -> None:
+        """Heal all faults and kill all nodes."""
+        for handle in self._fault_handles:
+            await handle.heal()
+        for node in self._nodes.values():
+            await node.kill()
+
+    def dispose_leftovers(self) -> None:
+        """Dispose of the leftovers of killed processes after the loop has stopped."""
+        before, sys.unraisablehook = sys.unraisablehook, lambda _: None
+        try:
+            for incarnation in self.incarnations:
+                incarnation.dispose_leftovers()
+        finally:
+            sys.unraisablehook = before
+
+    # The following methods are used by SimNode.
+
+    def new_incarnation(self, node: SimNode, number: int, launch: Launch) -> Incarnation:
+        placement = node.placement
+        placement.data.mkdir(parents=True, exist_ok=True)
+        node.host.disk.node_starts()
+        log = node.log.path.open("ab", buffering=0)
+        seed = f"{self.seed}/{placement.name}/{number}"
+        incarnation = Incarnation(placement.name, node.host, self.loop, seed, self._next_pid(), log)
+        if (remarks := self.on_output) is not None:
+            # Run outside the node, so that files that the callback opens do not close with it.
+            outside = self.loop.kernel.context
+            incarnation.wrote = lambda size, now: outside.copy().run(
+                remarks, node.log.path.name, size, now
+            )
+        incarnation.private_state = PrivateState(launch.path, launch.env)
+        self.incarnations.append(incarnation)
+        self.loop.processes.append(incarnation)
+        if node.host.cost:
+            incarnation.throttle(node.host.cost)
+        incarnation.exited.add_done_callback(lambda _: self._incarnation_ended(incarnation))
+        return incarnation
+
+    def report(self, kind: str, name: str, **fields: Any) -> None:
+        if self.on_event is not None:
+            self.on_event(self.now(), kind, {"node": name, **fields})
+
+    def _incarnation_ended(self, incarnation: Incarnation) -> None:
+        self.loop.processes.remove(incarnation)
+        self.report(
+            "ended", incarnation.name, pid=incarnation.pid, status=incarnation.exited.result()
+        )
+
+    def _add_host(self, name: str, address: str) -> Host:
+        boot = random.Random(f"{self.seed}/{name}/boot").uniform(1_000.0, 100_000.0)
+        host = Host(name, address, boot)
+        self.network.add(host)
+        return host
+
+    def _host_process(self, name: str, address: str) -> Process:
+        host = Host(name, address, 0.0)
+        self.network.add(host)
+        return self._process(name, host)
+
+    def _process(self, name: str, host: Host) -> Process:
+        return Process(name, host, self.loop, f"{self.seed}/{name}", self._next_pid())
+
+    def _next_pid(self) -> int:
+        self._pids += 1
+        return _FIRST_PID + self._pids

@@ -1,0 +1,101 @@
+"""Generators that inject lock anomalies into a history: two owners at once, and fencing token
+violations.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Iterator, Sequence
+from dataclasses import replace
+
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.fencing import refused_stale_writes
+from planc_runtime.checkers.realtime_order import completion, invocation, precedes, was_refused
+from planc_runtime.detection_power.anomaly_types import InjectedAnomaly, RecordedRun
+from planc_runtime.detection_power.history_prefixes import ended
+from planc_runtime.detection_power.history_sampling import group_by, objects, round_robin, shuffled
+from planc_runtime.history import Operation, Outcome
+
+_HOLDS = frozenset({"acquire", "release", "renew"})
+_TRIED = 8
+"""The number of most recent holders that each acquire is tried against."""
+
+
+def two_owners(recorded: RecordedRun) -> Iterator[InjectedAnomaly]:
+    """Make an acquire succeed immediately although another owner held the lock."""
+
+    def of(operations: Sequence[Operation]) -> Iterator[InjectedAnomaly]:
+        granted = [o for o in operations if o.f == "acquire" and _granted(o)]
+        of_owner = group_by(operations, _owner)
+        attempts = [o for o in operations if o.f == "acquire" and _was_served(o)]
+        for attempt in shuffled(attempts, recorded.rng):
+            before = [o for o in granted if precedes(o, attempt) and _owner(o) != _owner(attempt)]
+            for holder in sorted(before, key=completion, reverse=True)[:_TRIED]:
+                context = _holding(holder, of_owner[_owner(holder)])
+                if all(o.f != "release" or invocation(attempt) < invocation(o) for o in context):
+                    got = _at_once(attempt, holder)
+                    yield InjectedAnomaly("second owners", [*context, got], certain=False)
+                    break
+
+    relevant = [o for o in recorded.operations if o.f in _HOLDS]
+    return round_robin(map(of, objects(relevant, recorded.rng)))
+
+
+def _granted(operation: Operation) -> bool:
+    return operation.outcome is Outcome.OK and canonical(operation.value) != "false"
+
+
+def _was_served(operation: Operation) -> bool:
+    """Return whether a request can have reached the service, which could otherwise not grant it."""
+    return operation.outcome is not Outcome.FAIL or was_refused(operation)
+
+
+def _owner(operation: Operation) -> Hashable:
+    return canonical(operation.args[1]) if len(operation.args) > 1 else operation.process
+
+
+def _holding(acquire: Operation, own: Sequence[Operation]) -> list[Operation]:
+    """Return an acquire with its owner's operations up to the release."""
+    context = [acquire]
+    for operation in own:
+        if operation.f != "acquire" and ended(operation) > invocation(acquire):
+            context.append(operation)
+            if operation.f == "release":
+                break
+    return context
+
+
+def _at_once(attempt: Operation, like: Operation) -> Operation:
+    """Return a copy of an acquire that succeeds at its invocation, with the result of `like`."""
+    return replace(
+        attempt, outcome=Outcome.OK, value=like.value, error=None,
+        completed=attempt.invoked, ended=attempt.began,
+    )  # fmt: skip
+
+
+def repeated_tokens(recorded: RecordedRun) -> Iterator[InjectedAnomaly]:
+    """Make a later grant return the token of an earlier one."""
+    granted = [o for o in recorded.operations if o.f == "acquire" and _granted(o)]
+    for one, other in _pairs(granted, recorded):
+        wrong = replace(other, value=one.value)
+        yield InjectedAnomaly("tokens given out again", [one, wrong], certain=False)
+
+
+def late_writes(recorded: RecordedRun) -> Iterator[InjectedAnomaly]:
+    """Make a refused write with a stale token succeed."""
+    for newer, stale in shuffled(list(refused_stale_writes(recorded.operations)), recorded.rng):
+        accepted = replace(stale, outcome=Outcome.OK, value=newer.value, error=None)
+        yield InjectedAnomaly("writes under an old token", [newer, accepted])
+
+
+def _pairs(
+    operations: Sequence[Operation], recorded: RecordedRun
+) -> Iterator[tuple[Operation, Operation]]:
+    """Yield pairs of operations on one object, the earlier first."""
+
+    def of(alike: Sequence[Operation]) -> Iterator[tuple[Operation, Operation]]:
+        for operation in shuffled(alike, recorded.rng) if len(alike) > 1 else ():
+            one, other = sorted((operation, recorded.rng.choice(alike)), key=invocation)
+            if one is not other:
+                yield one, other
+
+    return round_robin(map(of, objects(operations, recorded.rng)))

@@ -1,0 +1,75 @@
+"""Interception of `statfs`, which reports no free space while the disk-full fault is active.
+
+Some programs size their store by the free space (NATS JetStream) or stop before it runs out. The
+handler makes the call on their behalf and alters the result.
+"""
+
+from __future__ import annotations
+
+import ctypes
+import os
+import struct
+
+from planc_runtime.linux.syscalls import syscall_sets
+from planc_runtime.linux.syscalls.caller_state import AT_FDCWD, Caller
+from planc_runtime.linux.syscalls.seccomp import Call
+from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
+
+_SIZE = 120
+"""The size of the kernel's struct statfs, which is the same on all supported architectures."""
+_FREE = struct.Struct("=QQ")
+_FREE_AT = 24
+"""The offset of the fields f_bfree and f_bavail."""
+_libc = ctypes.CDLL(None, use_errno=True)
+
+
+class FreeSpaceHandler:
+    """The handler for free space queries in a node's data directory."""
+
+    def __init__(self, broker: SyscallBroker, data: str) -> None:
+        self._broker = broker
+        self._data = os.path.realpath(data)
+        self._names = syscall_sets.numbers(syscall_sets.FREE_SPACE)
+        self.full = False
+        self.asked = 0
+        """The number of queries that found no free space."""
+        broker.handle(syscall_sets.FREE_SPACE, self._on_statfs)
+
+    def _on_statfs(self, call: Call) -> None:
+        if self.full and self._deny(call):
+            self.asked += self._broker.finish(call, 0)
+        else:
+            self._broker.respond(call)
+
+    def _deny(self, call: Call) -> bool:
+        """Write a result without free space. Return False if the path is outside the data
+        directory.
+        """
+        caller, (what, buffer) = Caller(call.thread), call.arguments[:2]
+        try:
+            if self._names[call.number] == "fstatfs":
+                where, accessible_path = caller.target(what), caller.opened(what)
+            else:
+                where = accessible_path = os.path.realpath(caller.path(AT_FDCWD, what))
+            if where != self._data and not where.startswith(f"{self._data}/"):
+                return False
+            self._broker.write(call, buffer, without_free_space(_statfs(accessible_path)))
+        except OSError:
+            # The caller has exited or the path does not exist, so let the kernel handle the call.
+            return False
+        return True
+
+
+def without_free_space(content: bytes) -> bytes:
+    """Return a struct statfs with the free block counts set to zero."""
+    return content[:_FREE_AT] + _FREE.pack(0, 0) + content[_FREE_AT + _FREE.size :]
+
+
+def _statfs(path: str) -> bytes:
+    """Return the kernel's struct statfs for a path."""
+    buffer = ctypes.create_string_buffer(_SIZE)
+    number = syscall_sets.architecture().numbers["statfs"]
+    if _libc.syscall(ctypes.c_long(number), os.fsencode(path), buffer) != 0:
+        code = ctypes.get_errno()
+        raise OSError(code, os.strerror(code), path)
+    return buffer.raw
