@@ -139,7 +139,7 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
     },
     "planc_runtime.plan.requests": {"Python": {"spot": "location"}},
     "planc_runtime.plan.scenario": {"ScenarioDeclaration": {"spot": "location"}},
-    "planc_runtime.results.power": {
+    "planc_runtime.results.detection_power": {
         "DetectionCount": {"noticed": "detected", "invented": "injected"},
         "Power": {"invented": "injected", "noticed": "detected"},
     },

@@ -1,7 +1,7 @@
 """Semantic diff (`planc diff`), which reports whether edits make a project's test plans weaker or
 stronger.
 
-    two snapshots -> matching entities (entity_matching) -> differences (statements, ...)
+    two snapshots -> matching entities (entity_matching) -> differences (statement_comparison, ...)
                   -> changes, each weaker, stronger, different or neutral
 
 The diff compares models, not text, so renaming, moving, reordering or reformatting is not a change.

@@ -1,6 +1,6 @@
 """Diagrams and prose descriptions of plans for reviewers (`planc show`, `planc explain`).
 
-    plan -> diagram model (clusters, timelines, state machines) -> mermaid, svg or text
+    plan -> diagram model (clusters, timelines, state machines) -> Mermaid, SVG or text
 
 Everything is derived from the model, and nothing is run. `plan_prose` describes a plan in
 sentences.

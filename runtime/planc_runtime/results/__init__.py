@@ -2,16 +2,16 @@
 
 | module | file |
 | --- | --- |
-| `summary`, `power` | `summary.json` of a scenario |
+| `summary`, `detection_power` | `summary.json` of a scenario |
 | `events` | `events.jsonl` |
-| `controls` | `controls.json` |
+| `negative_control_record` | `controls.json` |
 | `manifest` | `run.json` |
 | `run_summary`, `trends` | `summary.json` of a plan and of a run |
 | `gates` | `gates.json` |
 | `junit` | `junit.xml` |
 | `line_coverage` | `coverage.xml` |
-| `progress` | the progress lines of a pytest session |
+| `progress_messages` | the progress lines of a pytest session |
 
-`record.read_record` reads every JSON document and checks its version. This file imports nothing,
-so that a caller pays only for the modules that it uses.
+`json_record.read_record` reads every JSON document and checks its version. This file imports
+nothing, so that a caller pays only for the modules that it uses.
 """
