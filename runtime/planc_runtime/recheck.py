@@ -131,7 +131,8 @@ def _parser() -> argparse.ArgumentParser:
         help="for a Jepsen history: whether values are pairs of a key and a value",
     )
     parser.add_argument("--ignore", action="append", default=[], metavar="F",
-                        help="for a Jepsen history: ignore the operations of this name")  # fmt: skip
+                        help="for a Jepsen history: "
+                             "ignore the operations of this name")  # fmt: skip
     parser.add_argument(
         "--states", type=int, default=STATES, help="the maximum number of states to visit"
     )

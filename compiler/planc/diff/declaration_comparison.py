@@ -148,7 +148,8 @@ def compare_workloads(differ: Differ, old: m.Workload, new: m.Workload) -> None:
         )
         differ.add(verdict, "workload", f"the mix of {name}", old, new,
                    texts=(mix_text(old), mix_text(new)),
-                   caveat=stricter_edit_caveats.always("the other operations become rarer"))  # fmt: skip
+                   caveat=stricter_edit_caveats.always(
+                       "the other operations become rarer"))  # fmt: skip
     for field, (order, caveat) in workload_comparison.ORDERS.items():
         step = order(differ, getattr(old, field), getattr(new, field))
         compare_attribute(differ, "workload", f"`{field}` of {name}", old, new, field, step, caveat)
@@ -198,7 +199,8 @@ def compare_workload_rates(differ: Differ, old: m.Workload, new: m.Workload) -> 
         for side, each in ((differ.old, a), (differ.new, b))
     )
     differ.add(verdict, "load", subject, a, b, texts=(texts[0], texts[1]),
-               lines=(line(a, old), line(b, new)), caveat=stricter_edit_caveats.heavier_load)  # fmt: skip
+               lines=(line(a, old), line(b, new)),
+               caveat=stricter_edit_caveats.heavier_load)  # fmt: skip
 
 
 def compare_rates(
@@ -326,7 +328,8 @@ def compare_clients(differ: Differ, old: m.Client, new: m.Client) -> None:
     compare_mapping(differ, "client", f"the headers of {name}", old, new, "headers")
     compare_mapping(differ, "client", f"`connect` of {name}", old, new, "connect")
     compare_attribute(differ, "client", f"`route` of {name}", old, new, "route",
-              client_comparison.compare_routes(old.route, new.route), client_comparison.OTHER_ROUTE)  # fmt: skip
+              client_comparison.compare_routes(old.route, new.route),
+              client_comparison.OTHER_ROUTE)  # fmt: skip
     client_comparison.compare_operations(differ, old, new)
 
 

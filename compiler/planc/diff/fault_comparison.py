@@ -96,7 +96,8 @@ def compare_fault_amounts(
     else:
         verdict = DIFFERENT
     differ.add(verdict, "fault-amount", f"the amount of {word}", old.amount, new.amount, scope,
-               lines=(old.span, new.span), caveat=stricter_edit_caveats.expected_failure)  # fmt: skip
+               lines=(old.span, new.span),
+               caveat=stricter_edit_caveats.expected_failure)  # fmt: skip
 
 
 def longest(canon: Canonicalizer, body: object, env: Env) -> float:

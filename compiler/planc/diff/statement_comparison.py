@@ -187,7 +187,8 @@ def compare_at(differ: Differ, old: m.At, new: m.At, scope: Scope) -> None:
         verdict = (cut and by_size(before, after, STRONGER)) or DIFFERENT
         differ.add(verdict, "fault-rhythm", "the start time", old.when, new.when, scope,
                    lines=(old.span, new.span),
-                   caveat=stricter_edit_caveats.always("less has happened before the fault"))  # fmt: skip
+                   caveat=stricter_edit_caveats.always(
+                       "less has happened before the fault"))  # fmt: skip
     compare_blocks(differ, old.body, new.body, scope)
 
 

@@ -48,7 +48,8 @@ def check(plan: Subject) -> Iterator[Finding]:
             if due is not None and due < 1:
                 yield Finding(
                     timed_fault.place.span,
-                    f"the fault lasts {timed_fault.length:g}s, in which {due:.2g} operations are due",
+                    f"the fault lasts {timed_fault.length:g}s, "
+                    f"in which {due:.2g} operations are due",
                     help="make it longer, or raise the rate",
                 )
 
