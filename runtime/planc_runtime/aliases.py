@@ -10,6 +10,7 @@ MODULES: dict[str, str] = {
     "planc_runtime.clients.route": "planc_runtime.clients.routing",
     "planc_runtime.clusters": "planc_runtime.backends",
     "planc_runtime.history.summary": "planc_runtime.results.summary",
+    "planc_runtime.power": "planc_runtime.detection_power",
     "planc_runtime.protocols": "planc_runtime.interfaces",
     "planc_runtime.protocols.amounts": "planc_runtime.interfaces.unit_formatting",
     "planc_runtime.protocols.evidence": "planc_runtime.interfaces.fault_evidence",
@@ -81,7 +82,7 @@ NAMES: dict[str, dict[str, str]] = {
     "planc_runtime.interfaces.text_conversion": {"beginning": "head_lines"},
     "planc_runtime.interfaces.timed_fault_handle": {"Punctual": "TimedFaultHandle"},
     "planc_runtime.interfaces.unit_formatting": {"written": "show_literal"},
-    "planc_runtime.power": {"Noticed": "DetectionCount"},
+    "planc_runtime.detection_power": {"Noticed": "DetectionCount"},
 }
 
 MEMBERS: dict[str, dict[str, dict[str, str]]] = {

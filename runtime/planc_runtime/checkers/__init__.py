@@ -63,7 +63,7 @@ _CHECKER_PATHS = {
     "fenced": "fencing:fenced",
     "watch-ordered": "watches:watch_ordered",
     "watch-complete": "watches:watch_complete",
-    "replicas-equal": "replicas:replicas_equal",
+    "replicas-equal": "replica_convergence:replicas_equal",
     "no-acknowledged-write-lost": "lost_writes:no_acknowledged_write_lost",
 }
 

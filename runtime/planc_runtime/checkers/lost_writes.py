@@ -9,8 +9,8 @@ one, is checked against the last read of each key.
 
 A register shows only its last write. Earlier writes are checked against all other reads: a read
 that returns the value after its acknowledgement proves that it survived. A read that misses a write
-may be merely stale, and `missed_writes` decides that. A write that was overwritten before any read
-is counted as unchecked.
+may be merely stale, and `missed_write_detection` decides that. A write that was overwritten before
+any read is counted as unchecked.
 
 A final read of a register may return any write that can have been the last, meaning that no
 acknowledged write definitely followed it. An indeterminate write can always be the last. A set must

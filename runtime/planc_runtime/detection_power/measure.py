@@ -68,7 +68,8 @@ def with_power(
         return verdict
     power = measure(name, method, history, options, rng, budget or Budget())
     if options.get("faults") and not power.injected:
-        # No final read spans a fault. `durability_evidence` decides whether another read does.
+        # No final read spans a fault. `durability_coverage_check` decides whether another read
+        # does.
         return verdict
     data = {**verdict.data, KEY: power.data()}
     if power.detected:

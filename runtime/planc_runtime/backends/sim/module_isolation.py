@@ -2,9 +2,9 @@
 variables.
 
 Modules hold a program's state, so each incarnation of a node imports its own copies, both from the
-folders of `Launch.path` and from installed packages (`shared_packages` lists the exceptions). They
-are in `sys.modules`, where pickle, dataclasses and typing look for them, only while their process
-runs. Environment variables are swapped in the same way.
+folders of `Launch.path` and from installed packages (`package_sharing_policy` lists the
+exceptions). They are in `sys.modules`, where pickle, dataclasses and typing look for them, only
+while their process runs. Environment variables are swapped in the same way.
 
 Most callbacks belong to planc, which uses `sys.modules` only when it imports something. The last
 node's modules therefore stay in place until planc imports or another node runs.

@@ -65,7 +65,7 @@ class Process:
         self.cwd = ""
         """Its working directory. It is empty while that is the data directory."""
         self.suspended = False
-        """True while the loop runs nested in a blocking call of it; see `blocking_retries`."""
+        """True while the loop runs nested in a blocking call of it; see `blocking_retry_loops`."""
         self.denials = host.denials
         """The host's count of denied calls when the process last slept."""
         self.spins = (0.0, 0)

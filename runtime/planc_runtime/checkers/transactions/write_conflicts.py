@@ -3,8 +3,9 @@
 Reads do not reveal the version order of a register, or of a list beyond its longest read. A valid
 history needs only some order that works. The order of the writes' completion bounds usually does,
 so it is tried first on the whole history. If it closes a cycle, only the transactions of that cycle
-are searched in every order (see `saturation`). This is complete: an order of all transactions stays
-valid for a subset, and the first attempt already orders transactions in different cycles.
+are searched in every order (see `order_constraint_inference`). This is complete: an order of all
+transactions stays valid for a subset, and the first attempt already orders transactions in
+different cycles.
 """
 
 from __future__ import annotations

@@ -4,7 +4,7 @@ task's test host.
 A network namespace is a property of a socket, not of the code that uses it. No thread enters a
 namespace, and no privilege is needed. Code that uses Python's `socket` (asyncio, httpx, redis) is
 redirected in any thread. Native code (libpq, uvloop) is redirected only in the event loop's
-executor threads (see `native_sockets`), and otherwise stays outside the test network.
+executor threads (see `native_socket_redirection`), and otherwise stays outside the test network.
 """
 
 from __future__ import annotations

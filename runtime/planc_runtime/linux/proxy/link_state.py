@@ -1,8 +1,8 @@
 """Fault state of a one-way link between two hosts in the TCP proxy: delay, rate limit and
 partition.
 
-It applies the combined active rule (`linux.netns.link_rules`). The byte streams of its connections
-update its counters.
+It applies the combined active rule (`linux.netns.link_rule_merging`). The byte streams of its
+connections update its counters.
 """
 
 from __future__ import annotations

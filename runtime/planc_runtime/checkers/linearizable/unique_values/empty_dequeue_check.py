@@ -2,9 +2,9 @@
 empty.
 
 The container can be empty at a given time under two conditions. No value that was later taken has
-its core (see `lifetimes`) there. And the values that were put earlier and never seen again do not
-outnumber the indeterminate takes that may have removed them. Both conditions can become true only
-when a take starts, so one sweep over the events decides.
+its core (see `element_lifetime_intervals`) there. And the values that were put earlier and never
+seen again do not outnumber the indeterminate takes that may have removed them. Both conditions can
+become true only when a take starts, so one sweep over the events decides.
 """
 
 from __future__ import annotations
