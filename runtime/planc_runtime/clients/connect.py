@@ -1,4 +1,7 @@
-"""Connection factory. It imports a protocol's transport only when a client uses it."""
+"""Factory that creates a client's connection with the transport for its protocol.
+
+It imports a protocol's transport only when a client uses it.
+"""
 
 from __future__ import annotations
 

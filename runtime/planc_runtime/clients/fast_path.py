@@ -1,4 +1,4 @@
-"""Fast-path sender, which sends one client's operations through callbacks instead of tasks."""
+"""Low-overhead sender of a client's operations, which uses callbacks instead of asyncio tasks."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""HTTP transport for workloads and calls.
+"""HTTP/1.1 client transport, which sends workload operations and calls to the nodes.
 
 A client sends one request at a time to one address. `http_encoder` builds the bytes,
 `tcp_connection` carries them, and `http_body` decodes the response. Common requests and responses

@@ -1,4 +1,4 @@
-"""Classification of responses and errors into the outcomes ok, fail and unknown.
+"""Classification of responses and errors into the operation outcomes ok, fail and unknown.
 
 The rule is deliberately asymmetric. `fail` guarantees that the operation did not and will not take
 effect. It therefore applies only to a request that was never sent or that the server definitely

@@ -1,4 +1,4 @@
-"""Redis transport, with support for Redis Cluster.
+"""Client transport that sends operations to Redis servers, including Redis Cluster.
 
 A connection error is a definite failure only if the command had not been sent.
 """

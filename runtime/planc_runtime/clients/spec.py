@@ -1,4 +1,7 @@
-"""Bound client specifications and request types. Plan expressions have become plain functions."""
+"""Data types that describe a runnable client: its endpoints, operations and per-protocol requests.
+
+Plan expressions have become plain functions.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""SQL transport. An operation is one query, a fixed transaction, or a transaction of steps."""
+"""Client transport that runs operations as SQL queries or transactions.
+
+An operation is one query, a fixed transaction, or a transaction of steps.
+"""
 
 from __future__ import annotations
 

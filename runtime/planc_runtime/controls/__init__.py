@@ -1,4 +1,4 @@
-"""Controls: built-in defects that planc applies to a running system from outside.
+"""Negative controls: deliberate defects that verify that a plan's expectations are able to fail.
 
 A healthy run records which controls each expectation must detect (`property_requirements`,
 `condition_requirements`). A control run applies one defect (`defects`) to the nodes, the links or

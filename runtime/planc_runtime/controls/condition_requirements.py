@@ -1,4 +1,4 @@
-"""Derivation of the controls that a plain condition must detect.
+"""Derivation of the deliberate defects (negative controls) that a boolean expectation must detect.
 
 The requirements follow from what a condition reads: the response to a call, or the state of nodes.
 A condition says less about its purpose than a property does, so most of its requirements are shared

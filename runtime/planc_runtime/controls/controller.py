@@ -1,4 +1,6 @@
-"""Engine hooks that apply a control to a scenario, or survey the controls that it requires."""
+"""Engine hooks that inject a deliberate defect into a scenario, or list the defects that it must
+detect.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Request interception: the hook between a client and its transport where controls act."""
+"""Interceptor of client requests, through which deliberate defects alter requests and responses."""
 
 from __future__ import annotations
 

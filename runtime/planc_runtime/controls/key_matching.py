@@ -1,4 +1,4 @@
-"""Matching of reads to writes by key or value, across calls and `http` steps."""
+"""Helpers that match a read to an earlier write by key or by the values in its response."""
 
 from __future__ import annotations
 

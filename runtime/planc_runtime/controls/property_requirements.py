@@ -1,4 +1,6 @@
-"""Derivation of the controls that history properties and measures must detect."""
+"""Derivation of the deliberate defects that each consistency or performance expectation must
+detect.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Requirement types. A requirement is one control that an expectation must detect."""
+"""Data types that state which deliberate defect (negative control) an expectation must detect."""
 
 from __future__ import annotations
 

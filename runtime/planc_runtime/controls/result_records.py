@@ -1,4 +1,6 @@
-"""Result records that a run writes for `planc mutate --controls`."""
+"""Builders of the records that tell `planc mutate --controls` which defects apply and what they
+affected.
+"""
 
 from __future__ import annotations
 

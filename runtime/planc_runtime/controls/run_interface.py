@@ -1,4 +1,7 @@
-"""Interface that controls require of the running scenario. The engine implements it."""
+"""Interface through which negative controls (deliberate defects) access the running scenario.
+
+The engine implements it.
+"""
 
 from __future__ import annotations
 

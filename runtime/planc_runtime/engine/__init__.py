@@ -1,4 +1,5 @@
-"""The scenario engine, which sets up, drives, heals, checks, stores and tears down a scenario.
+"""The engine that runs a scenario by starting its cluster, driving load and faults, and checking
+the results.
 
 Read `lifecycle.py` first: it has these phases in order. `wiring.py` constructs the components of a
 run, and each component receives only the components that it uses. The import contract in

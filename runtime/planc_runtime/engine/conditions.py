@@ -1,4 +1,4 @@
-"""Temporal conditions: `eventually`, `stays`, `always`, `never` and `wait until`.
+"""Evaluator of the temporal conditions `eventually`, `stays`, `always`, `never` and `wait until`.
 
 Each condition is evaluated again after every observation. It is undecided if a node is down, there
 is no leader, or a node reports no status: `eventually` then keeps waiting, and `always` and `never`

@@ -1,4 +1,4 @@
-"""The view of a running scenario that negative controls use (`controls.run.Run`)."""
+"""Adapter that gives negative controls (deliberate defects) access to the running scenario."""
 
 from __future__ import annotations
 

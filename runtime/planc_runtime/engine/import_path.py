@@ -1,4 +1,4 @@
-"""The import path for a project's modules, which is the same on every backend."""
+"""Computation of the `sys.path` entries from which the user's project modules are imported."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The life cycle of a scenario: set up, drive, heal, check, store and tear down.
+"""Driver of a scenario's phases: set up, run, heal faults, check, store results and tear down.
 
 However a scenario ends, its faults are healed, its resources are closed and its results are stored.
 """

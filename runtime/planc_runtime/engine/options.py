@@ -1,4 +1,4 @@
-"""Options for running scenarios, as given to pytest."""
+"""Data classes for the options of a scenario run and the identity of its pytest test."""
 
 from __future__ import annotations
 

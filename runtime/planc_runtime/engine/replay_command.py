@@ -1,4 +1,4 @@
-"""The command that replays a scenario with the same settings."""
+"""Builder of the `planc run` command line that reproduces a scenario run."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The output folder of a scenario, below the reports directory."""
+"""Naming, creation and cleanup of the folder that holds a scenario's output files."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Random walk through a declared state machine, using both legal and illegal events."""
+"""Model-based tester that walks a declared state machine at random, sending legal and illegal
+events.
+"""
 
 from __future__ import annotations
 

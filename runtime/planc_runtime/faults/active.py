@@ -1,4 +1,4 @@
-"""Registry of injected faults. Each block heals its own faults, and the scenario heals the rest."""
+"""Registry that tracks the injected faults and heals them when their block or scenario ends."""
 
 from __future__ import annotations
 

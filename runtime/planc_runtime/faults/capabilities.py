@@ -1,4 +1,4 @@
-"""The backend capability that each kind of fault requires."""
+"""Check that the backend supports each kind of fault that a scenario uses."""
 
 from __future__ import annotations
 

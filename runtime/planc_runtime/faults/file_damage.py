@@ -1,4 +1,4 @@
-"""Kinds of file damage, each a function from a file's size to the number of bytes that remain.
+"""Functions that compute how much of a file remains after a truncation or deletion fault.
 
 A new kind needs a row in `planc_vocabulary.faults` and a function here.
 """

@@ -1,4 +1,4 @@
-"""A fault handle that is built from evidence and a healing callback."""
+"""Handle for an injected fault, which holds its evidence and heals it through a callback."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Faults of a node's host: its clock, disk, resources and name resolution."""
+"""Injection of clock, disk, resource and DNS faults on a node's host."""
 
 from __future__ import annotations
 

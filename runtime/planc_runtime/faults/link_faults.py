@@ -1,4 +1,4 @@
-"""Link faults: the ordered pairs of hosts that each affects, and the rule that it applies."""
+"""Injection of network faults, such as partitions, delay and loss, on the links between hosts."""
 
 from __future__ import annotations
 

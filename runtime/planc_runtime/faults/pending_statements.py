@@ -1,4 +1,4 @@
-"""Tracking of whether each statement of a scenario was executed.
+"""Tracker of scheduled statements that did not run completely, which make a scenario inconclusive.
 
 A statement gets an entry as soon as it is known to be due. The entry is either completed or given
 a reason why it was not. Any entry with a reason makes the scenario inconclusive.

@@ -1,4 +1,4 @@
-"""Faults of a node's process: crash, stop, start, pause, signal and power loss."""
+"""Injection of process faults on nodes: crash, stop, start, pause, signal and power loss."""
 
 from __future__ import annotations
 

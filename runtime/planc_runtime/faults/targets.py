@@ -1,4 +1,4 @@
-"""Resolution of a statement's targets and parameters at the time of its execution."""
+"""Resolution of the nodes that a fault targets, and of its parameters, at injection time."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The history model: operations, faults and marks on one clock, and windows over them.
+"""The operation history that checkers analyze: its data model, file formats and time windows.
 
 A history is a checker's only input. It is recorded during the scenario, stored as one line per
 operation, and can be checked again later from that file alone.

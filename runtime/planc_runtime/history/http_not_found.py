@@ -1,4 +1,4 @@
-"""Interpretation of HTTP 404 and 410 for a client that does not declare what "absent" looks like.
+"""Inference of whether HTTP 404 and 410 responses in a history mean that a key was absent.
 
 A read that gets such a response found nothing. A delete or cas was refused because its key does
 not exist, so it was served. A write needs no existing key, so it was not served.

@@ -1,4 +1,8 @@
-"""The verdict on one expectation: passed, failed or inconclusive. Inconclusive is never a pass."""
+"""Data types for the verdict on one expectation (passed, failed or inconclusive) and for fault
+intervals.
+
+Inconclusive is never a pass.
+"""
 
 from __future__ import annotations
 

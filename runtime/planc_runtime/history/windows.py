@@ -1,4 +1,4 @@
-"""Time windows of a run: during, outside and before faults, after heal, and between two marks.
+"""Time windows, such as "during faults" or "after heal", that select the operations to check.
 
 Each window is a set of intervals on the controller's clock, derived from the scenario's faults and
 marks. An operation lasts from its *intended* start to its completion:

@@ -1,4 +1,4 @@
-"""Scenario actions as values: faults, steps, and the combinators that compose them.
+"""Data types for the actions of a scenario: faults, steps, and the combinators that compose them.
 
 An action only describes what to do. The engine executes it later, so it can be placed on a
 timeline, chosen by `pick` or repeated.

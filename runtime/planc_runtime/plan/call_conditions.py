@@ -1,4 +1,7 @@
-"""Conditions on the outcome of a call. Each evaluation makes the call again."""
+"""Condition expressions that make a client call and test whether it succeeds, fails or times out.
+
+Each evaluation makes the call again.
+"""
 
 from __future__ import annotations
 

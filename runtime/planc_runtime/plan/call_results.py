@@ -1,4 +1,6 @@
-"""Special results of `let x = call ...`: unsent, absent, and collected from several nodes."""
+"""Result types for a plan's client calls: never sent, key absent, value found, or one result per
+node.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Compound expressions: string templates, logic, records, lists, ranges and function calls."""
+"""Expression tree nodes for string templates, logic, records, lists, ranges and function calls."""
 
 from __future__ import annotations
 

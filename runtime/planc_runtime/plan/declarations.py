@@ -1,4 +1,8 @@
-"""Builder functions for a plan's declarations. Each returns an immutable entity."""
+"""Builder functions with which generated test modules declare services, clusters, clients and
+workloads.
+
+Each returns an immutable entity.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Expectations about a whole run: history properties, measures and time windows."""
+"""Data types and builders for expectations on a whole run, such as consistency or latency."""
 
 from __future__ import annotations
 

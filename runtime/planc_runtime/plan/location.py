@@ -1,4 +1,7 @@
-"""Source locations in generated modules. The plan line is looked up only when it is needed."""
+"""Capture of the calling line in a generated test module, so that errors can cite the plan's line.
+
+The plan line is looked up only when it is needed.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Notation that makes generated modules easier to review: quantities and SQL parameters."""
+"""Helper functions with which generated test modules write quantities ("80ms") and parameterized
+SQL.
+"""
 
 from __future__ import annotations
 

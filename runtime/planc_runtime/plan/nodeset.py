@@ -1,4 +1,4 @@
-"""Node sets and field access, as used by expressions."""
+"""The node set type of plan expressions, and field lookup on nodes and other values."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Requirements of a scenario: the faults, measures and user code that it uses.
+"""Detection of the fault kinds, measurements and user code that a scenario uses, before it runs.
 
 A generated module declares them in its decorators. For a hand-written module, or one from the first
 release, they are inferred from the bytecode of the scenario's body.

@@ -1,4 +1,4 @@
-"""Extraction of the status codes that an expression tests, as in `if code == 404 then ...`."""
+"""Extraction of the HTTP status codes that a plan expression compares a response with."""
 
 from __future__ import annotations
 

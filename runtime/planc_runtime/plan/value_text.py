@@ -1,4 +1,4 @@
-"""String formatting of values, for interpolation and for evidence."""
+"""Formatting of run-time values as strings, for interpolation and for failure messages."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""The plan's source, annotated per line as passed, failed, inconclusive or not reached."""
+"""Annotation of a plan's source lines as passed, failed, inconclusive or not reached, for the
+report.
+"""
 
 from __future__ import annotations
 

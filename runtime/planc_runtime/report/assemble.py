@@ -1,4 +1,4 @@
-"""The two steps of reporting: analyze the results of a run, then render every report file.
+"""Report pipeline, which analyzes the results of a run and then writes every report file.
 
 `planc run` evaluates its gates between the two steps, so each file is rendered once.
 """

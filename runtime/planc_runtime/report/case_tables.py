@@ -1,4 +1,4 @@
-"""Tables of a scenario's measurements per case, such as throughput with 3, 5 and 7 nodes.
+"""Builder of tables that compare a parameterized scenario's measurements across its cases.
 
 Each row is a case, and each column is an expectation on a measure. For a case that ran several
 times (`--repeat 20`), the row shows the median and the range.

@@ -1,4 +1,4 @@
-"""Code coverage of one plan, combined from its nodes and the test process.
+"""Collection of the code coverage files of a plan's scenarios into one coverage report.
 
 Each scenario leaves data files in its `coverage/` folder. They come from processes that exited and
 from snapshots of running ones, because a killed node cannot save its data. A file that a kill

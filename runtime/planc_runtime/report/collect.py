@@ -1,4 +1,7 @@
-"""Reader for the scenario folders of a report directory. Unfinished scenarios are interrupted."""
+"""Reader that loads the results of all scenarios from a report directory.
+
+Unfinished scenarios are interrupted.
+"""
 
 from __future__ import annotations
 

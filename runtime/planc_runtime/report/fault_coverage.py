@@ -1,4 +1,4 @@
-"""Fault coverage: which faults hit nodes in which roles, and which catalogue rows are covered.
+"""Computation of the report's fault coverage tables, which show which faults hit which node roles.
 
 Code coverage shows which lines ran, and fault coverage shows which situations occurred. A plan that
 crashes only followers has never tested the loss of its leader, whatever its code coverage is.

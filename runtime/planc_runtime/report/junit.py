@@ -1,4 +1,4 @@
-"""JUnit XML with one suite per plan, in the subset of the format that Jenkins and Surefire accept.
+"""Renderer of a plan's results as JUnit XML for build servers.
 
 The schema allows properties only on a suite. A scenario's properties are therefore prefixed with
 its name ("test_x.line"), and are repeated in its system-out, which build servers display.

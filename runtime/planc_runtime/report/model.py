@@ -1,4 +1,4 @@
-"""The data model of the reports: a run has plans, and a plan has scenarios with their folders."""
+"""Data classes that hold the results of a run, its plans and their scenarios for the reports."""
 
 from __future__ import annotations
 

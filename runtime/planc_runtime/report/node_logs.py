@@ -1,4 +1,4 @@
-"""Excerpts of node logs for the report, with a timestamp for each line.
+"""Reader of timestamped, size-limited excerpts of node logs for the HTML report.
 
 Logs whose growth was not recorded are shown without timestamps.
 """

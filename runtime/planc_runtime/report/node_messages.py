@@ -1,4 +1,4 @@
-"""Messages between nodes, as columns for the report's sequence diagram.
+"""Selection and encoding of the messages between nodes for the report's sequence diagram.
 
 If a page cannot hold all messages, it keeps those nearest to a failed expectation, a fault or an
 operation in a counterexample.

@@ -1,4 +1,4 @@
-"""A history as compact columns that a page can embed, draw and search.
+"""Sampling and columnar encoding of an operation history for embedding in the HTML report.
 
 A history of a million operations is hundreds of megabytes of text. A page shows at most `LIMIT`
 operations individually: those in counterexamples, those that were not ok, the slowest, and an even

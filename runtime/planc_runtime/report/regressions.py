@@ -1,4 +1,4 @@
-"""Regression detection over the measures of successive runs.
+"""Detection of performance regressions in the measurements of successive runs.
 
 Runs differ by noise, so the last five are compared with the earlier ones by the same test that `not
 slower than baseline` applies to blocks. With few runs the result is inconclusive. The last five are

@@ -1,4 +1,4 @@
-"""Extraction of the values that a plan's run measured, and the keys that match them across runs."""
+"""Extraction of a run's measured values, keyed so that they can be compared across runs."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Verdict counts per severity, so that one critical failure stands out among many scenarios."""
+"""Counting of scenario verdicts by severity level, for the report's summary."""
 
 from __future__ import annotations
 

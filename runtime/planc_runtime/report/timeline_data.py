@@ -1,4 +1,4 @@
-"""The data embedded for each timeline, and the division of a page's size among scenarios.
+"""Builder of the data for each scenario's interactive HTML timeline, within a page size budget.
 
 A page has a bounded size. Operations are sampled, and the middle of a long log is omitted. If a
 plan has very many scenarios, as with `--repeat 200`, those that passed are the first to lose their

@@ -1,4 +1,4 @@
-"""Layout and captions of the charts in trends.html."""
+"""Layout of the charts that show each measurement over successive runs."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""The verdict explanation at the top of a scenario's report: expected, measured and because."""
+"""Builder of the explanation of a scenario's verdict: what was expected, what was measured, and
+why.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""View models that hold everything the templates display, one per scenario and one per plan."""
+"""View models that prepare scenario and plan results for the HTML report templates."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Load generation: it chooses operations, schedules them on clients and records their timing."""
+"""The load generator, which chooses operations, schedules them on clients and times them."""
 
 from planc_runtime.workloads.drive import drive
 from planc_runtime.workloads.load_client import LoadStats

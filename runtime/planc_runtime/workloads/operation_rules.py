@@ -1,4 +1,4 @@
-"""Generated operations, and the interface of the rules that adjust them before sending."""
+"""Types for a workload's generated operations, and the interface of rules that rewrite them."""
 
 from __future__ import annotations
 

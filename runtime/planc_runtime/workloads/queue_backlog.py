@@ -1,4 +1,4 @@
-"""Workload rule that keeps one queue non-empty, so that a restart always has something to lose."""
+"""Workload rule that keeps one queue non-empty, so that message loss in a restart is detectable."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Fully evaluated workload settings, which `drive` uses independently of the plan."""
+"""Data classes for the load generator's settings: rate, key distribution, value sizes and
+operations.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""The certificate authority of one scenario. Its key never leaves memory."""
+"""Temporary certificate authority that issues the TLS certificates of one scenario.
+
+Its key never leaves memory.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Helper that opens asyncio streams with or without TLS."""
+"""Helper that opens a TCP connection as asyncio streams, with or without TLS."""
 
 from __future__ import annotations
 

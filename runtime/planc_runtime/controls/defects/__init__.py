@@ -1,4 +1,4 @@
-"""Registry of the defect class that implements each control."""
+"""Registry of the deliberate defects that planc injects as negative controls."""
 
 from __future__ import annotations
 

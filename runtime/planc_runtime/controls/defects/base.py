@@ -1,4 +1,4 @@
-"""The base class of all defects, and the record of what a defect has changed."""
+"""Base class of the deliberate defects that planc injects, and the record of their effects."""
 
 from __future__ import annotations
 

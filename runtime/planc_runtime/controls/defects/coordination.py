@@ -1,4 +1,4 @@
-"""Defects of locks, fencing tokens, ids, queues and watches."""
+"""Deliberate defects that break locks, fencing tokens, unique ids, queues and watches."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Defects that lose, repeat, reorder or hide the data that clients write."""
+"""Deliberate defects that lose, repeat, reorder or hide the data that clients write."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Defects of whole nodes and of the links between them."""
+"""Deliberate node-level defects: data lost on restart, nodes that never recover, and isolated
+replicas.
+"""
 
 from __future__ import annotations
 

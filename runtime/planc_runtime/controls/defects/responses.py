@@ -1,4 +1,4 @@
-"""Defects that change when or how any request is answered."""
+"""Deliberate defects that delay responses or replace them with errors or false successes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Copies of the nodes' data directories, from which `lost-data` restarts them.
+"""Backup and restore of the nodes' data directories, with which the `lost-data` defect discards
+writes.
 
 An empty directory would not do: a database needs the files that its setup command and the steps of
 `after ready` have created.

@@ -1,4 +1,4 @@
-"""Defects that break the atomicity of transactions and of reads of several keys."""
+"""Deliberate defects that break the atomicity of transactions and of multi-key reads."""
 
 from __future__ import annotations
 

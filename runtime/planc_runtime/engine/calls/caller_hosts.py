@@ -1,4 +1,4 @@
-"""The hosts that calls come from, including those that a plan selects with `from`."""
+"""Registry of the client hosts from which a scenario's steps send their requests."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Outcomes of calls that a plan uses as conditions, as in `expect call ... fails`."""
+"""Capture of a call's success or failure, for conditions such as `expect call ... fails`."""
 
 from __future__ import annotations
 

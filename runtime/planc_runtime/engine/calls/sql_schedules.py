@@ -1,6 +1,4 @@
-"""The `play` statement, which runs SQL interleavings to find the anomalies that a database
-allows.
-"""
+"""Executor of the `play` statement, which runs SQL interleavings to detect isolation anomalies."""
 
 from __future__ import annotations
 

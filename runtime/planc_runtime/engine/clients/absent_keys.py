@@ -1,4 +1,5 @@
-"""Interpretation of HTTP 404 and 410 in calls and final reads, as `history.absent` does for loads.
+"""Tracker that decides whether an HTTP 404 or 410 in a call or final read means that a key is
+absent.
 
 A call cannot wait until the end of the run to learn whether its URL is correct. It treats the
 status as "key absent" immediately, and the scenario is inconclusive if that read never finds a key.

@@ -1,4 +1,4 @@
-"""Recording of `call` steps in the history, where the checkers need them.
+"""Recording of a scenario's individual `call` steps in the operation history, for the checkers.
 
 If a step writes to a key of a load, the load may read a value that the history does not explain.
 Such a call is recorded without a workload name, like a final read, and belongs to every load that

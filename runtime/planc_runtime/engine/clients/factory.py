@@ -1,4 +1,4 @@
-"""Client factory, which binds the expressions of a declared client and finds its endpoints."""
+"""Factory that turns a plan's client declarations into runnable clients with their endpoints."""
 
 from __future__ import annotations
 

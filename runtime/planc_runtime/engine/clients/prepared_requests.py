@@ -1,4 +1,4 @@
-"""Prepared requests, in which the parts that do not depend on arguments are computed once."""
+"""Precomputation of the constant parts of HTTP and Redis requests, to send them faster."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Client for the process that generates input values (`generator_process.py`)."""
+"""Client for the subprocess that generates test inputs with Hypothesis."""
 
 from __future__ import annotations
 

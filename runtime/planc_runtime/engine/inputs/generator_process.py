@@ -1,4 +1,4 @@
-"""The generator process, which writes one line per value and reads one line with its result.
+"""Subprocess that generates and shrinks test inputs with Hypothesis.
 
 in   {"seed": 1, "count": 200, "like": SCHEMA}, or "unlike", or "python" and "folders"
 out  {"value": ...}      in  held | failed

@@ -1,4 +1,4 @@
-"""Generated values for a workload, created before its block and summarized after it.
+"""Generation of a workload's input values, and reporting of those wrongly accepted or rejected.
 
 A load cannot wait for the result of each value, so values are not shrunk. The shortest value with
 each unexpected outcome is reported.

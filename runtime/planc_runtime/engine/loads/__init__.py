@@ -1,1 +1,1 @@
-"""Execution of workloads, in this process or in several."""
+"""Execution of a scenario's workloads against the cluster, in one process or in several."""

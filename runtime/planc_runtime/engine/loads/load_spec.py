@@ -1,4 +1,4 @@
-"""Evaluation of a declared workload into the numbers that the load generator needs."""
+"""Evaluation of a workload declaration into the concrete settings of the load generator."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Load worker: the clients of a workload that run in one process."""
+"""Worker that creates and drives one process's share of a workload's clients."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Pool of forked processes that share one workload.
+"""Pool of forked processes that generate the load of one workload in parallel.
 
 Each process reports that it is ready, waits for the start signal, and returns its operations at the
 end. In between it receives only the current leaders and the time to stop.

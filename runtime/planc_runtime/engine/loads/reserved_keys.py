@@ -1,4 +1,4 @@
-"""Reserved keys and other evidence that a load keeps for its scenario's expectations.
+"""Policy that decides which data a workload must leave intact so that lost writes stay detectable.
 
 Scenarios that need no evidence are unchanged, so that their seeds send the same operations.
 """

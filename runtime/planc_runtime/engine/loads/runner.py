@@ -1,4 +1,4 @@
-"""Workload runner, which drives a workload with each client on a host of its own."""
+"""Workload runner, which assigns hosts to a workload's clients and drives their load."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Analysis of the nodes and roles that a condition refers to."""
+"""Analysis of whether the nodes and roles that a condition depends on were actually observed."""
 
 from __future__ import annotations
 

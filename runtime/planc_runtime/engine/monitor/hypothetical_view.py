@@ -1,4 +1,5 @@
-"""A view of the cluster in which unresponsive nodes are assumed to have a role.
+"""Cluster state that assumes roles for unresponsive nodes, to test whether a condition depends on
+them.
 
 A condition on roles is certain only if it holds whichever roles the unresponsive nodes have. It is
 therefore evaluated once as observed, and once for each number of additional nodes. Thus

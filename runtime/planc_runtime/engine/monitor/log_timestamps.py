@@ -1,4 +1,4 @@
-"""Timestamps for node logs, which let a report open a log at a given time of the run.
+"""Recorder of each node log's size over time, from which log lines get their timestamps.
 
 A node writes its log directly, because a pipe through planc would change its speed. The observer
 therefore records the size of each log whenever it polls the node, which dates a line as precisely

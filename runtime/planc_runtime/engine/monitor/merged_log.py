@@ -1,4 +1,4 @@
-"""The merged log of all nodes, written on backends that know the time of each line.
+"""Writer that merges the logs of all nodes into one file in time order.
 
 Lines are ordered by time, and lines with equal times in the order of writing. This is also a causal
 order.

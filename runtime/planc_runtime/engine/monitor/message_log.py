@@ -1,4 +1,4 @@
-"""The log of messages between nodes, `messages.jsonl`."""
+"""Writer of `messages.jsonl`, the log of the network messages between nodes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The background monitors of a scenario, which are started, stored and closed together."""
+"""Container that starts, saves and stops all background monitors of a scenario together."""
 
 from __future__ import annotations
 

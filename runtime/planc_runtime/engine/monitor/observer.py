@@ -1,4 +1,4 @@
-"""The observer, which polls the status of every running node at a fixed period.
+"""Poller that reads the status and role of every running node at a fixed period.
 
 It stores the latest status on the node, updates the `Observations`, and wakes the tasks that are
 waiting for a condition.

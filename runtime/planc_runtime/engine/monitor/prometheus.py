@@ -1,4 +1,4 @@
-"""Extraction of samples from a page in the Prometheus text format.
+"""Parser that extracts metric samples from the Prometheus text format.
 
 The official parser is slow and a page may have thousands of samples, so it receives only the lines
 of the requested metric.

@@ -1,4 +1,4 @@
-"""Periodic readings of the nodes' memory and open files."""
+"""Periodic sampler of each node's memory usage and open file count."""
 
 from __future__ import annotations
 

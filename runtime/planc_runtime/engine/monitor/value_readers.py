@@ -1,4 +1,4 @@
-"""Readers for the values that expressions request on demand: readiness, resources and metrics."""
+"""On-demand readers of a node's readiness, resource usage and metrics, for plan expressions."""
 
 from __future__ import annotations
 

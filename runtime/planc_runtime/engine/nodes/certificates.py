@@ -1,4 +1,4 @@
-"""The TLS certificates of one scenario, for its nodes, clients and probes."""
+"""Issuer of the TLS keys and certificates for a scenario's nodes, clients and probes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Construction and description of the HTTP requests that probes and steps send."""
+"""Builder of concrete HTTP requests, and their descriptions, from a plan's request templates."""
 
 from __future__ import annotations
 

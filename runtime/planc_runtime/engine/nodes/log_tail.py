@@ -1,4 +1,4 @@
-"""The last lines of a node's log, which are shown when the node has failed."""
+"""Reader of the last lines of a node's log, for failure messages."""
 
 from __future__ import annotations
 

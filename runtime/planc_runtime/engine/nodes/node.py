@@ -1,4 +1,4 @@
-"""The engine's handle on a node: its launch settings, last observed status and lifecycle."""
+"""The engine's object for one cluster node, which starts and stops it and holds its last status."""
 
 from __future__ import annotations
 

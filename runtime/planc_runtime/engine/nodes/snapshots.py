@@ -1,4 +1,4 @@
-"""Snapshots of nodes and mocks, which are passed to user code in worker processes."""
+"""Picklable copies of the state of nodes and mock servers, for user code in worker processes."""
 
 from __future__ import annotations
 

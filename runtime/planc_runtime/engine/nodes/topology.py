@@ -1,4 +1,4 @@
-"""The topology of a running scenario: its world, clusters, mocks and client hosts."""
+"""Registry of a running scenario's clusters, nodes, mock servers and client hosts."""
 
 from __future__ import annotations
 

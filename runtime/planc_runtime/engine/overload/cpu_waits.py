@@ -1,4 +1,4 @@
-"""Measurement of the nodes' waits for a CPU, which may explain a missed time bound."""
+"""Measurement of the time that nodes wait for a CPU, which may explain a missed time limit."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Detection of the periods in which planc itself was overloaded.
+"""Detection of the periods in which planc's own event loop was overloaded, which distort
+measurements.
 
 Clients, probes and steps share one event loop. A loop that is saturated, or that is denied its CPU,
 sends requests late and reads responses late. This looks like latency, timeouts or low throughput of

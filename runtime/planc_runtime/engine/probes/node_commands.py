@@ -1,4 +1,4 @@
-"""Execution of a plan's commands on a node: on its host, in its directory, with its environment.
+"""Runner of a plan's commands on a node's host, with the node's directory and environment.
 
 Commands marked `on host` run on the controller's host instead.
 """

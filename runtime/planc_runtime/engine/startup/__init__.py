@@ -1,1 +1,1 @@
-"""Start-up of a scenario: the backend, mocks, node placement, launch settings and links."""
+"""Start-up of a scenario's backend, mock servers and clusters."""

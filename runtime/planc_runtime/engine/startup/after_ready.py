@@ -1,4 +1,4 @@
-"""The `after ready` steps, which initialize a cluster once its nodes are ready."""
+"""Initializer that starts a cluster's nodes and then runs its `after ready` setup steps."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""The baseline network conditions that a cluster declares with `links` and `retransmit`."""
+"""Application of the normal, fault-free network conditions that a cluster declares, such as
+latency.
+"""
 
 from __future__ import annotations
 

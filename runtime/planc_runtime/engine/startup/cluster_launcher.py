@@ -1,4 +1,4 @@
-"""Cluster launcher, which places all nodes so that they know each other, then starts them.
+"""Launcher that allocates the nodes of all of a scenario's clusters and then starts the clusters.
 
 Clusters start concurrently, except that a cluster waits for the clusters that its settings name.
 """

@@ -1,4 +1,4 @@
-"""Project files that are copied into a node's data directory."""
+"""Reader of the project files that a service wants copied into each node's data directory."""
 
 from __future__ import annotations
 

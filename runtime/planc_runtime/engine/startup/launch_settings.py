@@ -1,4 +1,4 @@
-"""The launch settings of each node: its command, environment, files and parameters."""
+"""Builder of each node's launch settings: its command, environment, files and parameters."""
 
 from __future__ import annotations
 

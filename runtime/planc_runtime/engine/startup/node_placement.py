@@ -1,4 +1,4 @@
-"""Placement of the nodes of a cluster, which reserves their names, addresses and directories."""
+"""Creation of a cluster's nodes, with a name, network address and directory reserved for each."""
 
 from __future__ import annotations
 

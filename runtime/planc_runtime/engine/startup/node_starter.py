@@ -1,4 +1,4 @@
-"""Node start-up: the setup command, the first incarnation and the wait for readiness."""
+"""Initial start of nodes, which runs their setup command, launches them and waits for readiness."""
 
 from __future__ import annotations
 

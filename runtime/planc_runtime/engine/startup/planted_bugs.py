@@ -1,4 +1,4 @@
-"""Merging of the planted bugs that a run enables for one service."""
+"""Validation and merging of the deliberate bugs that a mutation test enables in a service."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Start order of clusters: a cluster may need those that its settings refer to."""
+"""Analysis of the dependencies between clusters, which determine their start order."""
 
 from __future__ import annotations
 

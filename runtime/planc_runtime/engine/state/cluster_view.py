@@ -1,4 +1,4 @@
-"""The `SystemView` of the running system that expressions are evaluated against."""
+"""Read-only access to the running clusters' nodes and roles, for evaluating plan expressions."""
 
 from __future__ import annotations
 

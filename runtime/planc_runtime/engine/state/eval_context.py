@@ -1,4 +1,4 @@
-"""The context in which the expressions of a scenario are evaluated."""
+"""Factory of the scopes (variables, cluster state, time) that plan expressions are evaluated in."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The event log of a scenario, in order and on the controller's clock.
+"""Writer of `events.jsonl`, the timestamped log of a scenario's events.
 
 On `sim` the file depends only on the plan, the code and the seed: keys are sorted, and nothing
 about the host is written.

@@ -1,4 +1,4 @@
-"""A notifier that wakes all waiting tasks at once."""
+"""Synchronization primitive that wakes all waiting asyncio tasks at once."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The record of which nodes' states were known at which times, and of the roles that they had.
+"""Record of when each node's status was known, and of the roles in which the node was seen.
 
 Time in which a node is stopped, paused or starting counts as neither known nor unknown, because
 such a node has no role. Any other time without a status is unknown.

@@ -1,4 +1,6 @@
-"""The operations of a scenario, and the counters that keep their values and clients unique."""
+"""Holder of a scenario's operation history and of the counters that keep values and client ids
+unique.
+"""
 
 from __future__ import annotations
 

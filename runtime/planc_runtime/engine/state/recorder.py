@@ -1,4 +1,4 @@
-"""The recorder, which writes a scenario's events and the results of its expectations."""
+"""Recorder of a scenario's events and of the results of its expectations."""
 
 from __future__ import annotations
 

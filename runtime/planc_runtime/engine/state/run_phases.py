@@ -1,4 +1,6 @@
-"""The phases of a run (blocks, workloads, marks and faults), which delimit what is measured."""
+"""Record of when a scenario's blocks, workloads and faults ran, from which time windows are
+derived.
+"""
 
 from __future__ import annotations
 

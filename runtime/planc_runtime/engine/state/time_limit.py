@@ -1,4 +1,4 @@
-"""The scenario's `timeout`, which is suspended while planc gathers evidence."""
+"""Enforcement of a scenario's overall timeout, which can be suspended while results are checked."""
 
 from __future__ import annotations
 

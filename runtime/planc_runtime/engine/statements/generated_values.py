@@ -1,4 +1,5 @@
-"""The `for X in N values` statement, which runs a block per value and reports one verdict.
+"""Property-test loop (`for X in N values`), which runs a block per generated input and shrinks
+failures.
 
 The expectations of each trial are removed from the scenario's own, as in `find largest`. A failed
 step also fails the trial. The verdict reports the minimal failing value.

@@ -1,4 +1,7 @@
-"""Interpreter for the statements of a scenario body. See `plan.scenario.Scenario`."""
+"""Interpreter that executes the statements of a scenario's body.
+
+See `plan.scenario.Scenario`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Construction of the two search statements, `find largest` and `for X in N values`."""
+"""Factory for the loops of the `find largest` search and the `for X in N values` property test."""
 
 from __future__ import annotations
 

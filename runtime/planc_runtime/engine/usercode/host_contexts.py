@@ -1,4 +1,6 @@
-"""Execution contexts that give each client in a worker process its own host and address."""
+"""Per-host threads and context variables that make user code connect from its assigned network
+host.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""The user functions that a service's probes call, which are imported before any node starts."""
+"""Listing of the user's Python functions that a service's readiness, status and metrics probes
+call.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The worker process that runs user code.
+"""Worker process that runs the user's Python clients and functions on request from the engine.
 
 It is placed on a host of the test network before any user module is imported. Async calls share one
 event loop, and blocking calls run in threads. The process exits as soon as its connection closes,

@@ -1,4 +1,4 @@
-"""Store of baseline runs, for measures whose own run has no fault-free part to compare with.
+"""On-disk store of earlier runs' measurements, the baseline for performance regression checks.
 
 Each expectation has a file in `.planc/baselines`, which is valid only for the CPUs, memory and
 kernel that produced it. The first runs stay the baseline until `planc run --new-baseline`. A moving

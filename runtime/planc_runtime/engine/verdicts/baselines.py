@@ -1,4 +1,4 @@
-"""The `not slower than baseline` expectation.
+"""Performance regression check that compares a measurement with its fault-free or stored baseline.
 
 The baseline is the part of the same run before the first fault, or before the first mark if the
 window is between two marks and there are no faults. It thus shares the host, the time and the

@@ -1,4 +1,6 @@
-"""Retries of the final reads, which give a healthy system time to converge."""
+"""Retry loop that repeats a failing check of the final reads until replicas have had time to
+converge.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Expectation evaluator, which dispatches to a checker, a measure or a plain condition."""
+"""Dispatcher that evaluates each expectation as a history check, a measurement or a plain
+condition.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The failure message of a scenario: the plan's line, the measured and expected values, and
+"""Formatter of a failed scenario's message: the plan line, measured and expected values, and
 evidence.
 """
 

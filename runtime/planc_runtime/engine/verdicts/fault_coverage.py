@@ -1,4 +1,6 @@
-"""Checks that the evidence of a pass spans the run's faults. Otherwise the pass is inconclusive."""
+"""Checks that make a pass inconclusive unless the run could have revealed data loss across its
+faults.
+"""
 
 from __future__ import annotations
 

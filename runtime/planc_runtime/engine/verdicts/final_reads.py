@@ -1,4 +1,4 @@
-"""The final reads, which read every written key after all faults have been healed.
+"""Reader that reads back every written key after all faults have healed, to detect lost writes.
 
 An unreadable key is not a lost write. A probe write must therefore be acknowledged and read back
 first: a cluster that does not serve at all is unavailable, and its data is not checked. A cluster

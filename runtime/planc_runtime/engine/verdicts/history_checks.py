@@ -1,4 +1,4 @@
-"""Expectations on the history, which gather the missing evidence and then run a checker."""
+"""Evaluation of consistency and durability expectations on the recorded operation history."""
 
 from __future__ import annotations
 

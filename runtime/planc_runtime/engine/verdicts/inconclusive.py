@@ -1,4 +1,4 @@
-"""Reasons why a run is inconclusive although no expectation failed."""
+"""Collector of the reasons why a run is inconclusive although no expectation failed."""
 
 from __future__ import annotations
 

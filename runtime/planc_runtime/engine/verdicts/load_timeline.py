@@ -1,4 +1,4 @@
-"""Timelines of workloads, which restrict a measure to the time in which its workload ran."""
+"""Selection of the time range and the operations that an expectation on one workload covers."""
 
 from __future__ import annotations
 

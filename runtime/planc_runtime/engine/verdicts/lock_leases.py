@@ -1,6 +1,4 @@
-"""Annotation of lock operations with the lease length, where the server rather than the request
-sets it.
-"""
+"""Annotation of recorded lock operations with the server's lease duration, for the lock checker."""
 
 from __future__ import annotations
 

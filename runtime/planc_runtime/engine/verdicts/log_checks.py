@@ -1,4 +1,4 @@
-"""Expectations on logs, which select the logs and time spans for the checkers."""
+"""Evaluation of expectations on the contents of node logs."""
 
 from __future__ import annotations
 

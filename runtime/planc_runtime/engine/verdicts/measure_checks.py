@@ -1,4 +1,6 @@
-"""Expectations that compare a measure with a limit or with another measure."""
+"""Evaluation of expectations that compare a measurement, such as latency, with a limit or another
+one.
+"""
 
 from __future__ import annotations
 

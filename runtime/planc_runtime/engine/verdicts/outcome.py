@@ -1,4 +1,4 @@
-"""The verdict of a scenario, and the summary that records it."""
+"""Derivation of a scenario's overall verdict and summary from its expectations and errors."""
 
 from __future__ import annotations
 

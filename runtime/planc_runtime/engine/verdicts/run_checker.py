@@ -1,4 +1,6 @@
-"""Invocation of a history checker, followed by a power analysis if it passes."""
+"""Runner of a history checker that, after a pass, also measures whether it could have found
+anomalies.
+"""
 
 from __future__ import annotations
 

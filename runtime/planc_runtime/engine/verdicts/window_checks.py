@@ -1,4 +1,4 @@
-"""The evidence that a property or a condition needs before it can pass in a window."""
+"""Checks that a time window contains enough evidence for an expectation on that window to pass."""
 
 from __future__ import annotations
 
