@@ -46,7 +46,7 @@ PROTOCOLS: dict[str, Protocol] = {
         Protocol("tcp", "a line", 'read(k) line "GET {k}"', ("line",), ("reply",),
                  "planc_runtime.clients.tcp_lines:LineTransport", needs_port=True),
         Protocol("exec", "a command", 'read(k) run "get {k}"', ("exec",), ("output", "exit"),
-                 "planc_runtime.clients.subprocesses:CommandTransport"),
+                 "planc_runtime.clients.command_transport:CommandTransport"),
         # The codes are SQLSTATEs, their classes, and codes such as 1213 or SQLITE_BUSY.
         Protocol("sql", "a query", 'read(k) query "select v from registers where k = {k}"',
                  ("query", "transaction"), ("rows", "changed"),

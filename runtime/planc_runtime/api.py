@@ -87,7 +87,7 @@ from planc_runtime.plan.compound_expr import (
     record,
     text,
 )
-from planc_runtime.plan.declarations import (
+from planc_runtime.plan.declaration_builders import (
     binary,
     client,
     cluster,
@@ -119,7 +119,7 @@ from planc_runtime.plan.declarations import (
     unique,
     workload,
 )
-from planc_runtime.plan.declarations import stop as _how_to_stop
+from planc_runtime.plan.declaration_builders import stop as _how_to_stop
 from planc_runtime.plan.entities import Cluster, Plan, Stop
 from planc_runtime.plan.expectations import (
     after_heal,
@@ -147,7 +147,7 @@ from planc_runtime.plan.expectations import (
     statistic_measure,
 )
 from planc_runtime.plan.expr import Expr, let, var
-from planc_runtime.plan.faults import (
+from planc_runtime.plan.fault_builders import (
     bridge,
     corrupt,
     corrupt_messages,
@@ -189,9 +189,8 @@ from planc_runtime.plan.faults import (
     start,
     throttle_cpu,
 )
-from planc_runtime.plan.faults import stop_nodes as _stop_nodes
+from planc_runtime.plan.fault_builders import stop_nodes as _stop_nodes
 from planc_runtime.plan.library_loader import library
-from planc_runtime.plan.module_notation import param, quantity, sql
 from planc_runtime.plan.node_targets import (
     all_of,
     any_of,
@@ -210,6 +209,7 @@ from planc_runtime.plan.node_targets import (
     spares,
     zone,
 )
+from planc_runtime.plan.quantity_and_sql_helpers import param, quantity, sql
 from planc_runtime.plan.requests import (
     command,
     http,

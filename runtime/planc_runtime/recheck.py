@@ -23,7 +23,7 @@ from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.checkers.linearizable import MODELS
 from planc_runtime.checkers.transactions.levels import LEVELS
 from planc_runtime.detection_power import with_power
-from planc_runtime.engine.verdicts.fault_coverage import durable_across, faults_of
+from planc_runtime.engine.verdicts.fault_evidence_checks import durable_across, faults_of
 from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.history import History, Result, Verdict
 from planc_runtime.history.importers import Import, Undecided

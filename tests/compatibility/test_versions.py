@@ -15,7 +15,7 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.recheck import CannotRun, read
 from planc_runtime.report import trend_store
-from planc_runtime.report.collect import read_scenario
+from planc_runtime.report.results_reader import read_scenario
 from planc_vocabulary import format_versions
 from planc_vocabulary.format_versions import UnsupportedVersion, require_known
 

@@ -15,7 +15,7 @@ import pytest
 from planc_runtime.backends.docker import engine_probe
 from planc_runtime.backends.docker.cluster_environment import DockerWorld
 from planc_runtime.backends.docker.node import DockerNode
-from planc_runtime.engine.nodes.dependencies import REQUIRE_SYSTEMS
+from planc_runtime.engine.nodes.program_lookup import REQUIRE_SYSTEMS
 from planc_runtime.interfaces.node import Launch, NodeInfo, StopPolicy
 
 _examined = functools.cache(engine_probe.probe)

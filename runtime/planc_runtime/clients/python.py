@@ -26,7 +26,7 @@ from typing import Any
 
 from planc_runtime.clients.errors import NotSent
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
-from planc_runtime.clients.user_errors import describe_exception, user_code_location
+from planc_runtime.clients.user_exception_formatting import describe_exception, user_code_location
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome

@@ -14,7 +14,7 @@ from typing import Any
 
 from planc_runtime.clients import http_redirects
 from planc_runtime.clients.errors import NoResponse, NotSent
-from planc_runtime.clients.fast_path import Sender
+from planc_runtime.clients.fast_path_sender import Sender
 from planc_runtime.clients.outcome import reply_for_error
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
 from planc_runtime.clients.tcp_connection import TcpConnection

@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from typing import Any, NamedTuple
 
+from planc_runtime.clients.command_transport import node_fields, tls_files
 from planc_runtime.clients.errors import NoResponse, NotSent
 from planc_runtime.clients.outcome import build_reply
 from planc_runtime.clients.python import PythonTransport
@@ -25,7 +26,6 @@ from planc_runtime.clients.spec import (
 )
 from planc_runtime.clients.sql_atomicity import Atomicity, analyze_query
 from planc_runtime.clients.sql_driver import ISOLATION, Driver, Rows, SqlError
-from planc_runtime.clients.subprocesses import node_fields, tls_files
 from planc_runtime.clients.transport import Transport
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply

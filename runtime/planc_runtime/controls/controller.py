@@ -13,7 +13,8 @@ from typing import Any
 
 from planc_runtime.atomic_files import write_whole
 from planc_runtime.clients.spec import ClientSpec
-from planc_runtime.controls.condition_requirements import CallLog, LoggedCall
+from planc_runtime.controls.controls_for_conditions import CallLog, LoggedCall
+from planc_runtime.controls.controls_for_properties import Derivation, property_of
 from planc_runtime.controls.defects import DEFECTS
 from planc_runtime.controls.interception import (
     ORIGIN,
@@ -22,10 +23,9 @@ from planc_runtime.controls.interception import (
     Request,
     intercepted_http,
 )
-from planc_runtime.controls.property_requirements import Derivation, property_of
 from planc_runtime.controls.result_records import Check, control_record, survey_record
 from planc_runtime.controls.run_interface import ControlledNode, Run
-from planc_runtime.faults.active import ActiveFault
+from planc_runtime.faults.active_fault_registry import ActiveFault
 from planc_runtime.history.windows import Window
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.fault_evidence import InjectionStatus

@@ -10,7 +10,7 @@ from pathlib import Path
 from random import Random
 from typing import Any, Protocol
 
-from planc_runtime.faults.active import ActiveFault, ActiveFaults
+from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.faults.interfaces import FaultTarget
 from planc_runtime.history.history import History
 from planc_runtime.history.windows import Timeline

@@ -8,7 +8,7 @@ from pathlib import Path
 from random import Random
 
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.faults.active import ActiveFaults
+from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
 from planc_runtime.history.windows import Timeline
 from planc_runtime.interfaces.backend import World

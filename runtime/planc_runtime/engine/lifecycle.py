@@ -12,29 +12,29 @@ from typing import Any
 
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.monitor.monitors import Monitors
-from planc_runtime.engine.nodes.templates import number
+from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import writing
 from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
 from planc_runtime.engine.startup.mock_server import MockServers
-from planc_runtime.engine.startup.planted_bugs import check_plant
+from planc_runtime.engine.startup.planted_bug_selection import check_plant
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.engine.statements.interpreter import Interpreter
 from planc_runtime.engine.usercode.dispatcher import UserCode
-from planc_runtime.engine.verdicts.outcome import (
+from planc_runtime.engine.verdicts.scenario_verdict import (
     OutOfTime,
     ScenarioOutcome,
     is_scenario_error,
     record_error,
 )
 from planc_runtime.errors import Inconclusive, PlancError
-from planc_runtime.faults.active import ActiveFaults
-from planc_runtime.faults.capabilities import fault_kinds_in, require
+from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.faults.capability_checks import fault_kinds_in, require
 from planc_runtime.plan.scenario import bound
 from planc_runtime.results.summary import ScenarioVerdict
 

@@ -22,11 +22,11 @@ from planc_runtime.engine.scenario_folder import (
 )
 from planc_runtime.engine.sim_coverage import measure_coverage
 from planc_runtime.engine.startup.backend_registry import find_backend
-from planc_runtime.engine.verdicts import outcome
+from planc_runtime.engine.verdicts import scenario_verdict
 from planc_runtime.engine.verdicts.failure_message import ScenarioFailed
 from planc_runtime.engine.wiring import assemble
 from planc_runtime.errors import NotSupported
-from planc_runtime.faults.capabilities import fault_kinds_in
+from planc_runtime.faults.capability_checks import fault_kinds_in
 from planc_runtime.interfaces.backend import (
     Settings,
     World,
@@ -43,7 +43,7 @@ def run_scenario(
 
     Raises only errors that are not a verdict: KeyboardInterrupt and bugs in planc.
     """
-    summary = outcome.initial_summary(declaration, parameters, options, test)
+    summary = scenario_verdict.initial_summary(declaration, parameters, options, test)
     folder = scenario_folder(declaration.plan.key, test, options)
     alias = alias_of(folder, options)
     reset_folder(folder)
@@ -61,8 +61,8 @@ def run_scenario(
         with measure_coverage(declaration, options, folder), exposing_files_folder(folder):
             backend.execute(settings, partial(_run_in_world, config, parameters, summary))
     except BaseException as error:
-        outcome.record_error(summary, error, declaration)
-        if not outcome.is_scenario_error(error):
+        scenario_verdict.record_error(summary, error, declaration)
+        if not scenario_verdict.is_scenario_error(error):
             raise
     finally:
         summary.wall = time.perf_counter() - began
@@ -83,10 +83,12 @@ async def _run_in_world(
 def check_backend_allowed(declaration: ScenarioDeclaration, backend: str) -> None:
     """Raise NotSupported for a backend that the plan excludes."""
     if declaration.only_on and backend not in declaration.only_on:
-        raise outcome.Excluded(f"the plan runs it only on {', '.join(declaration.only_on)}")
+        raise scenario_verdict.Excluded(
+            f"the plan runs it only on {', '.join(declaration.only_on)}"
+        )
     if backend in declaration.skip_on:
         reason = declaration.skip_on[backend]
-        raise outcome.Excluded(
+        raise scenario_verdict.Excluded(
             f"the plan skips it on {backend}" + (f": {reason}" if reason else "")
         )
 

@@ -10,11 +10,11 @@ from random import Random
 from typing import Any
 
 from planc_runtime.engine.calls.executor import CallExecutor
-from planc_runtime.engine.conditions import Conditions
-from planc_runtime.engine.monitor.observer import Observer
+from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.errors import CannotRun
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.operation_outcome import Outcome

@@ -7,10 +7,10 @@ from random import Random
 
 from planc_runtime.errors import NotSupported
 from planc_runtime.faults import host_faults, link_faults, process_faults
-from planc_runtime.faults.capabilities import require
+from planc_runtime.faults.capability_checks import require
 from planc_runtime.faults.handle import CallbackHandle
 from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
-from planc_runtime.faults.targets import Targets
+from planc_runtime.faults.target_resolver import Targets
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import Evidence, skipped
 from planc_runtime.plan.actions import Fault

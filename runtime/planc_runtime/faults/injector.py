@@ -14,13 +14,22 @@ from random import Random
 from typing import Any, Protocol
 
 from planc_runtime.errors import PlancError, StepFailed
-from planc_runtime.faults.active import HEALED_BY_START, ActiveFault, ActiveFaults, uninterruptible
+from planc_runtime.faults.active_fault_registry import (
+    HEALED_BY_START,
+    ActiveFault,
+    ActiveFaults,
+    uninterruptible,
+)
 from planc_runtime.faults.apply import apply_fault
 from planc_runtime.faults.handle import CallbackHandle
 from planc_runtime.faults.interfaces import Evaluator, FaultTarget, FaultTopology
-from planc_runtime.faults.pending_statements import Entry, PendingStatements, lasted_enough
 from planc_runtime.faults.process_faults import UP, on_each, start
-from planc_runtime.faults.targets import (
+from planc_runtime.faults.statement_completion_tracker import (
+    Entry,
+    PendingStatements,
+    lasted_enough,
+)
+from planc_runtime.faults.target_resolver import (
     Targets,
     check_counts,
     drawn,

@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
 from planc_runtime.history.operation import Operation, Outcome
-from planc_runtime.history.value_padding import LARGE, InternTable
+from planc_runtime.history.padding_compression import LARGE, InternTable
 from planc_vocabulary.operation_semantics import Meaning
 
 

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from planc_runtime.history.operation import Operation, Outcome
-from planc_runtime.history.value_padding import LARGE, restored, shortened
+from planc_runtime.history.padding_compression import LARGE, restored, shortened
 from planc_runtime.interfaces.text_conversion import bytes_text
 from planc_vocabulary.format_versions import HISTORY, PADDED
 from planc_vocabulary.operation_semantics import parse_meaning

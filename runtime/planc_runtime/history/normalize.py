@@ -7,7 +7,7 @@ that one.
 
 from __future__ import annotations
 
-from planc_runtime.history.collection_reads import ADDS, normalize_collections
+from planc_runtime.history.collection_type_inference import ADDS, normalize_collections
 from planc_runtime.history.history import History
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.operation import Operation

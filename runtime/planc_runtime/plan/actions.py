@@ -12,7 +12,7 @@ from typing import Any
 
 from planc_runtime.plan.compound_expr import Between
 from planc_runtime.plan.expr import Expr, describe
-from planc_runtime.plan.fault_text import fault_text
+from planc_runtime.plan.fault_formatting import fault_text
 from planc_runtime.plan.location import SourceLocation, caller_location
 
 

@@ -14,7 +14,7 @@ from planc_runtime.plan.expr import Expr, Field, Probe, Var, only_expressions, v
 from planc_runtime.plan.node_targets import with_port
 from planc_runtime.plan.nodeset import Each, NodeSet, NodeView
 from planc_runtime.plan.scope import Missing, Scope
-from planc_runtime.plan.value_text import as_text, show
+from planc_runtime.plan.value_formatting import as_text, show
 
 
 def _per_node(of_one: Callable[[NodeView], Any], target: Any) -> Any:

@@ -13,7 +13,7 @@ from planc_runtime.plan.compound_expr import Call
 from planc_runtime.plan.expr import CallResult, Expr, Field, NamedValue, subexpressions
 from planc_runtime.plan.scope import Disagreement, Missing, Scope
 from planc_runtime.plan.value_diff import evidence_lines
-from planc_runtime.plan.value_text import show
+from planc_runtime.plan.value_formatting import show
 
 _PER_NODE_HELP = (
     "to use the result of each node, loop over the nodes: "

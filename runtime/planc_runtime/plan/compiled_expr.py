@@ -19,7 +19,7 @@ from planc_runtime.interfaces.http_headers import Headers
 from planc_runtime.plan.compound_expr import Both, Call, Either, IfElse, Items, Negate, Record, Text
 from planc_runtime.plan.expr import BINARY, Binary, Expr, Field, NamedValue, Var, value_of
 from planc_runtime.plan.scope import Scope, SystemView
-from planc_runtime.plan.value_text import as_text
+from planc_runtime.plan.value_formatting import as_text
 
 Names = Any
 """A mapping from names to values, or a tuple of values; see `ExprCompiler.positions`."""

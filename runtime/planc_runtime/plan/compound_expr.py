@@ -8,7 +8,7 @@ from typing import Any
 
 from planc_runtime.plan.expr import Binary, Expr, describe, only_expressions, value_of
 from planc_runtime.plan.scope import BodyUndecodable, Disagreement, Missing, NoColumn, Scope
-from planc_runtime.plan.value_text import as_text, show
+from planc_runtime.plan.value_formatting import as_text, show
 
 
 @dataclass(frozen=True, eq=False, slots=True)

@@ -18,12 +18,12 @@ from typing import Any, NoReturn
 
 from planc_runtime.errors import PlancError
 from planc_runtime.interfaces.http_headers import Headers
-from planc_runtime.plan.comparability import type_mismatch
+from planc_runtime.plan.comparison_type_check import type_mismatch
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.nodeset import NodeSet, field_of
 from planc_runtime.plan.scope import Incomparable, Missing, NotObserved, Scope
 from planc_runtime.plan.sourcemap import assigned_name
-from planc_runtime.plan.value_text import as_text, show
+from planc_runtime.plan.value_formatting import as_text, show
 
 
 class Expr:

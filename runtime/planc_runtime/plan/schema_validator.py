@@ -10,7 +10,7 @@ import jsonschema_rs
 
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.schema import divides, json_value
-from planc_runtime.plan.string_formats import NOT_STANDARD, has_format
+from planc_runtime.plan.string_format_checks import NOT_STANDARD, has_format
 from planc_vocabulary.schemas import FLOAT32, NOTHING, TEXT_FORMATS, Shape, is_number
 from planc_vocabulary.schemas.normal_form import map_subschemas
 from planc_vocabulary.schemas.regex_matcher import matcher

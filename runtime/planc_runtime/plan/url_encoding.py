@@ -14,7 +14,7 @@ from urllib.parse import quote
 from planc_runtime.plan.compound_expr import Text
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.value_text import as_text
+from planc_runtime.plan.value_formatting import as_text
 
 _LONE_PERCENT = re.compile(r"%(?![0-9A-Fa-f]{2})")
 _IN_PATH = "/:@!$&'()*+,;=%"

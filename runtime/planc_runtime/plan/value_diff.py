@@ -16,7 +16,7 @@ from planc_runtime.plan.compound_expr import Both, Call, Negate
 from planc_runtime.plan.expr import Binary, Expr, Field, Var, describe, value_of
 from planc_runtime.plan.nodeset import Each, NodeSet
 from planc_runtime.plan.scope import Missing, Scope
-from planc_runtime.plan.value_text import show
+from planc_runtime.plan.value_formatting import show
 
 _SHORT = 60
 """Length in characters up to which a value is shown whole instead of as a difference."""

@@ -90,7 +90,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 
 def _case_id(row: Iterable[Any]) -> str:
     from planc_runtime.plan.expr import Expr
-    from planc_runtime.plan.value_text import as_text
+    from planc_runtime.plan.value_formatting import as_text
 
     texts = (v.describe() if isinstance(v, Expr) else as_text(v) for v in row)
     return "-".join(text[:_LONGEST_ID] for text in texts)

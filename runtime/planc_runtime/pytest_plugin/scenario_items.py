@@ -26,7 +26,7 @@ def title_of(item: pytest.Item, declaration: ScenarioDeclaration) -> str:
     title = declaration.title
     if isinstance(title, str):
         return title
-    from planc_runtime.engine.nodes.templates import render_template
+    from planc_runtime.engine.nodes.template_rendering import render_template
     from planc_runtime.errors import PlancError
     from planc_runtime.plan.scope import Scope
 

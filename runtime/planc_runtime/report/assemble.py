@@ -12,10 +12,10 @@ from pathlib import Path
 from planc_runtime.atomic_files import write_whole
 from planc_runtime.report import html, junit, markdown, summary_json, trend_store
 from planc_runtime.report.code_coverage import CodeCoverage, combine_coverage
-from planc_runtime.report.collect import SCENARIOS, read_run
 from planc_runtime.report.join_jsonl import join_lines
 from planc_runtime.report.model import PlanReport, RunReport
 from planc_runtime.report.regressions import measure_trends
+from planc_runtime.report.results_reader import SCENARIOS, read_run
 from planc_runtime.results.gates import GateResults, read_gates
 from planc_runtime.results.json_record import write_record
 from planc_runtime.results.run_summary import RunSummary

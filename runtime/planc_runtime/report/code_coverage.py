@@ -31,7 +31,7 @@ def combine_coverage(plan: PlanReport) -> CodeCoverage | None:
     if not files:
         return None
     # Most runs have no coverage data and should not pay for importing `coverage`.
-    from planc_runtime.report.coverage_data import combine, read
+    from planc_runtime.report.coverage_merge import combine, read
 
     found = [(each.name, path, read(path)) for each, path in files]
     folder = plan.folder / FOLDER

@@ -15,7 +15,7 @@ from itertools import pairwise
 from typing import Any
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.report.node_lanes import class_of
+from planc_runtime.report.node_role_timeline import class_of
 from planc_runtime.results.summary import FaultSummary
 
 LETTER = 7.0

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.model import WORST_FIRST
-from planc_runtime.report.node_lanes import UNKNOWN, ScenarioEvents, class_of
+from planc_runtime.report.node_role_timeline import UNKNOWN, ScenarioEvents, class_of
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 NO_ROLE = "no known role"

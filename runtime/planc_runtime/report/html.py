@@ -20,13 +20,13 @@ from planc_runtime.report.failure_groups import FailureGroup, group_failures
 from planc_runtime.report.fault_coverage import fault_coverage
 from planc_runtime.report.model import WORST_FIRST, RunReport
 from planc_runtime.report.plain_text import in_short, more_details, seconds, totals
-from planc_runtime.report.severities import USUAL, by_severity
+from planc_runtime.report.severity_counts import USUAL, by_severity
 from planc_runtime.report.sparklines import Spark, spark
 from planc_runtime.report.template_cache import TemplateCache
 from planc_runtime.report.timeline_data import DRAWN
 from planc_runtime.report.trend_charts import curves
 from planc_runtime.report.trend_store import Trend, store_error
-from planc_runtime.report.views import Link, PlanView, view
+from planc_runtime.report.view_models import Link, PlanView, view
 from planc_runtime.results.gates import GateResults
 
 __all__ = ["PlanView", "render_index", "render_plan", "view"]

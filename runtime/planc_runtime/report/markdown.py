@@ -12,11 +12,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from html import escape as as_markup
 
-from planc_runtime.report.case_tables import Line, Table, tables
+from planc_runtime.report.case_comparison_tables import Line, Table, tables
 from planc_runtime.report.failure_groups import FailureGroup, group_failures
 from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
 from planc_runtime.report.plain_text import describe, in_short, seconds, totals
-from planc_runtime.report.severities import USUAL, by_severity
+from planc_runtime.report.severity_counts import USUAL, by_severity
 from planc_runtime.results.gates import GateResults
 from planc_runtime.results.manifest import DID_NOT_RUN
 from planc_runtime.results.summary import ScenarioVerdict

@@ -13,7 +13,7 @@ from typing import Any
 
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.report.node_lanes import class_of
+from planc_runtime.report.node_role_timeline import class_of
 from planc_runtime.report.plain_text import format_value
 from planc_runtime.results.summary import ExpectationSummary, FaultSummary
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from pydantic import Field
 
-from planc_runtime.report.case_tables import Table, tables
+from planc_runtime.report.case_comparison_tables import Table, tables
 from planc_runtime.report.model import PlanReport, RunReport
 from planc_runtime.results.gates import GateResults
 from planc_runtime.results.json_record import write_record

@@ -13,9 +13,9 @@ from typing import Any
 
 from planc_runtime.report import inline_assets
 from planc_runtime.report.model import PlanReport, ScenarioReport
-from planc_runtime.report.node_lanes import ScenarioEvents, class_of
 from planc_runtime.report.node_logs import HEAD, TAIL, Log, read_logs
 from planc_runtime.report.node_messages import read_messages
+from planc_runtime.report.node_role_timeline import ScenarioEvents, class_of
 from planc_runtime.report.operation_columns import (
     LIMIT,
     MICRO,

@@ -11,7 +11,7 @@ from typing import Any
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.cycle_diagram import named
-from planc_runtime.report.node_lanes import UNKNOWN, ScenarioEvents
+from planc_runtime.report.node_role_timeline import UNKNOWN, ScenarioEvents
 from planc_runtime.report.plain_text import in_short, seconds
 from planc_runtime.report.property_definitions import meaning
 from planc_runtime.results.summary import (

@@ -14,18 +14,18 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from planc_runtime.history.columnar_buffer import Invocation
-from planc_runtime.history.value_padding import FILL
+from planc_runtime.history.padding_compression import FILL
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.workloads.fencing_tokens import FencingTokens
+from planc_runtime.workloads.fencing_token_rule import FencingTokens
+from planc_runtime.workloads.key_reservation_rules import ReservedElements, ReservedKeys
+from planc_runtime.workloads.nonempty_queue_rule import Backlog
 from planc_runtime.workloads.operation_rules import (
     GeneratedOperation,
     OperationKind,
     Rule,
     with_key,
 )
-from planc_runtime.workloads.queue_backlog import Backlog
-from planc_runtime.workloads.reserved_keys import ReservedElements, ReservedKeys
 from planc_runtime.workloads.spec import KeySpace, LoadSpec, OperationShape, ValueShape
 from planc_runtime.workloads.value_pool import ValuePool
 from planc_vocabulary.operation_semantics import GENERATED_ROLES, Meaning

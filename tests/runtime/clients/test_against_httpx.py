@@ -31,7 +31,7 @@ from planc_runtime.clients.tls.certificate_authority import CertificateAuthority
 from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.engine.clients import factory
 from planc_runtime.engine.nodes import probe_client
-from planc_runtime.engine.nodes.http_requests import build_request
+from planc_runtime.engine.nodes.http_request_builder import build_request
 from planc_runtime.history import History, Outcome
 from planc_runtime.plan.entities import Operation
 from planc_runtime.plan.expr import value_of

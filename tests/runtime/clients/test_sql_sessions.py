@@ -11,7 +11,7 @@ import pytest
 from planc_runtime.clients import ClientSpec, Endpoint
 from planc_runtime.clients.spec import Statement
 from planc_runtime.clients.sql import SqlTransport
-from planc_runtime.clients.sql_sessions import Sessions, SessionStep
+from planc_runtime.clients.sql_interleaving_executor import Sessions, SessionStep
 
 
 @pytest.fixture

@@ -12,7 +12,7 @@ import pytest
 
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, connect
 from planc_runtime.clients.spec import Command, Line
-from planc_runtime.engine.calls.unsent import why_unsent
+from planc_runtime.engine.calls.unsent_call_detection import why_unsent
 from planc_runtime.interfaces.operation_outcome import Outcome
 
 ECHO = {

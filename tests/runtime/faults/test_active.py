@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.faults.active import ActiveFaults
+from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.faults.handle import CallbackHandle
 from planc_runtime.interfaces.fault_evidence import (
     Evidence,

@@ -10,7 +10,7 @@ from typing import Any
 from lxml import html
 
 from planc_runtime.report import assemble
-from planc_runtime.report.case_tables import COLUMNS, ROWS
+from planc_runtime.report.case_comparison_tables import COLUMNS, ROWS
 
 Leave = Callable[..., Path]
 EVIL = "<script>alert(1)</script>|`*"

@@ -12,7 +12,7 @@ from lxml import etree, html
 
 from planc_runtime.report import assemble
 from planc_runtime.report.code_coverage import combine_coverage
-from planc_runtime.report.collect import read_plan
+from planc_runtime.report.results_reader import read_plan
 
 Leave = Callable[..., Path]
 

@@ -10,7 +10,7 @@ from tests.runtime.report.conftest import summary
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.fault_coverage import hits
-from planc_runtime.report.node_lanes import ScenarioEvents, read_events
+from planc_runtime.report.node_role_timeline import ScenarioEvents, read_events
 from planc_runtime.results.summary import FaultSummary, NodeSummary
 
 DIED = 8.351180117904873

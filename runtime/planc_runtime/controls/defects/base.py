@@ -10,7 +10,7 @@ from typing import Any
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.controls.interception import Origin, Request
 from planc_runtime.controls.run_interface import ControlledNode, Run
-from planc_runtime.faults.active import ActiveFault
+from planc_runtime.faults.active_fault_registry import ActiveFault
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_vocabulary.controls.argument_parser import ControlSettings

@@ -11,7 +11,7 @@ from itertools import permutations
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.controls.defects.base import Defect, Effect, elements, succeeded
-from planc_runtime.controls.defects.snapshots import Snapshots
+from planc_runtime.controls.defects.data_directory_backup import Snapshots
 from planc_runtime.controls.interception import Request
 from planc_runtime.controls.key_matching import body_values, same_key
 from planc_runtime.controls.run_interface import (
@@ -21,8 +21,8 @@ from planc_runtime.controls.run_interface import (
     injected_faults,
 )
 from planc_runtime.errors import PlancError
-from planc_runtime.faults.active import ActiveFault
-from planc_runtime.faults.capabilities import fault_kinds_in
+from planc_runtime.faults.active_fault_registry import ActiveFault
+from planc_runtime.faults.capability_checks import fault_kinds_in
 from planc_runtime.faults.link_faults import CUT
 from planc_runtime.faults.process_faults import UP
 from planc_runtime.interfaces.backend import FaultHandle, HasLinks

@@ -5,11 +5,11 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
-from planc_runtime.engine.calls.target_nodes import wait_for_nodes
+from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 from planc_runtime.engine.nodes.topology import TESTER, Topology
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun, NotSupported, PlancError, StepFailed
-from planc_runtime.faults.active import ActiveFaults
+from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.plan.expr import describe, value_of
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing

@@ -19,15 +19,15 @@ from planc_runtime.clients.http_step import send
 from planc_runtime.clients.tls.errors import failure_text
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
-from planc_runtime.engine.calls.sql_schedules import play
-from planc_runtime.engine.calls.target_nodes import DEFAULT_NODES, wait_for_nodes
-from planc_runtime.engine.clients.absent_keys import AbsentKeys, is_not_found
+from planc_runtime.engine.calls.sql_interleaving_runner import play
+from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES, wait_for_nodes
 from planc_runtime.engine.clients.call_recording import record_call, track_call
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
+from planc_runtime.engine.clients.not_found_tracker import AbsentKeys, is_not_found
 from planc_runtime.engine.nodes.certificates import Certificates
-from planc_runtime.engine.nodes.http_requests import build_request
+from planc_runtime.engine.nodes.http_request_builder import build_request
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.nodes.templates import number, render_argv
+from planc_runtime.engine.nodes.template_rendering import number, render_argv
 from planc_runtime.engine.nodes.topology import TESTER, Topology
 from planc_runtime.engine.probes.node_commands import NodeCommands, run_locally
 from planc_runtime.engine.scenario_config import ScenarioConfig

@@ -12,7 +12,7 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.errors import Inconclusive, StepFailed
-from planc_runtime.faults.targets import TARGET_TIMEOUT, check_counts
+from planc_runtime.faults.target_resolver import TARGET_TIMEOUT, check_counts
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.compound_expr import Text
 from planc_runtime.plan.expr import NamedValue, describe, evaluate, value_of

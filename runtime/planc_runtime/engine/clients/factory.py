@@ -16,7 +16,7 @@ from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.clients.prepared_requests import form_of, redis_encoder
 from planc_runtime.engine.nodes.certificates import Certificates
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.nodes.templates import (
+from planc_runtime.engine.nodes.template_rendering import (
     number,
     plain,
     render_argv,
@@ -45,7 +45,7 @@ from planc_runtime.plan.requests import (
     Transaction,
 )
 from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.status_codes import statuses_in
+from planc_runtime.plan.status_code_extraction import statuses_in
 
 
 @dataclass(frozen=True, slots=True)

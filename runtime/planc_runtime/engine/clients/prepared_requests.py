@@ -7,7 +7,7 @@ from typing import Any
 
 from planc_runtime.clients.redis_protocol import bulk_string
 from planc_runtime.clients.spec import Arguments, HttpRequest, HttpTemplate
-from planc_runtime.engine.nodes.templates import render_template
+from planc_runtime.engine.nodes.template_rendering import render_template
 from planc_runtime.plan.compiled_expr import ExprCompiler, NotCompilable
 from planc_runtime.plan.compound_expr import Text
 from planc_runtime.plan.expr import Expr

@@ -55,7 +55,7 @@ def main() -> None:
     except PlancError as error:
         message = {"error": error.message, "help": error.help}
     except Exception as error:
-        from planc_runtime.clients.user_errors import describe_exception
+        from planc_runtime.clients.user_exception_formatting import describe_exception
 
         message = {
             "error": f"{wanted.get('python', 'the schema')} raised {describe_exception(error)}"

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.engine.inputs.generator_client import GeneratorClient, generator_request
-from planc_runtime.engine.loads.load_spec import load_spec
+from planc_runtime.engine.loads.load_spec_builder import load_spec
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.run_phases import RunPhases
@@ -22,7 +22,7 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import Workload
-from planc_runtime.plan.value_text import as_text, show
+from planc_runtime.plan.value_formatting import as_text, show
 from planc_vocabulary.operation_semantics import GENERATED_ROLES
 
 MAX_VALUES = 1000

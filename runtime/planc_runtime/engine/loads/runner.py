@@ -8,13 +8,13 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from planc_runtime.controls.controller import Controller
-from planc_runtime.engine.calls.target_nodes import wait_for_nodes
+from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
-from planc_runtime.engine.loads.load_spec import load_spec
+from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
+from planc_runtime.engine.loads.load_spec_builder import load_spec
 from planc_runtime.engine.loads.load_worker import LoadClient, LoadWorker
-from planc_runtime.engine.loads.reserved_keys import ReservedKeys
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.nodes.templates import number
+from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -22,7 +22,7 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.errors import StepFailed
-from planc_runtime.faults.active import ActiveFaults
+from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.backend import CanExec
 from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.expr import describe

@@ -17,17 +17,17 @@ from itertools import takewhile
 
 from planc_runtime.checkers.measures import ScrapedMetric
 from planc_runtime.clients.http_body import fields_of
-from planc_runtime.engine.monitor.prometheus import (
+from planc_runtime.engine.monitor.prometheus_parser import (
     InvalidMetrics,
     Labels,
     has_metric,
     label_names,
     series,
 )
-from planc_runtime.engine.nodes.http_requests import build_request
+from planc_runtime.engine.nodes.http_request_builder import build_request
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeClient, ProbeFailed
-from planc_runtime.engine.nodes.templates import number
+from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import OBSERVER
 from planc_runtime.engine.probes.node_commands import NodeCommands
 from planc_runtime.engine.scenario_config import ScenarioConfig

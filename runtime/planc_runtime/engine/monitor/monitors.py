@@ -6,8 +6,8 @@ from planc_runtime.engine.monitor.log_timestamps import LogTimestamps
 from planc_runtime.engine.monitor.merged_log import LINE_TIMES, write_merged_log
 from planc_runtime.engine.monitor.message_log import write_messages
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
-from planc_runtime.engine.monitor.observer import Observer
 from planc_runtime.engine.monitor.resource_gauges import ResourceGauges
+from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import writing

@@ -12,7 +12,7 @@ from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import NotSupported, PlancError
-from planc_runtime.faults.targets import resolve_nodes
+from planc_runtime.faults.target_resolver import resolve_nodes
 from planc_runtime.interfaces.backend import HasProbes, World
 from planc_runtime.plan.expr import Expr
 from planc_runtime.plan.scenario_requirements import requirements_of

@@ -12,9 +12,13 @@ from typing import Any
 
 from planc_runtime.clients.http_parser import HttpResponse as HttpResponse
 from planc_runtime.clients.tls.config import TlsConfig
-from planc_runtime.engine.nodes.http_requests import build_request
+from planc_runtime.engine.nodes.http_request_builder import build_request
+from planc_runtime.engine.nodes.picklable_snapshots import (
+    NodeSnapshot,
+    ServiceSnapshot,
+    field_of_node,
+)
 from planc_runtime.engine.nodes.probe_client import ProbeClient, ProbeFailed
-from planc_runtime.engine.nodes.snapshots import NodeSnapshot, ServiceSnapshot, field_of_node
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.fault_evidence import (
     Evidence,

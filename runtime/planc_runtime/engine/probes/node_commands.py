@@ -15,9 +15,9 @@ from pathlib import Path
 from typing import Any
 
 from planc_runtime.clients.errors import NotSent
-from planc_runtime.engine.nodes.dependencies import program_of
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.nodes.templates import render_argv
+from planc_runtime.engine.nodes.program_lookup import program_of
+from planc_runtime.engine.nodes.template_rendering import render_argv
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun, StepFailed
@@ -85,7 +85,7 @@ class NodeCommands:
 
 async def run_locally(argv: tuple[str, ...], folder: Path | None = None) -> dict[str, Any]:
     """Run a program on the host of the current context. See `run_on_node`."""
-    from planc_runtime.clients.subprocesses import run
+    from planc_runtime.clients.command_transport import run
 
     try:
         return await run(argv, folder=folder)

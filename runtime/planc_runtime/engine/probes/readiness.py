@@ -8,11 +8,11 @@ from dataclasses import dataclass
 
 from planc_runtime.checkers.log_exception_parser import LoggedException, exceptions_in
 from planc_runtime.clients.error_hints import suggest_fix
-from planc_runtime.engine.nodes.http_requests import describe_request, quoted
+from planc_runtime.engine.nodes.http_request_builder import describe_request, quoted
 from planc_runtime.engine.nodes.log_tail import last_lines
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeFailed, names_of
-from planc_runtime.engine.nodes.templates import number, render_template
+from planc_runtime.engine.nodes.template_rendering import number, render_template
 from planc_runtime.engine.nodes.topology import OBSERVER
 from planc_runtime.engine.probes.node_commands import NodeCommands
 from planc_runtime.engine.scenario_config import ScenarioConfig

@@ -7,10 +7,10 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-from planc_runtime.engine.nodes.http_requests import describe_request, quoted
+from planc_runtime.engine.nodes.http_request_builder import describe_request, quoted
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeFailed, names_of
-from planc_runtime.engine.nodes.templates import render_template
+from planc_runtime.engine.nodes.template_rendering import render_template
 from planc_runtime.engine.nodes.topology import OBSERVER
 from planc_runtime.engine.probes.node_commands import NodeCommands
 from planc_runtime.engine.state.eval_context import EvalContext

@@ -10,10 +10,10 @@ from dataclasses import dataclass
 
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
-from planc_runtime.engine.monitor.observer import Observer
+from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.nodes.topology import Topology
-from planc_runtime.engine.startup.after_ready import ClusterStarter
-from planc_runtime.engine.startup.baseline_links import apply_normal_links
+from planc_runtime.engine.startup.baseline_network_setup import apply_normal_links
+from planc_runtime.engine.startup.cluster_initializer import ClusterStarter
 from planc_runtime.engine.startup.launch_settings import LaunchBuilder
 from planc_runtime.engine.startup.node_placement import NodePlacer
 from planc_runtime.engine.state.eval_context import EvalContext

@@ -10,9 +10,9 @@ from typing import Any
 
 from planc_runtime.engine.import_path import project_path
 from planc_runtime.engine.nodes.certificates import SECRET, Certificates
-from planc_runtime.engine.nodes.dependencies import check_needs, program_folders, program_of
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.nodes.templates import (
+from planc_runtime.engine.nodes.program_lookup import check_needs, program_folders, program_of
+from planc_runtime.engine.nodes.template_rendering import (
     number,
     plain,
     render_argv,
@@ -20,8 +20,8 @@ from planc_runtime.engine.nodes.templates import (
     render_templates,
 )
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.startup.copied_files import copies_of
-from planc_runtime.engine.startup.planted_bugs import planted
+from planc_runtime.engine.startup.copied_file_reader import copies_of
+from planc_runtime.engine.startup.planted_bug_selection import planted
 from planc_runtime.engine.startup.run_as_user import as_user
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import NotSupported

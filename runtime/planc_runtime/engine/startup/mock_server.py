@@ -16,14 +16,19 @@ from random import Random
 from typing import Any
 from urllib.parse import unquote
 
-from planc_runtime.engine.nodes.snapshots import MockSnapshot
-from planc_runtime.engine.nodes.templates import number, plain, render_template, render_templates
+from planc_runtime.engine.nodes.picklable_snapshots import MockSnapshot
+from planc_runtime.engine.nodes.template_rendering import (
+    number,
+    plain,
+    render_template,
+    render_templates,
+)
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.errors import CannotRun
-from planc_runtime.faults.active import ActiveFaults
+from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.plan.entities import Mock, MockReply, MockRoute
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.scope import Missing, Scope

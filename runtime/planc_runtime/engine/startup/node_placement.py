@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from planc_runtime.engine.nodes.node import ClusterNode, NodeListener
-from planc_runtime.engine.nodes.templates import number
+from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import OBSERVER, TESTER, Topology
 from planc_runtime.engine.startup.start_order import clusters_in
 from planc_runtime.engine.state.eval_context import EvalContext

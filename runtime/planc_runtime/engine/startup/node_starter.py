@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from planc_runtime.engine.nodes.dependencies import program_of
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.nodes.templates import render_argv
+from planc_runtime.engine.nodes.program_lookup import program_of
+from planc_runtime.engine.nodes.template_rendering import render_argv
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.probes.node_commands import NodeCommands
 from planc_runtime.engine.probes.readiness import Readiness, log_tail

@@ -10,7 +10,7 @@ from planc_runtime.debugger import inspect_frame
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.event_log import EventLog
 from planc_runtime.engine.state.notifier import Notifier
-from planc_runtime.faults.pending_statements import PendingStatements
+from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary

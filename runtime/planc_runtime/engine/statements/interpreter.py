@@ -12,20 +12,20 @@ from typing import Any
 
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.executor import CallExecutor
-from planc_runtime.engine.conditions import Conditions, InvariantMonitor, evidence
-from planc_runtime.engine.nodes.templates import number
+from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
 from planc_runtime.engine.statements.run_block import Block, BlockRunner
-from planc_runtime.engine.statements.searches import Searches
+from planc_runtime.engine.statements.search_loop_factory import Searches
 from planc_runtime.engine.statements.step_runner import StepRunner
+from planc_runtime.engine.temporal_condition_evaluator import Conditions, InvariantMonitor, evidence
 from planc_runtime.errors import Inconclusive, StepFailed
 from planc_runtime.faults.injector import InjectorFactory
 from planc_runtime.history.windows import Window
-from planc_runtime.plan import declarations
+from planc_runtime.plan import declaration_builders
 from planc_runtime.plan.actions import Action, Step
 from planc_runtime.plan.entities import (
     Client,
@@ -154,7 +154,7 @@ class Interpreter:
         retransmit: Any = None,
         after_ready: Callable[[Expr], Any] | None = None,
     ) -> Cluster:
-        declared = declarations.cluster(
+        declared = declaration_builders.cluster(
             name, *members, set=set, links=links, retransmit=retransmit, after_ready=after_ready
         )
         await self._launcher.launch([declared])

@@ -12,20 +12,20 @@ from collections.abc import AsyncIterator, Coroutine, Sequence
 from contextlib import asynccontextmanager
 from typing import Any
 
-from planc_runtime.engine.conditions import Conditions
 from planc_runtime.engine.inputs.workload_values import WorkloadValues, remarks
 from planc_runtime.engine.loads.runner import LoadRunner
-from planc_runtime.engine.nodes.templates import number
+from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import BlockRecord, RunPhases
 from planc_runtime.engine.task_groups import first_error
+from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.errors import PlancError
-from planc_runtime.faults.active import uninterruptible
+from planc_runtime.faults.active_fault_registry import uninterruptible
 from planc_runtime.faults.injector import FaultInjector, InjectorFactory
-from planc_runtime.faults.pending_statements import Entry
+from planc_runtime.faults.statement_completion_tracker import Entry
 from planc_runtime.plan.actions import Action
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.limit_checks import check_limit

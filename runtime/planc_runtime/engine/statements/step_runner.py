@@ -10,17 +10,17 @@ from typing import Any
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.calls.fanout import Fanout
-from planc_runtime.engine.calls.unsent import why_unsent
-from planc_runtime.engine.clients.absent_keys import is_not_found
-from planc_runtime.engine.conditions import Conditions
-from planc_runtime.engine.nodes.templates import number, render_template
+from planc_runtime.engine.calls.unsent_call_detection import why_unsent
+from planc_runtime.engine.clients.not_found_tracker import is_not_found
+from planc_runtime.engine.nodes.template_rendering import number, render_template
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
 from planc_runtime.engine.verdicts.expectation_kinds import compares_data, concern_of, is_invariant
-from planc_runtime.faults.active import ActiveFaults
+from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.verdict import Concern
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.actions import Step

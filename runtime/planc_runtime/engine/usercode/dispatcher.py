@@ -24,8 +24,8 @@ from planc_runtime.engine.scenario_folder import FILES, FILES_VARIABLE
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.usercode.loader import call_function, load_client, load_reference
+from planc_runtime.engine.usercode.probe_function_listing import probe_functions
 from planc_runtime.engine.usercode.remote_transport import RemoteTransport
-from planc_runtime.engine.usercode.service_functions import probe_functions
 from planc_runtime.engine.usercode.worker_client import WorkerClient, WorkerProcess
 from planc_runtime.errors import CannotRun, NotSupported, StepFailed
 from planc_runtime.history.history import History

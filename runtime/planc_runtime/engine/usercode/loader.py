@@ -12,7 +12,7 @@ from typing import Any
 from unittest import SkipTest
 from weakref import WeakValueDictionary
 
-from planc_runtime.clients.user_errors import describe_exception, user_code_location
+from planc_runtime.clients.user_exception_formatting import describe_exception, user_code_location
 from planc_runtime.errors import CannotRun, NotInstalled, PlancError, StepFailed
 
 _modules: WeakValueDictionary[tuple[str, tuple[Path, ...]], ModuleType] = WeakValueDictionary()

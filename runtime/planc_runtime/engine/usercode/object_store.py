@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from planc_runtime.engine.nodes.snapshots import NodeSnapshot, RemoteObject
+from planc_runtime.engine.nodes.picklable_snapshots import NodeSnapshot, RemoteObject
 from planc_runtime.engine.usercode import serialization
 from planc_runtime.engine.usercode.pickle_references import (
     history_ref,

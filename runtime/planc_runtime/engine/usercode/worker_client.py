@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, NoReturn, Protocol, runtime_checkable
 
 from planc_runtime.clients.errors import NoResponse, NotSent
-from planc_runtime.engine.nodes.snapshots import RemoteObject
+from planc_runtime.engine.nodes.picklable_snapshots import RemoteObject
 from planc_runtime.engine.usercode import serialization
 from planc_runtime.engine.usercode.pickle_references import (
     history_ref,

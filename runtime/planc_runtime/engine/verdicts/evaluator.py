@@ -8,19 +8,24 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-from planc_runtime.engine.conditions import Conditions, evidence, require_seen_roles, unseen
 from planc_runtime.engine.state.eval_context import EvalContext
-from planc_runtime.engine.state.observations import Observations
+from planc_runtime.engine.state.node_visibility_record import Observations
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
-from planc_runtime.engine.verdicts.baselines import Baselines
+from planc_runtime.engine.temporal_condition_evaluator import (
+    Conditions,
+    evidence,
+    require_seen_roles,
+    unseen,
+)
+from planc_runtime.engine.verdicts.baseline_comparison import Baselines
 from planc_runtime.engine.verdicts.combinators import best, negated, worst
 from planc_runtime.engine.verdicts.history_checks import HistoryChecks
 from planc_runtime.engine.verdicts.log_checks import LogChecks
 from planc_runtime.engine.verdicts.measure_checks import MeasureChecks
 from planc_runtime.engine.verdicts.overload_correction import OverloadCheck
-from planc_runtime.engine.verdicts.window_checks import condition_in_window
+from planc_runtime.engine.verdicts.window_evidence_checks import condition_in_window
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.call_results import per_node

@@ -18,10 +18,14 @@ from planc_runtime.checkers.final_read_deduplication import NO_NEW_KEYS
 from planc_runtime.checkers.realtime_order import changed_nothing
 from planc_runtime.clients.connect import connect
 from planc_runtime.clients.spec import Endpoint
-from planc_runtime.engine.clients.absent_keys import AbsentKeys, is_not_found
 from planc_runtime.engine.clients.call_recording import complete_operation
 from planc_runtime.engine.clients.factory import ClientFactory
-from planc_runtime.engine.loads.reserved_keys import ReservedKeys, is_reserved, operation_of
+from planc_runtime.engine.clients.not_found_tracker import AbsentKeys, is_not_found
+from planc_runtime.engine.loads.key_reservation_policy import (
+    ReservedKeys,
+    is_reserved,
+    operation_of,
+)
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases

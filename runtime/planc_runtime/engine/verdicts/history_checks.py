@@ -8,7 +8,7 @@ from planc_runtime.checkers import NEED_FINAL_READS, NEED_FINAL_READS_OF_EACH_NO
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
 from planc_runtime.checkers.windowed_history import windowed
-from planc_runtime.engine.loads.reserved_keys import keeps_evidence
+from planc_runtime.engine.loads.key_reservation_policy import keeps_evidence
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -17,8 +17,8 @@ from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.usercode.loader import load_reference
 from planc_runtime.engine.verdicts.combinators import OPPOSITE, worst
-from planc_runtime.engine.verdicts.convergence import Convergence, retries
-from planc_runtime.engine.verdicts.fault_coverage import (
+from planc_runtime.engine.verdicts.convergence_retries import Convergence, retries
+from planc_runtime.engine.verdicts.fault_evidence_checks import (
     OF_MESSAGES,
     durable_across,
     faults_of,
@@ -26,12 +26,16 @@ from planc_runtime.engine.verdicts.fault_coverage import (
     lacks_survivors,
 )
 from planc_runtime.engine.verdicts.final_reads import FinalReads
-from planc_runtime.engine.verdicts.load_timeline import no_mark, shared_history
-from planc_runtime.engine.verdicts.lock_leases import OF_LOCKS, with_lease_hint, with_leases
+from planc_runtime.engine.verdicts.lock_lease_annotation import (
+    OF_LOCKS,
+    with_lease_hint,
+    with_leases,
+)
 from planc_runtime.engine.verdicts.queue_drain import QueueDrain
 from planc_runtime.engine.verdicts.run_checker import run_checker
-from planc_runtime.engine.verdicts.window_checks import unless_silent
-from planc_runtime.faults.active import ActiveFaults
+from planc_runtime.engine.verdicts.window_evidence_checks import unless_silent
+from planc_runtime.engine.verdicts.workload_time_selection import no_mark, shared_history
+from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_history, normalize_operation
 from planc_runtime.history.operation import Operation

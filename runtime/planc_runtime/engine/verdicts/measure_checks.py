@@ -19,11 +19,15 @@ from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.verdicts.load_timeline import no_mark, shared_history, timeline_of
 from planc_runtime.engine.verdicts.overload_correction import (
     AS_RECORDED,
     OverloadCheck,
     OverloadCorrection,
+)
+from planc_runtime.engine.verdicts.workload_time_selection import (
+    no_mark,
+    shared_history,
+    timeline_of,
 )
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Result, Verdict

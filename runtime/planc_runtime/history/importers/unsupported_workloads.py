@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
-from planc_runtime.history.importers.drains import DRAIN
+from planc_runtime.history.importers.drain_expansion import DRAIN
 from planc_runtime.history.importers.value_decoding import is_transaction
 from planc_runtime.history.operation import Operation, Outcome
 from planc_vocabulary.operation_verbs import VERBS, canonical_verb

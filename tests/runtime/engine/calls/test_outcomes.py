@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 import planc_runtime.api as planc
-from planc_runtime.engine.calls.outcomes import ending_of
+from planc_runtime.engine.calls.outcome_capture import ending_of
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.scope import Scope

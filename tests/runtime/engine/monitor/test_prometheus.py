@@ -12,7 +12,12 @@ from hypothesis import strategies as st
 from prometheus_client import CollectorRegistry, Counter, Histogram, Summary, generate_latest
 from prometheus_client.openmetrics import exposition as openmetrics
 
-from planc_runtime.engine.monitor.prometheus import InvalidMetrics, has_metric, sample_sum, series
+from planc_runtime.engine.monitor.prometheus_parser import (
+    InvalidMetrics,
+    has_metric,
+    sample_sum,
+    series,
+)
 
 PAGE = """
 # HELP http_requests_total The total number of HTTP requests.

@@ -10,7 +10,7 @@ import pytest
 
 import planc_runtime.api as planc
 from planc_runtime.backend_support.launch import binary_lookup
-from planc_runtime.engine.nodes.dependencies import check_needs, program_of
+from planc_runtime.engine.nodes.program_lookup import check_needs, program_of
 from planc_runtime.errors import NotInstalled
 
 SYSTEMS = "plans/record/systems"

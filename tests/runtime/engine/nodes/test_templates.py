@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import planc_runtime.api as planc
-from planc_runtime.engine.nodes.templates import render_argv
+from planc_runtime.engine.nodes.template_rendering import render_argv
 from planc_runtime.plan.scope import Scope
 
 SCOPE = Scope({"peers": [{"name": "a b"}, {"name": "c"}]})

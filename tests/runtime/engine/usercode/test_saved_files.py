@@ -5,8 +5,8 @@ from __future__ import annotations
 import base64
 from typing import Any
 
-from planc_runtime.report.collect import read_plan
-from planc_runtime.report.views import view
+from planc_runtime.report.results_reader import read_plan
+from planc_runtime.report.view_models import view
 
 PICTURE = base64.b64decode(
     "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg=="

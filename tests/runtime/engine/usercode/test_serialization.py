@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.engine.nodes.snapshots import RemoteObject
+from planc_runtime.engine.nodes.picklable_snapshots import RemoteObject
 from planc_runtime.engine.usercode import serialization
 from planc_runtime.engine.usercode.object_store import ObjectStore
 from planc_runtime.engine.usercode.worker_client import WorkerClient

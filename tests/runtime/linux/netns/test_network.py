@@ -15,7 +15,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.clients.subprocesses import run as run_program
+from planc_runtime.clients.command_transport import run as run_program
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import LinkRule

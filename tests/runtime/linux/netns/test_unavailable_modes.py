@@ -95,7 +95,7 @@ REQUIRING = """
 import asyncio, tempfile, pathlib
 from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.interfaces.backend import Settings
-from planc_runtime.faults.capabilities import require
+from planc_runtime.faults.capability_checks import require
 
 async def main(world):
     require("{kind}", world)

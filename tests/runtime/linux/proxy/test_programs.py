@@ -19,7 +19,7 @@ import pytest
 from tests.runtime.backends.local.conftest import whole_lines
 from tests.runtime.backends.local.test_etcd import Etcd
 
-from planc_runtime.clients.subprocesses import run
+from planc_runtime.clients.command_transport import run
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import LinkRule

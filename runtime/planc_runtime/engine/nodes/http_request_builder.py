@@ -5,11 +5,11 @@ from __future__ import annotations
 from typing import Any
 
 from planc_runtime.clients.spec import HttpRequest
-from planc_runtime.engine.nodes.templates import plain, render_template, render_templates
+from planc_runtime.engine.nodes.template_rendering import plain, render_template, render_templates
 from planc_runtime.plan.requests import NOTHING, Http
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.undecodable_body import Undecodable
-from planc_runtime.plan.value_text import show
+from planc_runtime.plan.value_formatting import show
 
 _SHOWN = 120
 """The number of characters of a response that are quoted."""

@@ -24,7 +24,7 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.backend import World
 from planc_runtime.plan.expr import Expr, NamedValue
 from planc_runtime.plan.location import SourceLocation
-from planc_runtime.plan.value_text import show
+from planc_runtime.plan.value_formatting import show
 from planc_runtime.results.summary import ExpectationSummary
 
 MAX_SHRINKS = 500

@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from planc_runtime.engine.monitor.hypothetical_view import HypotheticalView
+from planc_runtime.engine.monitor.assumed_roles_view import HypotheticalView
 from planc_runtime.engine.state.eval_context import EvalContext
-from planc_runtime.engine.state.observations import Observations
+from planc_runtime.engine.state.node_visibility_record import Observations
 from planc_runtime.plan.builtin_functions import CountBy, StatusOf
 from planc_runtime.plan.compound_expr import Both, Call, Either, Negate
 from planc_runtime.plan.entities import Cluster
@@ -16,7 +16,7 @@ from planc_runtime.plan.expr import Binary, Expr, Field, NamedValue, prefetch, v
 from planc_runtime.plan.node_targets import FilteredNodes, InRole, Leader, OneNode
 from planc_runtime.plan.scope import Incomparable, Missing, NotObserved, Scope, StatusUnavailable
 from planc_runtime.plan.value_diff import evidence_lines
-from planc_runtime.plan.value_text import show
+from planc_runtime.plan.value_formatting import show
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,9 +11,9 @@ from planc_runtime.clients.errors import NoResponse, NotSent
 from planc_runtime.clients.spec import ClientSpec, Endpoint, Statement
 from planc_runtime.clients.sql import SqlTransport
 from planc_runtime.clients.sql_driver import Rows, SqlError
-from planc_runtime.clients.sql_sessions import Sessions, SessionStep
+from planc_runtime.clients.sql_interleaving_executor import Sessions, SessionStep
 from planc_runtime.engine.clients.factory import statement
-from planc_runtime.engine.nodes.templates import plain, render_template
+from planc_runtime.engine.nodes.template_rendering import plain, render_template
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.history.verdict import Result, Verdict

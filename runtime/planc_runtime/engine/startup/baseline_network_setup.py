@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.nodes.templates import number
+from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.errors import NotSupported

@@ -14,12 +14,12 @@ from planc_runtime.report import (
     cycle_diagram,
     metric_chart,
 )
-from planc_runtime.report.case_tables import Table, tables
+from planc_runtime.report.case_comparison_tables import Table, tables
 from planc_runtime.report.code_coverage import CodeCoverage
 from planc_runtime.report.fault_coverage import FaultCoverage, Hit, fault_coverage, hits
 from planc_runtime.report.inline_assets import PICTURES, embedded
 from planc_runtime.report.model import WORST_FIRST, PlanReport, ScenarioReport
-from planc_runtime.report.node_lanes import UNKNOWN, ScenarioEvents, class_of, read_events
+from planc_runtime.report.node_role_timeline import UNKNOWN, ScenarioEvents, class_of, read_events
 from planc_runtime.report.plain_text import seconds
 from planc_runtime.report.timeline_data import PageShares, shares_of, timeline_data
 from planc_runtime.report.verdict_explanation import Explanation, explain_verdict

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from planc_runtime.history.importers.edn import forms
-from planc_runtime.history.importers.events import TYPES, Event, name_of
+from planc_runtime.history.importers.event_pairing import TYPES, Event, name_of
 
 _LOGGED = re.compile(
     r"^(?:.*?\s)??:?(?P<process>\d+|nemesis)\s+:(?P<type>invoke|ok|fail|info)\s+:(?P<f>\S+)"

@@ -9,10 +9,10 @@ from typing import Any
 from planc_runtime.clients.error_hints import suggest_fix
 from planc_runtime.clients.sql import is_syntax_error
 from planc_runtime.engine.calls.executor import CallExecutor, NoResponse
-from planc_runtime.engine.calls.unsent import NOT_FOUND, why_unsent
-from planc_runtime.engine.clients.absent_keys import is_not_found
+from planc_runtime.engine.calls.unsent_call_detection import NOT_FOUND, why_unsent
+from planc_runtime.engine.clients.not_found_tracker import is_not_found
 from planc_runtime.errors import StepFailed
-from planc_runtime.faults.active import ActiveFaults
+from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.actions import Step

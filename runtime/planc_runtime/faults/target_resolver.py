@@ -9,7 +9,7 @@ from typing import Any
 
 from planc_runtime.errors import PlancError
 from planc_runtime.faults.interfaces import Evaluator, FaultTarget, FaultTopology
-from planc_runtime.faults.pending_statements import PendingStatements
+from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.compound_expr import Range
 from planc_runtime.plan.entities import Mock

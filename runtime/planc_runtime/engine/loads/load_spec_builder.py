@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from planc_runtime.engine.nodes.templates import number
+from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.entities import Operation, Ramp, Workload

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from planc_runtime.plan.nodeset import NodeSet
-from planc_runtime.plan.value_text import show
+from planc_runtime.plan.value_formatting import show
 
 _EQUALITY = frozenset({"==", "!="})
 

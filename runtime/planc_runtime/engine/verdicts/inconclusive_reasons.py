@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from planc_runtime.engine.clients.absent_keys import AbsentKeys
+from planc_runtime.engine.clients.not_found_tracker import AbsentKeys
 from planc_runtime.engine.overload.detector import OVERLOAD_SHARE
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -13,7 +13,7 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import BlockRecord, RunPhases
 from planc_runtime.engine.verdicts.http_warnings import undecodable_bodies
 from planc_runtime.engine.verdicts.overload_correction import OverloadCheck, rate_shortfall
-from planc_runtime.faults.active import ActiveFault, ActiveFaults
+from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern
 from planc_runtime.history.windows import SETTLE

@@ -10,18 +10,18 @@ from typing import Any
 from planc_runtime.checkers import log_exception_parser
 from planc_runtime.checkers.log_patterns import Log
 from planc_runtime.engine import replay_command
-from planc_runtime.engine.conditions import WaitTimedOut
-from planc_runtime.engine.monitor.observer import Observer
+from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
-from planc_runtime.engine.nodes.templates import plain, render_template
+from planc_runtime.engine.nodes.template_rendering import plain, render_template
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.temporal_condition_evaluator import WaitTimedOut
 from planc_runtime.engine.verdicts.http_warnings import status_remarks
-from planc_runtime.engine.verdicts.inconclusive import InconclusiveReasons, lag_p99
+from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons, lag_p99
 from planc_runtime.errors import (
     CannotRun,
     Inconclusive,
@@ -30,7 +30,7 @@ from planc_runtime.errors import (
     PlancError,
     StepFailed,
 )
-from planc_runtime.faults.active import ActiveFaults
+from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.log_timestamps import LogSizes
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.backend import HasRemarks, ReportsBreakage, ReportsUnsupported

@@ -6,7 +6,7 @@ handshake is different: that is the system's response.
 
 from __future__ import annotations
 
-from planc_runtime.faults.active import ActiveFaults
+from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import Client

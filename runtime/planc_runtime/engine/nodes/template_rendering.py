@@ -10,7 +10,7 @@ from planc_runtime.plan.builtin_functions import Peers
 from planc_runtime.plan.compound_expr import Text, deep_value
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.value_text import as_text
+from planc_runtime.plan.value_formatting import as_text
 
 _FIRST_MARK = 0xF0000
 """Private-use characters replace values while a command is split into arguments."""

@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 from dataclasses import dataclass
 
-from planc_runtime.engine.calls.target_nodes import DEFAULT_NODES
-from planc_runtime.engine.monitor.observer import Observer
+from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES
+from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.startup.node_starter import NodeStarter
 from planc_runtime.errors import CannotRun, StepFailed

@@ -16,7 +16,7 @@ from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeFailed
 from planc_runtime.engine.probes.status import StatusProbe, role_of
-from planc_runtime.engine.state.observations import Observations
+from planc_runtime.engine.state.node_visibility_record import Observations
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.interfaces.backend import World
 from planc_runtime.plan.scope import Missing

@@ -7,18 +7,18 @@ from contextlib import AbstractAsyncContextManager
 from typing import Any
 
 from planc_runtime.engine.inputs.generator_client import generator_request
-from planc_runtime.engine.nodes.templates import number
+from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.backlog_drain import BacklogDrain
-from planc_runtime.engine.statements.find_largest import LargestSearch
-from planc_runtime.engine.statements.generated_values import Trials
+from planc_runtime.engine.statements.capacity_search import LargestSearch
+from planc_runtime.engine.statements.property_test_loop import Trials
 from planc_runtime.engine.usercode.dispatcher import UserCode
-from planc_runtime.engine.verdicts.inconclusive import InconclusiveReasons
+from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons
 from planc_runtime.interfaces.backend import World
-from planc_runtime.plan import declarations
+from planc_runtime.plan import declaration_builders
 from planc_runtime.plan.expr import Expr
 from planc_runtime.plan.limit_checks import check_limit
 from planc_runtime.plan.location import SourceLocation
@@ -80,6 +80,8 @@ class Searches:
             "count": int(check_limit(limits.GENERATED, number(count, scope))),
         }
         wanted |= generator_request(
-            declarations.generator_spec(like, unlike, python), self._context, self._user_code
+            declaration_builders.generator_spec(like, unlike, python),
+            self._context,
+            self._user_code,
         )
         return Trials(self._config, self._world, self._recorder, location, name, wanted)

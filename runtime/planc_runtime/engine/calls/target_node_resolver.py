@@ -10,7 +10,7 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import StepFailed
-from planc_runtime.faults.targets import TARGET_TIMEOUT, resolve_nodes
+from planc_runtime.faults.target_resolver import TARGET_TIMEOUT, resolve_nodes
 from planc_runtime.plan.scope import Missing
 
 DEFAULT_NODES: ContextVar[Sequence[ClusterNode]] = ContextVar("planc_home", default=())

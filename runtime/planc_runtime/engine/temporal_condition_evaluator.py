@@ -15,16 +15,16 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from planc_runtime.engine.calls.fanout import Fanout
-from planc_runtime.engine.monitor import condition_nodes
-from planc_runtime.engine.monitor.condition_sample import Sample, is_plain, sample_condition
-from planc_runtime.engine.monitor.observer import Observer
+from planc_runtime.engine.monitor import condition_visibility
+from planc_runtime.engine.monitor.condition_sampler import Sample, is_plain, sample_condition
+from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.state.eval_context import EvalContext
-from planc_runtime.engine.state.observations import Observations
+from planc_runtime.engine.state.node_visibility_record import Observations
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.errors import Inconclusive, PlancError, StepFailed
-from planc_runtime.faults.pending_statements import lasted_enough
+from planc_runtime.faults.statement_completion_tracker import lasted_enough
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.expr import describe
@@ -225,7 +225,7 @@ def require_seen_roles(
     observations: Observations,
 ) -> Verdict:
     """Return the verdict, or inconclusive if the condition refers to a role that no node had."""
-    if (idle := condition_nodes.unseen_role(condition, roles, context, observations)) is None:
+    if (idle := condition_visibility.unseen_role(condition, roles, context, observations)) is None:
         return verdict
     return Verdict(Result.INCONCLUSIVE, f"inconclusive: {idle}", verdict.wanted, verdict.evidence)
 
@@ -293,7 +293,7 @@ class InvariantMonitor:
             return Verdict(
                 Result.INCONCLUSIVE, "the condition could never be evaluated", wanted, self.unknown
             )
-        found = condition_nodes.visible_times(
+        found = condition_visibility.visible_times(
             self.condition, self.topology, self.context, self.observations, self.since
         )
         data = {"known": {name: round(share.of_time, 4) for name, share in found.items()}}
@@ -303,7 +303,9 @@ class InvariantMonitor:
             measured = f"the condition could be evaluated in only {count} of {total:,}"
             return Verdict(Result.INCONCLUSIVE, measured, wanted, self.unknown, data)
         measured = f"true in all of {count}" if self.wanted else f"true in none of {count}"
-        measured = "; ".join(filter(None, (measured, condition_nodes.describe_visibility(found))))
+        measured = "; ".join(
+            filter(None, (measured, condition_visibility.describe_visibility(found)))
+        )
         passed = Verdict(Result.PASSED, measured, wanted, (), data if found else {})
         return require_seen_roles(
             passed, self.condition, self.roles, self.context, self.observations

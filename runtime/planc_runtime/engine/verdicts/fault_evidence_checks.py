@@ -8,7 +8,7 @@ from collections.abc import Sequence
 
 from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
 from planc_runtime.checkers.fencing import is_accepted
-from planc_runtime.faults.active import HEALED_BY_START
+from planc_runtime.faults.active_fault_registry import HEALED_BY_START
 from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation import READS

@@ -6,7 +6,7 @@ from functools import partial
 from typing import Any
 
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
-from planc_runtime.engine.monitor.prometheus import InvalidMetrics, sample_sum
+from planc_runtime.engine.monitor.prometheus_parser import InvalidMetrics, sample_sum
 from planc_runtime.engine.monitor.resource_gauges import resource_usage
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeFailed

@@ -14,7 +14,7 @@ from itertools import count
 from typing import Any
 
 from planc_runtime.history.history import History
-from planc_runtime.history.importers.drains import with_drains_expanded
+from planc_runtime.history.importers.drain_expansion import with_drains_expanded
 from planc_runtime.history.importers.edn import text_of
 from planc_runtime.history.importers.value_decoding import Encoding, infer_encoding
 from planc_runtime.history.operation import Operation, Outcome
