@@ -53,17 +53,17 @@ NAMES: dict[str, dict[str, str]] = {
     },
     "planc_runtime.history.jsonl": {"HALVES": "SURROGATE_ERRORS"},
     "planc_runtime.interfaces.backend": {
-        "BringsPrograms": "planc_runtime.backends.legacy:BringsPrograms",
+        "BringsPrograms": "planc_runtime.backends.legacy_plugin_adapter:BringsPrograms",
         "Errand": "HostCommand",
         "ExplainsLacks": "ReportsMissing",
-        "HostsAuthors": "planc_runtime.backends.legacy:HostsAuthors",
+        "HostsAuthors": "planc_runtime.backends.legacy_plugin_adapter:HostsAuthors",
         "KeepsMessages": "RecordsMessages",
         "Lease": "FaultHandle",
         "MayBreak": "ReportsBreakage",
         "MayRefuse": "ReportsUnsupported",
         "Remarks": "HasRemarks",
         "Running": "RunningCommand",
-        "RunsErrands": "planc_runtime.backends.legacy:RunsErrands",
+        "RunsErrands": "planc_runtime.backends.legacy_plugin_adapter:RunsErrands",
         "TellsListeners": "ReportsListeners",
         "TimesOutput": "TimestampsOutput",
     },
@@ -86,17 +86,17 @@ NAMES: dict[str, dict[str, str]] = {
 }
 
 MEMBERS: dict[str, dict[str, dict[str, str]]] = {
-    "planc_runtime.backends.docker.world": {
+    "planc_runtime.backends.docker.cluster_environment": {
         "DockerWorld": {"abilities": "capabilities", "brings_programs": "uses_image"}
     },
-    "planc_runtime.backends.local.world": {
+    "planc_runtime.backends.local.cluster_environment": {
         "LocalWorld": {
             "abilities": "capabilities",
             "run_errand": "exec_command",
             "seats": "open_socket_channel",
         }
     },
-    "planc_runtime.backends.sim.world": {
+    "planc_runtime.backends.sim.cluster_environment": {
         "SimWorld": {"abilities": "capabilities", "expect_authors": "prepare_user_code"}
     },
     "planc_runtime.checkers.budget": {"Budget": {"look_at_clock": "check_deadline"}},

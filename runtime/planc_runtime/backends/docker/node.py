@@ -206,8 +206,8 @@ class DockerNode:
                 return indeterminate(f"{self._placement.name} was not seen to exit after SIGKILL")
         took = (time.monotonic() - began) * 1000
         return installed(
-            f"container {container.id[:12]} exited with status {incarnation.ended.result()}, {took:.0f} "
-            f"ms after {name}" + (" and SIGKILL" if forced else ""),
+            f"container {container.id[:12]} exited with status {incarnation.ended.result()}, "
+            f"{took:.0f} ms after {name}" + (" and SIGKILL" if forced else ""),
             container=container.id,
             milliseconds=took,
             signal="SIGKILL" if forced else name,

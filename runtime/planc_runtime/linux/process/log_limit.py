@@ -63,7 +63,8 @@ class BoundedLog:
 
     def _notice(self) -> bytes:
         return (
-            f"[planc: a log may hold {_format_size(self._limit)}; {_format_size(self._dropped)} of this one "
+            f"[planc: a log may hold {_format_size(self._limit)}; "
+            f"{_format_size(self._dropped)} of this one "
             f"were dropped from its middle ({VARIABLE} sets the limit in bytes)]\n"
         ).encode()
 

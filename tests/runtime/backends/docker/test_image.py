@@ -80,7 +80,7 @@ def test_disk_faults_on_an_image_are_refused_with_the_reason(run: Run, image: st
     async def main(stage: Stage) -> None:
         node = stage.place("n1")
         await stage.begin(node, ("/server/etcd", "--version"), service="etcd")
-        with pytest.raises(NotSupported, match="slow disk here: .* programs of an image"):
+        with pytest.raises(NotSupported, match=r"slow disk here: .* programs of an image"):
             await stage.world.set_disk("n1", DiskRule(delay=0.1))
 
     run(main, DockerConfig(images={"etcd": image}), faults={"slow_disk"})
