@@ -31,6 +31,7 @@ FAST   := (unit or smoke) and not nightly
 SLOW   := not (unit or smoke or nightly)
 
 test: SELECTION := -m "$(FAST)"
+test: export PLANC_SAME_EXAMPLES ?= 1
 test-slow: SELECTION := -m "$(SLOW)"
 # The sources are compiled once, and not by each process that a test starts.
 test test-slow test-all: $(VENV)/.for-test

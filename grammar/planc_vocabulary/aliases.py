@@ -1,5 +1,4 @@
-"""Tables of backward-compatible aliases for the renamed public modules and names of
-`planc_vocabulary`.
+"""Former names of the public Python API of `planc_vocabulary`, which keep working.
 
 `AliasFinder` describes the tables. docs/reference/python-api.md lists the current names.
 """

@@ -1,5 +1,4 @@
-"""Backward-compatibility aliases that map former names in the Python API of `planc_runtime` to the
-current ones.
+"""Former names of the public Python API of `planc_runtime`, which keep working.
 
 `AliasFinder` describes the tables. docs/reference/python-api.md lists the current names.
 """
@@ -9,6 +8,9 @@ from planc_vocabulary.aliasing import AliasFinder
 MODULES: dict[str, str] = {
     "planc_runtime.clients.route": "planc_runtime.clients.routing",
     "planc_runtime.clusters": "planc_runtime.backends",
+    "planc_runtime.clusters.docker.world": "planc_runtime.backends.docker.cluster_environment",
+    "planc_runtime.clusters.local.world": "planc_runtime.backends.local.cluster_environment",
+    "planc_runtime.clusters.sim.world": "planc_runtime.backends.sim.cluster_environment",
     "planc_runtime.history.summary": "planc_runtime.results.summary",
     "planc_runtime.power": "planc_runtime.detection_power",
     "planc_runtime.protocols": "planc_runtime.interfaces",
@@ -21,6 +23,7 @@ MODULES: dict[str, str] = {
     "planc_runtime.protocols.rules": "planc_runtime.interfaces.fault_rules",
     "planc_runtime.protocols.text": "planc_runtime.interfaces.text_conversion",
     "planc_runtime.protocols.words_sent": "planc_runtime.interfaces.message_summary",
+    "planc_runtime.testing.scene": "planc_runtime.testing.cluster_fixture",
 }
 
 NAMES: dict[str, dict[str, str]] = {
@@ -51,6 +54,7 @@ NAMES: dict[str, dict[str, str]] = {
         "Unusual": "SlowPathRequired",
         "Words": "RedisCommand",
     },
+    "planc_runtime.detection_power": {"Noticed": "DetectionCount"},
     "planc_runtime.history.jsonl": {"HALVES": "SURROGATE_ERRORS"},
     "planc_runtime.interfaces.backend": {
         "BringsPrograms": "planc_runtime.backends.legacy_plugin_adapter:BringsPrograms",
@@ -82,7 +86,7 @@ NAMES: dict[str, dict[str, str]] = {
     "planc_runtime.interfaces.text_conversion": {"beginning": "head_lines"},
     "planc_runtime.interfaces.timed_fault_handle": {"Punctual": "TimedFaultHandle"},
     "planc_runtime.interfaces.unit_formatting": {"written": "show_literal"},
-    "planc_runtime.detection_power": {"Noticed": "DetectionCount"},
+    "planc_runtime.testing.cluster_fixture": {"Scene": "ClusterFixture"},
 }
 
 MEMBERS: dict[str, dict[str, dict[str, str]]] = {

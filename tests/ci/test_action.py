@@ -14,6 +14,8 @@ from tests.support.schemas import require_sarif
 from .conftest import ROOT, commit, git
 from .workflow import ACTION, Action
 
+pytestmark = pytest.mark.system
+
 RUNS = {step["id"]: step["run"] for step in ACTION["runs"]["steps"] if "run" in step}
 
 

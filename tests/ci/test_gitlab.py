@@ -6,11 +6,14 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
 from lxml import etree
 from tests.support.schemas import require_gitlab
 
 from .conftest import ROOT, commit, git
 from .workflow import GITLAB, run_job
+
+pytestmark = pytest.mark.system
 
 TEMPLATE = ROOT / "docs/ci/planc.gitlab-ci.yml"
 REPORT = "gl-code-quality-report.json"

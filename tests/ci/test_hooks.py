@@ -14,6 +14,8 @@ import yaml
 
 from .conftest import ROOT, commit, environment, git, make_repository
 
+pytestmark = pytest.mark.system
+
 HOOKS = ROOT / ".pre-commit-hooks.yaml"
 IDS = [hook["id"] for hook in yaml.safe_load(HOOKS.read_text())]
 SOURCES = ("compiler", "grammar", "runtime")

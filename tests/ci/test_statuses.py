@@ -13,6 +13,8 @@ import yaml
 from .conftest import ROOT, environment
 from .workflow import GITLAB, Action, run_job
 
+pytestmark = pytest.mark.system
+
 GUIDE = {
     title: yaml.safe_load(text)
     for title, text in re.findall(

@@ -41,6 +41,7 @@ def lossy(project: Path) -> None:
     (project / "plans/lossy.plan").write_text(PLAN)
 
 
+@pytest.mark.system
 def test_a_capability_that_the_network_mode_lacks_is_named_with_its_fix(
     planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -66,6 +67,7 @@ def test_other_backends_do_not_probe_the_host(
     assert planc("check").status == 0
 
 
+@pytest.mark.system
 def test_the_error_of_a_failed_probe_is_quoted(project: Path) -> None:
     here = [sys.executable, denied.__file__, "unshare", sys.executable, "-m", "planc"]
     done = subprocess.run(
@@ -128,6 +130,7 @@ def test_a_cache_of_another_shape_is_ignored(
     assert json.loads(file.read_text()) == fresh
 
 
+@pytest.mark.system
 def test_an_unknown_network_mode_is_a_usage_error(
     planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -174,6 +177,7 @@ scenario "here" {
 """
 
 
+@pytest.mark.system
 @pytest.mark.usefixtures("brought")
 def test_scenarios_may_name_a_plugin_backend(planc: Planc, project: Path) -> None:
     small = project / "plans" / "small.plan"
@@ -204,6 +208,7 @@ def test_suggestions_for_an_unknown_backend_include_plugins(planc: Planc) -> Non
     assert "did you mean `moon`?" in done.err
 
 
+@pytest.mark.system
 def test_a_run_passes_a_plugin_backend_to_the_runtime(project: Path, brought: Path) -> None:
     """Only the run imports the module, and it reports the exception."""
     env = {**os.environ, "PYTHONPATH": str(brought)}
@@ -216,6 +221,7 @@ def test_a_run_passes_a_plugin_backend_to_the_runtime(project: Path, brought: Pa
     assert "the backend 'moon' of lunar 1.0 cannot be loaded: no moon today" in done.stdout
 
 
+@pytest.mark.system
 def test_a_missing_container_engine_is_reported_with_a_fix(
     planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:

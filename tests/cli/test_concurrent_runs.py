@@ -8,10 +8,14 @@ import sys
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from planc_runtime.results.merge import add_finished_runs
 from planc_vocabulary.report_dir_lock import ReportDir
 
 from .conftest import Planc
+
+pytestmark = pytest.mark.process
 
 
 def seeds(reports: Path) -> set[int]:

@@ -15,6 +15,8 @@ import pytest
 
 from .conftest import Planc
 
+pytestmark = pytest.mark.process
+
 PLAN = """
 plan "A breakpoint"
 
@@ -150,6 +152,7 @@ def test_pdb_stops_where_an_expectation_failed(svc: Path, sit: Callable[..., Ter
     assert "1 failed" in terminal.seen
 
 
+@pytest.mark.system
 def test_pdb_stops_where_a_step_failed_on_real_processes_too(
     svc: Path, sit: Callable[..., Terminal]
 ) -> None:

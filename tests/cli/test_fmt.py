@@ -41,6 +41,7 @@ def test_a_file_is_checked_shown_and_written(project: Path, planc: Planc) -> Non
     assert [path.name for path in plan.parent.iterdir()] == ["small.plan"]
 
 
+@pytest.mark.process
 def test_the_difference_is_one_that_patch_understands(project: Path, planc: Planc) -> None:
     plan = project / "plans/small.plan"
     wanted = plan.read_text()
@@ -110,6 +111,7 @@ def test_diff_cannot_be_combined_with_another_format(project: Path, planc: Planc
     assert "planc fmt --check --output-format json" in done.err
 
 
+@pytest.mark.process
 @pytest.mark.parametrize(
     ("text", "status", "out"),
     [
@@ -129,6 +131,7 @@ def test_standard_input(text: str | bytes, status: int, out: bytes) -> None:
     assert (b"<stdin>:1" in done.stderr) == bool(status)
 
 
+@pytest.mark.process
 def test_standard_input_has_the_name_that_it_is_given() -> None:
     done = piped("-", "--stdin-filename", "plans/a b.plan", text="plan {")
     assert b"plans/a b.plan:1" in done.stderr
@@ -142,6 +145,7 @@ def test_standard_input_has_the_name_that_it_is_given() -> None:
     assert json.loads(done.stdout)["diagnostics"][0]["path"] == "<stdin>"
 
 
+@pytest.mark.process
 def test_standard_input_in_another_locale() -> None:
     command = [sys.executable, "-m", "planc", "fmt", "-"]
     strange = {**os.environ, "PYTHONIOENCODING": "ascii", "LC_ALL": "C", "PYTHONUTF8": "0"}

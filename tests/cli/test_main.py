@@ -101,12 +101,14 @@ def test_a_file_system_error_is_not_an_internal_error(
     assert "No such file" in capsys.readouterr().err
 
 
+@pytest.mark.process
 def test_the_module_runs_and_knows_its_version() -> None:
     done = planc("--version")
     assert done.returncode == 0
     assert done.stdout.startswith("planc ")
 
 
+@pytest.mark.process
 def test_a_closed_pipe_is_no_failure() -> None:
     command = f"{sys.executable} -m planc explain | head -1"
     done = subprocess.run(["sh", "-c", command], capture_output=True, text=True, check=False)
@@ -114,6 +116,7 @@ def test_a_closed_pipe_is_no_failure() -> None:
     assert done.stderr == ""
 
 
+@pytest.mark.process
 def test_text_survives_a_terminal_that_knows_only_ascii() -> None:
     command = [sys.executable, "-m", "planc", "chéck\u202e"]
     done = subprocess.run(
@@ -123,10 +126,12 @@ def test_text_survives_a_terminal_that_knows_only_ascii() -> None:
     assert b"Traceback" not in done.stderr
 
 
+@pytest.mark.process
 def test_colours_are_off_where_they_are_not_wanted() -> None:
     assert "\x1b" not in planc("chek").stderr
 
 
+@pytest.mark.process
 def test_help_imports_nothing_heavy() -> None:
     script = (
         "import sys; from planc.cli.main import main; main(['--help']);"

@@ -2,6 +2,8 @@
 
 import json
 
+import pytest
+
 PLAN = """plan "Two ways to run"
 service greeter {
   python "greeter:main"
@@ -32,6 +34,7 @@ async def main(node):
 """
 
 
+@pytest.mark.process
 def test_a_scenario_takes_the_first_backend_that_runs_it(project, planc):
     (project / "plans/greeter.py").write_text(GREETER)
     (project / "plans/small.plan").write_text(PLAN)

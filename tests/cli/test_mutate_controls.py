@@ -8,6 +8,8 @@ from contextlib import closing
 
 import pytest
 
+pytestmark = pytest.mark.process
+
 PLAN = """plan "Controls"
 use "systems/register.plan"
 cluster one { nodes 1 of register }
@@ -95,6 +97,7 @@ def test_wrong_options_are_explained(project, planc, command, message):
     assert message in done.err
 
 
+@pytest.mark.system
 def test_a_campaign_that_tests_nothing_is_not_clean(register, planc, monkeypatch):
     monkeypatch.delenv("PLANC_REQUIRE_SYSTEMS", raising=False)
     missing = """service absent {

@@ -11,10 +11,14 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 import planc
 import planc_grammar
 import planc_runtime
 import planc_vocabulary
+
+pytestmark = pytest.mark.process
 
 RULE = '       | "toy" NAME "." NAME record -> request_toy\n'
 ROW = """\

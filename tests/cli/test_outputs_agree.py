@@ -5,8 +5,11 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
+import pytest
 from lxml import etree, html
 from tests.cli.conftest import Planc
+
+pytestmark = pytest.mark.process
 
 PLAN = """plan "Everything can happen" {
 }

@@ -55,6 +55,7 @@ def summary(project: Path, test: str) -> dict[str, Any]:
     return data
 
 
+@pytest.mark.process
 def test_a_passing_run(project: Path, planc: Planc) -> None:
     done = planc("run", "--seed", "7")
     assert done.status == 0, done
@@ -66,6 +67,7 @@ def test_a_passing_run(project: Path, planc: Planc) -> None:
     assert (project / "generated/test_small.py").exists()
 
 
+@pytest.mark.process
 def test_a_failure_shows_line_measured_wanted_and_replay(project: Path, planc: Planc) -> None:
     add(project, FAILING)
     done = planc("run")
@@ -97,6 +99,7 @@ scenario "<n> is odd or even" {
 """
 
 
+@pytest.mark.process
 def test_a_failure_is_replayed_by_itself(project: Path, planc: Planc) -> None:
     """The replay selects one row of one scenario, although another name has the same prefix."""
     add(project, ROWS)
@@ -117,6 +120,7 @@ def test_a_test_that_is_not_there(project: Path, planc: Planc) -> None:
     assert "did you mean `test_a_moment_passes`?" in done.err
 
 
+@pytest.mark.process
 @pytest.mark.parametrize(
     ("arguments", "total"),
     [
@@ -131,6 +135,7 @@ def test_selecting(project: Path, planc: Planc, arguments: list[str], total: str
     assert total in planc("run", *arguments).out
 
 
+@pytest.mark.process
 def test_the_table_follows_the_plans(project: Path, planc: Planc) -> None:
     plan = project / "plans/small.plan"
     for number in range(6):
@@ -152,6 +157,7 @@ def test_several_processes_need_a_plug_in(
     assert "pip install pytest-xdist" in done.err
 
 
+@pytest.mark.process
 def test_nothing_selected(project: Path, planc: Planc) -> None:
     done = planc("run", "-k", "nothing")
     assert done.status == 2
@@ -177,6 +183,7 @@ def test_two_plans_never_write_one_report(project: Path, planc: Planc) -> None:
     assert not (project / "reports").exists()
 
 
+@pytest.mark.process
 def test_repeating_shows_the_flake_rate(project: Path, planc: Planc) -> None:
     done = planc("run", "--repeat", "3", "-k", "moment")
     assert done.status == 0
@@ -208,6 +215,7 @@ def test_a_report_directory_that_cannot_exist(project: Path, planc: Planc, folde
         assert "the reports cannot be written" in done.err
 
 
+@pytest.mark.process
 def test_a_report_that_becomes_unwritable_while_it_runs(project: Path, planc: Planc) -> None:
     """Even root cannot overwrite a folder with a file."""
     planc("run", "-k", "moment")
@@ -219,6 +227,7 @@ def test_a_report_that_becomes_unwritable_while_it_runs(project: Path, planc: Pl
     assert (project / "reports/small/junit.xml").exists()
 
 
+@pytest.mark.process
 def test_a_broken_conftest_shows_what_pytest_says(project: Path, planc: Planc) -> None:
     (project / "conftest.py").write_text("import nothing_like_this\n")
     done = planc("run")
@@ -227,6 +236,7 @@ def test_a_broken_conftest_shows_what_pytest_says(project: Path, planc: Planc) -
     assert "its output is in reports/pytest.log" in done.err
 
 
+@pytest.mark.process
 @pytest.mark.parametrize(
     ("who", "name"), [("getpid", "SIGINT"), ("getpid", "SIGKILL"), ("getppid", "SIGTERM")]
 )
@@ -243,6 +253,7 @@ def test_a_run_that_is_stopped(project: Path, planc: Planc, who: str, name: str)
     assert 'type="interrupted"' in (project / "reports/small/junit.xml").read_text()
 
 
+@pytest.mark.process
 def test_when_planc_is_killed_its_run_ends(project: Path) -> None:
     add(project, STOPPED.replace("wait 10ms", 'python "stopping:wait"()'))
     (project / "plans/stopping.py").write_text(
@@ -282,6 +293,7 @@ STARTER_CAUGHT = {
 }
 
 
+@pytest.mark.process
 def test_the_starter_projects_bugs_are_caught(
     tmp_path: Path, planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -300,6 +312,7 @@ def test_the_starter_projects_bugs_are_caught(
     ]
 
 
+@pytest.mark.process
 def test_a_claim_that_does_not_hold_is_a_finding(
     tmp_path: Path, planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -348,6 +361,7 @@ scenario "a fault that hits nobody" {
 """
 
 
+@pytest.mark.process
 def test_an_inconclusive_run_has_its_own_status_and_junit_type(project: Path, planc: Planc) -> None:
     """The second fault is skipped because its node is down, so the run is inconclusive."""
     (project / "plans/small.plan").write_text(MISSED)
@@ -364,6 +378,7 @@ def test_an_inconclusive_run_has_its_own_status_and_junit_type(project: Path, pl
     assert planc("run").status == 1
 
 
+@pytest.mark.process
 def test_a_run_that_cannot_start_leaves_no_passing_report(project: Path, planc: Planc) -> None:
     planc("run", "-k", "moment")
     text = (project / "reports/summary.md").read_text()
@@ -378,6 +393,7 @@ def test_a_run_that_cannot_start_leaves_no_passing_report(project: Path, planc: 
     assert not (project / "reports/small/junit.xml").exists()
 
 
+@pytest.mark.process
 def test_a_plan_that_is_gone_has_no_result(project: Path, planc: Planc) -> None:
     shutil.copy(project / "plans/small.plan", project / "plans/old.plan")
     planc("run", "-k", "moment")
@@ -389,6 +405,7 @@ def test_a_plan_that_is_gone_has_no_result(project: Path, planc: Planc) -> None:
     assert not (project / "reports/old/junit.xml").exists()
 
 
+@pytest.mark.process
 def test_a_planted_bug_that_is_not_caught_is_reported(project: Path, planc: Planc) -> None:
     head, tail = MISSED.split("scenario ", 1)
     plan = head.replace('main"', 'main"\n  plant slow "sleeps"') + "scenario " + tail

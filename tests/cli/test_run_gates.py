@@ -48,6 +48,7 @@ def session_reused(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(PytestSession, "run", once)
 
 
+@pytest.mark.process
 @pytest.mark.usefixtures("session_reused")
 def test_a_rate_that_is_gated_decides_instead_of_each_scenario(project: Path, planc: Planc) -> None:
     configure(project, "gates: {success-rate: 60%}\n", FAILING)
@@ -62,6 +63,7 @@ def test_a_rate_that_is_gated_decides_instead_of_each_scenario(project: Path, pl
     assert "failed       success rate  66.7 %, 2 of 3" in done.out
 
 
+@pytest.mark.process
 def test_a_profile_provides_default_options(project: Path, planc: Planc) -> None:
     text = (
         "profiles:\n  ci:\n    backend: sim\n    repeat: 3\n    processes: 1\n    tags: small\n"
@@ -93,6 +95,7 @@ def test_a_profile_provides_default_options(project: Path, planc: Planc) -> None
     assert "gates" not in json.loads((project / "reports/summary.json").read_text())
 
 
+@pytest.mark.process
 def test_each_page_is_rendered_once_and_has_the_gates(
     project: Path, planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -116,6 +119,7 @@ def test_each_page_is_rendered_once_and_has_the_gates(
     assert "session rendered: False" in (project / "reports/pytest.log").read_text()
 
 
+@pytest.mark.process
 def test_no_profile_is_used_implicitly(
     project: Path, planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -145,6 +149,7 @@ def test_errors_in_planc_yaml_are_reported_with_their_lines(project: Path, planc
         assert "planc.yaml:4: `gates.code-coverage`: 80 has no unit; write 80%" in done.err
 
 
+@pytest.mark.process
 def test_a_stretched_run_lasts_longer_and_says_so_in_its_replay(
     project: Path, planc: Planc
 ) -> None:
@@ -158,6 +163,7 @@ def test_a_stretched_run_lasts_longer_and_says_so_in_its_replay(
     assert planc("run", "--stretch", "0.5").status == 2
 
 
+@pytest.mark.process
 def test_coverage_is_measured_where_it_is_gated(project: Path, planc: Planc) -> None:
     configure(project, "gates: {code-coverage: 90%}\n")
     done = planc("run")
@@ -170,6 +176,7 @@ def git(*words: str) -> None:
     subprocess.run(["git", *identity, *words], check=True, capture_output=True)
 
 
+@pytest.mark.process
 @pytest.mark.usefixtures("session_reused")
 def test_plans_may_not_become_weaker(project: Path, planc: Planc) -> None:
     limit = 'scenario "fast" {\n  eventually within %s 1 == 1\n}\n'
@@ -199,6 +206,7 @@ def test_plans_may_not_become_weaker(project: Path, planc: Planc) -> None:
     assert "inconclusive weakening" in " ".join(done.out.split())
 
 
+@pytest.mark.process
 def test_a_catalogue_names_what_no_plan_covers(project: Path, planc: Planc) -> None:
     (project / "rows.yaml").write_text(
         "consensus:\n  rows:\n    con-lifecycle: x\n    con-size: y\n"
@@ -215,6 +223,7 @@ def test_a_catalogue_names_what_no_plan_covers(project: Path, planc: Planc) -> N
     assert "[1/" not in done.out, "what cannot be checked is reported before anything is run"
 
 
+@pytest.mark.process
 @pytest.mark.usefixtures("session_reused")
 def test_a_row_that_is_deleted_is_missed(project: Path, planc: Planc) -> None:
     rows = project / "rows.yaml"

@@ -14,6 +14,8 @@ from planc.project.project import Compiled, CompiledPlan, CompiledScenario
 from planc.runner.filter_expressions import matches_any
 from planc.runner.selection import Selection, UnaffectedScenario, at_least
 
+pytestmark = pytest.mark.process
+
 Planc = Callable[..., Any]
 
 SEVERE = """

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
+import pytest
 from lxml import etree
 from tests.support.running import ran
 
@@ -24,6 +25,7 @@ scenario "needs a process" {
 """
 
 
+@pytest.mark.process
 def test_only_undeclared_skips_fail_the_gate(project: Path, planc: Planc) -> None:
     (project / "plans/small.plan").write_text(PLAN)
     done = planc("run", "--fail-on-unavailable")
@@ -46,6 +48,7 @@ def test_only_undeclared_skips_fail_the_gate(project: Path, planc: Planc) -> Non
     assert planc("run", "--fail-on-unavailable", "-k", "declared").status == 4
 
 
+@pytest.mark.process
 def test_a_new_project_has_the_gate(project: Path, planc: Planc) -> None:
     planc("init", "new")
     (project / "new/plans/first.plan").write_text(PLAN)

@@ -7,6 +7,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 from planc.impact.plan_fingerprints import PlanFingerprint, fingerprint_plans
 from planc.project.project import Project, compiled_plans
 from planc.runner.selection import Selection
@@ -67,6 +69,7 @@ def test_watch_is_restricted_to_the_named_tests(project: Path) -> None:
     assert left([this], [moment]) == (0, ())
 
 
+@pytest.mark.process
 def test_watch_reruns_edits_reports_errors_and_stops(project: Path) -> None:
     plan = project / "plans/small.plan"
     command = [sys.executable, "-m", "planc", "run", "--watch"]

@@ -12,6 +12,8 @@ import pytest
 
 from .projects import planc, python, recorded_runs, verdicts
 
+pytestmark = pytest.mark.process
+
 RELEASE = Path(__file__).parent / "first_release"
 STORED = RELEASE / "stored"
 VERDICTS = json.loads((STORED / "verdicts.json").read_text(encoding="utf-8"))

@@ -13,6 +13,8 @@ from planc.cli.main import main
 from planc_runtime.engine import options
 from planc_runtime.engine.run import run_scenario
 
+pytestmark = pytest.mark.process
+
 RELEASE = Path(__file__).parent / "first_release"
 FIELDS = ("process", "f", "args", "invoked", "completed", "outcome", "value", "node")
 

@@ -13,6 +13,8 @@ import pytest
 
 from .projects import planc, python, recorded_runs, verdicts
 
+pytestmark = pytest.mark.process
+
 RELEASE = Path(__file__).parent / "second_release"
 STORED = RELEASE / "stored"
 FINDING = "plans/found/history_is_linearizable_after_restart.plan"
@@ -35,6 +37,7 @@ def test_generated_modules_give_the_same_verdicts(project):
     assert verdicts(project / "reports") == expected, done.stdout
 
 
+@pytest.mark.system
 def test_a_generated_module_with_sql_parameters_runs(project):
     selection = ("-k", "transactions_are_serializable", "--planc-backend", "local")
 
@@ -43,6 +46,7 @@ def test_a_generated_module_with_sql_parameters_runs(project):
     assert list(verdicts(project / "reports").values()) == ["passed"], done.stdout
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("backend", ["plain", "counting"])
 def test_a_plugin_backend_runs_a_plugin_client(project, backend):
     done = planc(project, "run", "plans/acme", "--on", backend)

@@ -153,6 +153,7 @@ def test_profiles_and_gates(tmp_path: Path) -> None:
         assert (config.backend, config.catalogue) == ("local", "docs/rows.yaml")
 
 
+@pytest.mark.process
 def test_a_valid_file_is_not_validated_twice(tmp_path: Path) -> None:
     load(tmp_path, PROFILES)
     script = (
@@ -194,6 +195,7 @@ def test_the_fast_path_agrees_with_yaml(lines: list[str]) -> None:
         assert plain == (yaml.safe_load(text) or {}) == read(text)
 
 
+@pytest.mark.process
 def test_a_plain_file_is_read_without_importing_yaml(tmp_path: Path) -> None:
     (tmp_path / "planc.yaml").write_text("# folders\nplans: plans\nbackend: sim\n")
     script = "import sys; from planc.config import load_config; load_config('.');"

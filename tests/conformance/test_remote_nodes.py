@@ -12,6 +12,8 @@ from tests.conformance import remote_backend
 
 from planc_runtime.testing.conformance import lifecycle
 
+pytestmark = pytest.mark.process
+
 SERVICE = """
 import asyncio
 

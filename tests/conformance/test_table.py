@@ -33,6 +33,7 @@ def _named(name: str, directory: Path) -> tuple[frozenset[str], dict[str, str]]:
     return find_backend(name).execute(Settings(seed=1, directory=directory), main)
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(("name", "mode"), ROWS)
 def test_a_world_reports_the_capabilities_of_its_table(
     name: str, mode: Mode, tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -6,6 +6,8 @@ from ground_truth.runner import run_plan
 
 from .campaigns import campaign, create_project
 
+pytestmark = pytest.mark.process
+
 REGISTER = """read(k) GET "/read/{k}" returns json.value
   write(k, v) PUT "/write/{k}" json { value: v }
   timeout 1s"""

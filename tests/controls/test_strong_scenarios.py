@@ -9,6 +9,8 @@ from planc_vocabulary.controls.catalog import CONTROLS
 
 from .campaigns import campaign, create_project
 
+pytestmark = pytest.mark.process
+
 # The family, the one expectation to keep or None for all, and the controls that must be detected.
 CASES = [
     ("register", None, "lost-data no-recovery dropped-writes stale-reads late-responses"),

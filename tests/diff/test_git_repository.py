@@ -13,6 +13,8 @@ from tests.support.schemas import require_gitlab, require_sarif
 
 from planc.cli.main import main
 
+pytestmark = pytest.mark.process
+
 CASES = Path(__file__).parent / "cases"
 PLAN = (CASES / "threshold-loosened/previous/store.plan").read_text()
 LIBRARY = (CASES / "threshold-loosened/previous/systems/kv.plan").read_text()

@@ -34,6 +34,7 @@ def test_block(block: Block) -> None:
     RUNNERS[block.language](block)
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("page", STORIES)
 def test_page_runs_from_start_to_end(page: str, tmp_path: Path) -> None:
     blocks = STORIES[page]
@@ -45,6 +46,7 @@ def test_page_runs_from_start_to_end(page: str, tmp_path: Path) -> None:
         story.run_block(block)
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     "block",
     [block for block in BLOCKS if any(part in block.title for part in SCHEMAS)],

@@ -12,9 +12,13 @@ import textwrap
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from planc_grammar.reference import Entry, read_pages
 from support.documents.blocks import ROOT, Block
 from support.documents.page_runner import PageRunner
+
+pytestmark = pytest.mark.system
 
 WORLD = """plan "Reference"
 

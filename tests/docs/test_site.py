@@ -11,6 +11,8 @@ import pytest
 
 from support.documents.blocks import ROOT
 
+pytestmark = pytest.mark.system
+
 LOADED = re.compile(
     r'<(?:script|img|iframe)[^>]* src="(https?:[^"]+)|<link[^>]* href="(https?:[^"]+)'
 )

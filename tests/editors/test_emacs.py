@@ -7,7 +7,11 @@ import shutil
 import subprocess
 from pathlib import Path
 
+import pytest
+
 from editors.project import FIXED, SETTINGS, environment, make, needed
+
+pytestmark = pytest.mark.system
 
 DRIVER = Path(__file__).with_name("drive.el")
 

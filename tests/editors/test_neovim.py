@@ -10,7 +10,11 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from editors.project import FIXED, SETTINGS, environment, make, needed
+
+pytestmark = pytest.mark.system
 
 DRIVER = Path(__file__).with_name("drive.lua")
 

@@ -76,6 +76,7 @@ A, B, C = Variable("a"), Variable("b"), Variable("c")
 codes = st.recursive(leaves, grow, max_leaves=14)
 
 
+@pytest.mark.process
 @pytest.mark.parametrize("width", [88, 100])
 @settings(max_examples=15, deadline=None)
 @given(st.lists(codes, min_size=5, max_size=20))

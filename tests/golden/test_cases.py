@@ -63,6 +63,7 @@ def modules() -> list[Path]:
     return sorted(CASES.glob("*/generated/**/*.py"))
 
 
+@pytest.mark.process
 @pytest.mark.parametrize("width", [88, 100])
 def test_the_formatter_would_change_nothing(width: int) -> None:
     command = [sys.executable, "-m", "ruff", "format", "--isolated", "--diff"]
@@ -73,6 +74,7 @@ def test_the_formatter_would_change_nothing(width: int) -> None:
     assert done.returncode == 0, done.stdout
 
 
+@pytest.mark.process
 def test_the_modules_are_typed(tmp_path: Path) -> None:
     """Check all modules in one run of mypy, each under a unique name."""
     for number, module in enumerate(modules()):

@@ -27,6 +27,8 @@ from planc_runtime.engine import options
 from planc_runtime.engine.run import run_scenario
 from planc_runtime.results.summary import ScenarioSummary
 
+pytestmark = pytest.mark.process
+
 PLANS = int(os.environ.get("PLANC_PREDICTION_PLANS", "90"))
 FOUND_ERRORS = (246, 299, 316, 390)
 """Additional seeds whose plans once passed `check` but failed to run."""
@@ -334,6 +336,7 @@ def test_a_missing_capability_is_an_error_on_that_backend(
     assert errors(project, skipped, backend) == []
 
 
+@pytest.mark.system
 @pytest.mark.skipif(sys.platform != "linux", reason="`local` needs Linux")
 def test_plans_that_check_accepts_run_on_local(project: Path) -> None:
     generated = (Generator(seed).plan() for seed in itertools.count())

@@ -31,6 +31,8 @@ from planc_runtime.results.summary import ScenarioSummary
 from .clauses.options import ELSEWHERE, OPTIONS, PLAN, SETTINGS, Observed, observe
 from .clauses.table import FOLDER, Row, clauses_of_grammar, rows
 
+pytestmark = pytest.mark.process
+
 ROWS = rows()
 GROUPS = list(dict.fromkeys(row.group for row in ROWS))
 SAMPLE = ("setting_command", "exec_call", "isolate")
@@ -124,6 +126,7 @@ def test_every_clause_matters_on_sim(group: str, tmp_path: Path) -> None:
     assert not wrong, "\n".join(wrong)
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("backend", ["local", "docker"])
 @pytest.mark.parametrize(
     "group", ["sample", *(pytest.param(group, marks=pytest.mark.nightly) for group in GROUPS)]
@@ -151,6 +154,7 @@ def test_every_option_has_a_row() -> None:
         assert f'"{option}"' in (FOLDER.parents[1] / file).read_text()
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     "backend", ["sim", *(pytest.param(on, marks=pytest.mark.nightly) for on in ("local", "docker"))]
 )

@@ -25,6 +25,8 @@ from .families.plans import REGISTER, plan
 from .families.registers import CRASHES, REPLICATED
 from .runner import run_plan
 
+pytestmark = pytest.mark.process
+
 CRASH = "run traffic for 4s { at 2s crash n1 for 200ms }"
 RESTARTED = "restart n1\n wait until ready(n1) within 2s\n"
 

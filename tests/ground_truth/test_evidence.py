@@ -10,6 +10,8 @@ from planc_runtime.recheck import main as recheck
 from .families.plans import REGISTER, plan
 from .runner import run_plan
 
+pytestmark = pytest.mark.process
+
 DURABLE = "no acknowledged write is lost"
 CRASH = "run traffic for 3s { at 1s crash n1 for 500ms }"
 LOAD = "clients 2\n rate 40/s\n "

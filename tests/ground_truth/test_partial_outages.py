@@ -5,6 +5,8 @@ import pytest
 from .families.plans import REGISTER, plan
 from .runner import run_plan
 
+pytestmark = pytest.mark.process
+
 LOAD = "clients 4\n rate 30/s\n keys 2 uniform\n"
 RECOVERY = "recovery after each fault < 2s"
 DURABLE = "no acknowledged write is lost"

@@ -12,6 +12,8 @@ from .families import FAMILIES
 from .grid import Truth, cells, compare
 from .model import Cell
 
+pytestmark = pytest.mark.process
+
 SEED, SHAPES = 0, 2
 MOST_INCONCLUSIVE = 1 / 3
 """The largest share of broken expectations that may be inconclusive instead of failed."""

@@ -79,6 +79,7 @@ def connect(
     return DaskTrialExecutor(project, "tcp://here")
 
 
+@pytest.mark.process
 def test_a_trial_on_a_worker_reports_its_violations(
     project: Project, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -134,6 +135,7 @@ def address(request, project, monkeypatch):
         yield cluster.scheduler_address
 
 
+@pytest.mark.process
 def test_plans_run_on_workers_and_make_one_report(project, planc, address) -> None:
     for name, value in (("first", 1), ("second", 2)):
         text = f'plan "{name}"\nscenario "it is one" {{\nlet it = {value}\nexpect it == 1\n}}\n'

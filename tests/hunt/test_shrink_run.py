@@ -7,6 +7,8 @@ from pathlib import Path
 import pytest
 from tests.cli.conftest import Planc
 
+pytestmark = pytest.mark.process
+
 
 @pytest.mark.nightly
 def test_a_failure_is_shrunk_to_a_plan(

@@ -16,6 +16,8 @@ from planc.impact.python_diff import first_executed_difference
 from planc.project.project import CompiledPlan, Project, compiled_plans
 from planc_runtime.results.progress_messages import ScenarioResult
 
+pytestmark = pytest.mark.process
+
 PLAN = """plan "Systems"
 service shop { python "shop.node:main" }
 service mail { command "python -m mail" }

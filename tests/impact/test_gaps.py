@@ -9,6 +9,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+import pytest
 from coverage import CoverageData
 
 from planc.impact.gaps.function_ranges import find_functions
@@ -66,6 +67,7 @@ def test_a_profile_of_go(tmp_path: Path) -> None:
     assert found == {str(tmp_path / "b.go"): {3: True, 4: True, 5: False}}
 
 
+@pytest.mark.process
 def test_code_and_rows_in_one_view(project: Path, planc: Planc) -> None:
     assert "measure it: planc run --coverage" in planc("gaps").err
     (project / "planc.yaml").write_text("catalogue: rows.yaml\n")
@@ -121,6 +123,7 @@ HITS = {1: 1, 3: 1, 4: 1, 5: 1, 7: 1, 8: 0, 9: 0, 11: 0}
 OF_NODE = [("node.py", "Store.forget"), ("node.py", "alone")]
 
 
+@pytest.mark.process
 def test_large_and_frequently_changed_code_ranks_first(project: Path, planc: Planc) -> None:
     write(project, {"node.py": NODE, "tools/old.py": "a = 1\n", "tests/help.py": "a = 1\n"})
     write(project, {"env/pyvenv.cfg": "", "env/lib/a.py": "a = 1\n", "setup.py": "a = 1\n"})
@@ -134,6 +137,7 @@ def test_large_and_frequently_changed_code_ranks_first(project: Path, planc: Pla
     assert listed(planc) == [("tools/idle.py", ""), *OF_NODE]
 
 
+@pytest.mark.process
 def test_nested_and_one_line_functions(project: Path, planc: Planc) -> None:
     text = "\ufeffdef app():\n  def a():\n    x\n  return a\ndef b(): x\ndef c(): x\ndef d(): ...\n"
     write(project, {"node.py": text})
@@ -146,6 +150,7 @@ def test_nested_and_one_line_functions(project: Path, planc: Planc) -> None:
     assert listed(planc) == [("node.py", "app.a"), ("node.py", "b")]
 
 
+@pytest.mark.process
 def test_source_that_was_edited_since_it_was_measured(project: Path, planc: Planc) -> None:
     write(project, {"node.py": NODE})
     commit()
@@ -157,6 +162,7 @@ def test_source_that_was_edited_since_it_was_measured(project: Path, planc: Plan
     assert "node.py  edited since the measurement" in planc("gaps").out
 
 
+@pytest.mark.process
 def test_relocated_reports_and_reports_of_deleted_plans(project: Path, planc: Planc) -> None:
     write(project, {"node.py": NODE})
     measure(project, "node.py", dict.fromkeys(HITS, 1), "gone")
@@ -171,6 +177,7 @@ def test_relocated_reports_and_reports_of_deleted_plans(project: Path, planc: Pl
     assert listed(planc) == OF_NODE
 
 
+@pytest.mark.process
 def test_unmeasured_code_is_noted(project: Path, planc: Planc) -> None:
     plan = """plan "x"
     service s { python "node:main" }

@@ -13,6 +13,8 @@ pytest.importorskip("pygls", reason="pip install -e '.[lsp]'")
 from lsp.conftest import LIBRARY, PLAN
 from lsp.rpc_client import Wire, place
 
+pytestmark = pytest.mark.system
+
 TRAP = 'import pathlib\npathlib.Path({!r}).write_text("it ran")\n'
 NAMES = ("store", "pickle", "yaml", "sitecustomize", "usercustomize", "conftest", "planc", "pygls")
 CONFIGS = (

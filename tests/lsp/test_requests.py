@@ -11,7 +11,7 @@ from lsp.conftest import PLAN, Editor, File
 from planc.format import format_source
 from planc.lsp.semantic_tokens import TYPES
 
-pytestmark = pytest.mark.asyncio
+pytestmark = [pytest.mark.process, pytest.mark.asyncio]
 WHOLE = lsp.Range(lsp.Position(0, 0), lsp.Position(99, 0))
 
 

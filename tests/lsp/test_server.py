@@ -8,7 +8,7 @@ from pygls.exceptions import JsonRpcException
 
 from lsp.conftest import LIBRARY, PLAN, Editor
 
-pytestmark = pytest.mark.asyncio
+pytestmark = [pytest.mark.process, pytest.mark.asyncio]
 
 
 async def test_diagnostics_follow_edits(editor: Editor) -> None:

@@ -18,6 +18,8 @@ from lsp.conftest import LIBRARY, PLAN
 from lsp.rpc_client import Gone, Wire, place, session
 from planc.lsp.diagnostics_worker import LENGTH, Request
 
+pytestmark = pytest.mark.process
+
 ENCODING, LARGE = "PLC0004", "PLC0005"
 CHILDREN = Path("/proc/self/task").exists()
 
@@ -44,6 +46,7 @@ def checker_of(wire: Wire) -> int:
 # --- files that change outside the editor -------------------------------------------------------
 
 
+@pytest.mark.system
 def test_files_deleted_created_and_renamed_elsewhere(tmp_path: Path) -> None:
     plan = project(tmp_path)
     library = tmp_path / "plans" / "systems" / "kv.plan"
@@ -70,6 +73,7 @@ def test_files_deleted_created_and_renamed_elsewhere(tmp_path: Path) -> None:
         assert errors(wire.found(uri, 2)) == []
 
 
+@pytest.mark.system
 def test_a_file_that_is_not_utf_8(tmp_path: Path) -> None:
     plan = project(tmp_path)
     library = tmp_path / "plans" / "systems" / "kv.plan"
@@ -80,6 +84,7 @@ def test_a_file_that_is_not_utf_8(tmp_path: Path) -> None:
         assert len(wire.about("documentSymbol", uri)) > 3
 
 
+@pytest.mark.system
 def test_ten_megabytes(tmp_path: Path) -> None:
     plan = project(tmp_path)
     with session(tmp_path) as wire:
@@ -98,6 +103,7 @@ def test_ten_megabytes(tmp_path: Path) -> None:
 # --- folders and sessions -----------------------------------------------------------------------
 
 
+@pytest.mark.system
 def test_two_folders_are_two_projects(tmp_path: Path) -> None:
     one = project(tmp_path / "one")
     other = project(tmp_path / "two", LIBRARY.replace("client kv", "client kx"))
@@ -113,6 +119,7 @@ def test_two_folders_are_two_projects(tmp_path: Path) -> None:
         assert {each["location"]["uri"] for each in positions} == {first, second}
 
 
+@pytest.mark.system
 def test_two_editors_in_one_folder(tmp_path: Path) -> None:
     plan = project(tmp_path)
     with session(tmp_path) as one, session(tmp_path) as other:
@@ -126,6 +133,7 @@ def test_two_editors_in_one_folder(tmp_path: Path) -> None:
         assert other.end() == 0
 
 
+@pytest.mark.system
 def test_each_request_gets_one_response_even_if_cancelled(tmp_path: Path) -> None:
     plan = project(tmp_path)
     with session(tmp_path) as wire:
@@ -145,6 +153,7 @@ def test_each_request_gets_one_response_even_if_cancelled(tmp_path: Path) -> Non
 # --- shutdown ---
 
 
+@pytest.mark.system
 def test_exit_statuses_follow_the_protocol(tmp_path: Path) -> None:
     with session(tmp_path) as wire:
         assert wire.end() == 0
@@ -155,6 +164,7 @@ def test_exit_statuses_follow_the_protocol(tmp_path: Path) -> None:
             wire.read()
 
 
+@pytest.mark.system
 @pytest.mark.skipif(not CHILDREN, reason="finds processes in /proc")
 def test_an_editor_that_dies_leaves_nothing_behind(tmp_path: Path) -> None:
     plan = project(tmp_path)
@@ -172,6 +182,7 @@ def test_an_editor_that_dies_leaves_nothing_behind(tmp_path: Path) -> None:
         wait_for_end(checker)
 
 
+@pytest.mark.system
 @pytest.mark.skipif(not CHILDREN, reason="finds processes in /proc")
 def test_a_server_that_is_killed_leaves_nothing_behind(tmp_path: Path) -> None:
     plan = project(tmp_path)
@@ -194,6 +205,7 @@ def wait_for_end(process: int) -> None:
     os.close(descriptor)
 
 
+@pytest.mark.system
 @pytest.mark.skipif(not CHILDREN, reason="finds processes in /proc")
 def test_a_worker_that_dies_is_replaced(tmp_path: Path) -> None:
     plan = project(tmp_path)
@@ -236,6 +248,7 @@ def test_a_stuck_worker_exits_with_its_server() -> None:
     checker.stderr.close()
 
 
+@pytest.mark.system
 def test_odd_messages_do_not_end_a_session(tmp_path: Path) -> None:
     plan = project(tmp_path)
     with session(tmp_path) as wire:

@@ -8,7 +8,7 @@ from lsprotocol import types as lsp
 from lsp.conftest import PLAN, Editor, File
 from planc.format import format_source
 
-pytestmark = pytest.mark.asyncio
+pytestmark = [pytest.mark.process, pytest.mark.asyncio]
 TIDY = format_source(PLAN)
 
 

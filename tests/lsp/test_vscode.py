@@ -9,6 +9,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.system
+
 FOLDER = Path(__file__).parents[2] / "grammar" / "editors" / "vscode"
 INSTALLED = (FOLDER / "node_modules" / "@vscode" / "vsce").is_dir()
 

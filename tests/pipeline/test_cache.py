@@ -162,6 +162,7 @@ def test_an_unwritable_cache_is_ignored(project: Files) -> None:
     assert not compile(root=project.root).has_errors
 
 
+@pytest.mark.process
 def test_nothing_heavy_is_imported_while_nothing_changes(project: Files) -> None:
     """The usual `planc check` must cost little more than starting Python."""
     check(root=project.root)

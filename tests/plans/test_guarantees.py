@@ -39,6 +39,7 @@ def run(reports: Path, *what: str, on: str = "sim") -> dict[str, str]:
     return {each["title"]: each["verdict"] + each["because"] for each in found}
 
 
+@pytest.mark.process
 def test_healthy_systems_pass(tmp_path: Path) -> None:
     verdicts = run(tmp_path, "plans/guarantees")
     assert len(verdicts) == len(re.findall("^scenario ", _text(), re.MULTILINE))
@@ -47,6 +48,7 @@ def test_healthy_systems_pass(tmp_path: Path) -> None:
     assert {v for v in verdicts.values() if not v.startswith("skipped")} == {"passed"}, verdicts
 
 
+@pytest.mark.process
 @pytest.mark.parametrize(
     ("plan", "bug"),
     [
@@ -59,6 +61,7 @@ def test_a_planted_bug_is_found(plan: str, bug: str, tmp_path: Path) -> None:
     assert all(each.startswith("failed") for each in verdicts.values()), verdicts
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("options", "verdict"), [((), "passed"), (("--plant", "looks_then_takes"), "failed")]
 )

@@ -8,6 +8,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 ROOT = Path(__file__).parents[2]
 PLANS = ROOT / "plans"
 
@@ -21,6 +23,7 @@ def words_after(keyword: str, text: str) -> set[str]:
     return {word.strip() for line in lines for word in line.split(",")}
 
 
+@pytest.mark.process
 def test_every_row_of_the_catalogue_is_covered_by_a_scenario_that_catches_a_bug() -> None:
     rows = json.loads(listed("--format", "json"))
 
@@ -28,6 +31,7 @@ def test_every_row_of_the_catalogue_is_covered_by_a_scenario_that_catches_a_bug(
     assert bare == []
 
 
+@pytest.mark.process
 def test_the_catalogue_page_is_up_to_date() -> None:
     assert (ROOT / "docs/catalogue.md").read_text().endswith(listed("--format", "markdown"))
 

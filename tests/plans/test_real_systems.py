@@ -15,11 +15,13 @@ import pytest
 
 from support.docker import require_engine
 
+pytestmark = pytest.mark.system
+
 ROOT = Path(__file__).parents[2]
 DEBIAN = ROOT / "plans/track_record/systems/versions/etcd-3.4.23/etcd"
 NIGHTLY = pytest.mark.nightly
 HEALTHY = [
-    ("etcd/quota.plan", "writes_are_refused"),
+    pytest.param("etcd/quota.plan", "writes_are_refused", marks=pytest.mark.smoke),
     pytest.param("etcd/metrics.plan", "metrics_keep_increasing", marks=NIGHTLY),
     ("track_record/etcd_watch.plan", "etcd_3_5_1_drops_the_delete"),
     pytest.param(

@@ -98,6 +98,7 @@ def test_a_one_megabyte_string_arrives() -> None:
     assert values[1] in constants(module)
 
 
+@pytest.mark.process
 @settings(
     max_examples=8, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture]
 )

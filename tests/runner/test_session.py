@@ -19,6 +19,8 @@ from planc.runner.result import RunProgress, RunResult
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.session_request import SessionRequest
 
+pytestmark = pytest.mark.process
+
 HEAD = """import json, os, signal, sys, time
 out = open(json.load(open(sys.argv[1]))['progress'], 'w', buffering=1)
 def say(**event): print(json.dumps(event), file=out)

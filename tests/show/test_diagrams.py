@@ -190,6 +190,7 @@ def diagrams(pictures: Diagrams) -> list[str]:
     return re.findall(r"```mermaid\n(.*?)\n```", mermaid.render(pictures), re.DOTALL)
 
 
+@pytest.mark.system
 def test_mermaid_reads_every_diagram(drawn: Diagrams, mermaid: Parse) -> None:
     wanted = diagrams(drawn)
     for path in SHOWN:
@@ -232,6 +233,7 @@ def hostile(tmp_path: Path) -> Diagrams:
     return pictures(tmp_path, "h.plan")[0]
 
 
+@pytest.mark.system
 def test_an_untrusted_title_is_escaped_in_mermaid(hostile: Diagrams, mermaid: Parse) -> None:
     found = diagrams(hostile)
 
@@ -314,6 +316,7 @@ def test_times_are_written_as_times_of_day() -> None:
         "00:00:00.000", "00:01:30.250", "01:00:00.000"]  # fmt: skip
 
 
+@pytest.mark.system
 def test_a_multi_day_timeline_uses_dates(mermaid: Parse) -> None:
     bars = [Bar("load", "run", 0.0, 108_000.0), Bar("fault", "crash n1", 90_000.0, 97_200.0)]
     long = Timeline("two days", 1, bars)

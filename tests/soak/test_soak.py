@@ -6,6 +6,8 @@ import pytest
 from tests.soak.counting import SHARED
 from tests.soak.cycles import MARK, soak
 
+pytestmark = pytest.mark.system
+
 
 def test_clusters_with_faults_leave_nothing_behind(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch

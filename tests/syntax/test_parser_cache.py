@@ -152,6 +152,7 @@ def test_the_oldest_parsers_are_removed(saved: CacheFixture) -> None:
     assert names == {saved.path.stem, *map(str, range(15, 30))}
 
 
+@pytest.mark.process
 @pytest.mark.parametrize("verb", ["check", "compile", "list"])
 def test_only_a_changed_plan_loads_lark(verb: str, tmp_path: Path) -> None:
     (tmp_path / "planc.yaml").write_text("backend: sim\n")

@@ -128,6 +128,7 @@ def test_a_call_comes_from_a_named_host(project: Path) -> None:
     assert said.count("<passed>") == 1, said
 
 
+@pytest.mark.system
 def test_real_calls_come_from_hosts_and_nodes(project: Path) -> None:
     said = run(project, HOSTS + NODES, on="local")
     assert said.count("<passed>") == 2 or "cannot give a caller an address" in said, said

@@ -73,6 +73,7 @@ def put(project: Path) -> None:
     (project / "plans/shelf.py").write_text(SHELF)
 
 
+@pytest.mark.process
 @pytest.mark.usefixtures("brought")
 def test_it_runs_like_any_other(project: Path, planc: Planc) -> None:
     put(project)

@@ -7,6 +7,8 @@ from pathlib import Path
 import pytest
 from tests.cli.conftest import Planc
 
+pytestmark = pytest.mark.system
+
 PLAN = """
 plan "Rare states"
 

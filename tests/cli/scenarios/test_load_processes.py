@@ -71,6 +71,7 @@ def run(tmp_path, monkeypatch, planc):
     return run
 
 
+@pytest.mark.system
 def test_processes_share_keys_and_counts_and_repeat_no_value(run):
     done, history = run("run filling\nrun many, beside for 500ms\nrun asking")
 
@@ -83,6 +84,7 @@ def test_processes_share_keys_and_counts_and_repeat_no_value(run):
     assert len({each.value for each in history.of_operation("whose")} - {os.getpid()}) == 2
 
 
+@pytest.mark.system
 def test_an_aborted_load_keeps_its_operations(run):
     steps = """run many for 1min {
       at 0s { wait until call kv.read("shared-0") has json.value != none within 30s

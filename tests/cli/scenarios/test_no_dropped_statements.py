@@ -6,10 +6,13 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
 from tests.support.running import ran
 
 from planc.cli.run_options import run_parser
 from planc_runtime.results.summary import ScenarioSummary
+
+pytestmark = pytest.mark.process
 
 SERVICE = '''
 """Nodes that never replicate. Logging in fails or hangs, and anybody may write."""
@@ -134,6 +137,7 @@ def test_every_named_node_gets_the_request(project: Path) -> None:
     check(project, cases)
 
 
+@pytest.mark.system
 def test_a_command_runs_on_every_named_node(project: Path) -> None:
     text = """plan "Commands"
     service idle { command "sh -c 'echo up; exec sleep 100'"

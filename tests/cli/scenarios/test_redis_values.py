@@ -4,10 +4,13 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
 from tests.support.running import ran
 from tests.support.stores import program
 
 from planc_runtime.history.loader import read_histories
+
+pytestmark = pytest.mark.system
 
 PLAN = """plan "Binary values"
 service db {

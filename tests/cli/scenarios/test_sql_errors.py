@@ -4,8 +4,11 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
 from tests.cli.conftest import Planc
 from tests.support.running import ran
+
+pytestmark = pytest.mark.system
 
 PLAN = """plan "What databases refuse"
 

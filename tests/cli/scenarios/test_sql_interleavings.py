@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
 from tests.cli.conftest import Planc
+
+pytestmark = pytest.mark.system
 
 PLAN = """plan "Two packers, one shelf"
 

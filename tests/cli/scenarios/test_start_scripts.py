@@ -2,6 +2,10 @@
 
 import os
 
+import pytest
+
+pytestmark = pytest.mark.system
+
 PLAN = """plan "Started by a script"
 service wrapped {
   command "sh -c 'exec server'"

@@ -30,6 +30,7 @@ def test_the_stamp_matches_the_grammar() -> None:
     assert STAMP.read_text("utf-8").strip() == digest(), REGENERATE
 
 
+@pytest.mark.system
 def test_tree_sitter_generates_the_committed_parser(tmp_path: Path) -> None:
     if shutil.which("tree-sitter") is None:
         assert STAMP.exists()  # the stamp is checked instead

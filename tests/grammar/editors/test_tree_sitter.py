@@ -19,6 +19,8 @@ from planc_grammar.reference import read_pages
 
 from .conftest import Parse, wrong
 
+pytestmark = pytest.mark.system
+
 ROOT = Path(__file__).parents[3]
 SAMPLES = sorted((ROOT / "tests/syntax").glob("everything*.plan.txt"))
 PLANS = sorted((ROOT / "plans").rglob("*.plan"))

@@ -12,7 +12,10 @@ from pathlib import Path
 from typing import Any
 
 import httpx
+import pytest
 from raft_kv.server import main
+
+pytestmark = pytest.mark.process
 
 PORT = 8790
 

@@ -6,6 +6,10 @@ import signal
 import subprocess
 import sys
 
+import pytest
+
+pytestmark = pytest.mark.process
+
 WAITING = """
 import asyncio, os, signal, threading, time
 from planc_runtime.backend_support import interruptible_loop

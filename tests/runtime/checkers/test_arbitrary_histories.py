@@ -81,6 +81,7 @@ def _check_answer(made: History, verdict: Verdict) -> None:
         assert picture["operations"]
 
 
+@pytest.mark.process
 def test_verdicts_are_the_same_in_every_process() -> None:
     """The iteration order of a set of strings differs between processes."""
     text = [

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 
+import pytest
+
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec
 from planc_runtime.clients.command_transport import CommandTransport
@@ -12,6 +14,8 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.compiled_expr import compile_expr
 from planc_runtime.plan.status_code_extraction import statuses_in
+
+pytestmark = pytest.mark.process
 
 RETURNS = planc.if_else(planc.var("exit") == 27, "empty", planc.var("output"))
 

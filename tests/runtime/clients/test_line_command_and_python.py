@@ -55,21 +55,25 @@ def program(code: str, timeout: float = 5.0, **conditions: Any) -> Reply:
     return asyncio.run(ask(spec, "$(x); rm"))
 
 
+@pytest.mark.process
 def test_an_argument_reaches_a_program_as_it_is() -> None:
     assert program("import sys; print(sys.argv[1], end='')").value == "$(x); rm"
 
 
+@pytest.mark.process
 def test_an_exit_status_is_unknown_until_the_plan_says_more() -> None:
     assert program("raise SystemExit(3)").outcome is Outcome.UNKNOWN
     failed = program("raise SystemExit(3)", fails_when=lambda s: s["exit"] == 3)
     assert failed.outcome is Outcome.FAIL
 
 
+@pytest.mark.process
 def test_a_program_that_hangs_is_ended_and_unknown() -> None:
     reply = program("import time; time.sleep(600)", timeout=0.3)
     assert (reply.outcome, reply.error) == (Outcome.UNKNOWN, "timeout")
 
 
+@pytest.mark.process
 def test_a_missing_program_is_a_certain_failure() -> None:
     operation = OperationSpec("read", (), lambda _: Command(("no-such-program",)))
     reply = asyncio.run(ask(ClientSpec("tool", "exec", {"read": operation})))

@@ -20,6 +20,8 @@ from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, RedisComm
 from planc_runtime.interfaces.client import Connection
 from planc_runtime.interfaces.operation_outcome import Outcome
 
+pytestmark = pytest.mark.system
+
 SPEC = ClientSpec(
     "kv",
     "redis",

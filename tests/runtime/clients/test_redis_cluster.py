@@ -30,6 +30,8 @@ from planc_runtime.plan.entities import Operation
 from planc_runtime.plan.scope import Scope
 from planc_runtime.workloads import KeySpace, LoadSpec, OperationShape, drive
 
+pytestmark = pytest.mark.process
+
 ANY = OperationSpec(
     "any", ("words",), lambda s: RedisCommand(tuple(s["words"])), lambda s: s["reply"]
 )
@@ -114,6 +116,7 @@ def test_slots_are_those_of_redis_py() -> None:
     assert [slot_of(key) for key in keys] == [key_slot(key) for key in keys]
 
 
+@pytest.mark.system
 def test_generated_commands_agree_with_redis_py_while_a_slot_migrates(cluster: Cluster) -> None:
     """Both clients get the same commands, each on keys of its own in the same slots."""
     rng, moving = random.Random(23), "moving"

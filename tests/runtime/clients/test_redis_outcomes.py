@@ -19,6 +19,8 @@ from planc_runtime.clients.redis_slots import key_of
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 
+pytestmark = pytest.mark.process
+
 ANY = OperationSpec(
     "any", ("words",), lambda s: RedisCommand(tuple(s["words"])), lambda s: s["reply"]
 )
@@ -90,6 +92,7 @@ def sent(port: int, *commands: Sequence[Any], **settings: Any) -> list[Reply]:
     return asyncio.run(run())
 
 
+@pytest.mark.system
 def test_errors_of_plain_commands_are_fail_and_change_nothing(port: int, reference: Any) -> None:
     rng, seen = random.Random(23), Counter[Outcome]()
     for template in PLAIN * 12:

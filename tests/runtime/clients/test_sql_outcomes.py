@@ -21,6 +21,8 @@ from planc_runtime.clients.spec import Queries, Scope, Statement
 from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 
+pytestmark = pytest.mark.process
+
 
 @dataclass(frozen=True)
 class Workload:
@@ -241,6 +243,7 @@ def operations(workload: Workload, rng: random.Random) -> Iterator[list[str]]:
         yield [*queries, rng.choice(errors)]
 
 
+@pytest.mark.system
 def test_fail_leaves_nothing_behind_and_rollbacks_stay_fail(database: Database) -> None:
     workload, seen = database.workload, Counter[tuple[Outcome, bool]]()
     atomic = {*workload.writes, *workload.errors, "select 'refused'"}

@@ -15,6 +15,8 @@ from planc_runtime.clients.spec import Command, Line
 from planc_runtime.engine.calls.unsent_call_detection import why_unsent
 from planc_runtime.interfaces.operation_outcome import Outcome
 
+pytestmark = pytest.mark.process
+
 ECHO = {
     "tcp": OperationSpec("echo", ("v",), lambda s: Line(s["v"]), lambda s: s["reply"]),
     "exec": OperationSpec("echo", ("v",), lambda s: Command(("echo", s["v"]))),

@@ -79,6 +79,7 @@ def package(folder: Path) -> None:
     (folder / "app" / "words.py").write_text('GREETING = b"hello"\n')
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("backend", ["sim", "local"])
 @pytest.mark.parametrize("place", [".", "src"])
 def test_the_project_s_modules_are_found(
@@ -103,6 +104,7 @@ def test_a_virtual_environment_inside_the_project_is_excluded(
     assert project_path(tmp_path) == [tmp_path, own]
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("backend", ["sim", "local"])
 def test_a_missing_module_is_reported_with_the_search_path(project: Any, backend: str) -> None:
     package(project.root)

@@ -80,6 +80,7 @@ async def swallows(node):
 """
 
 
+@pytest.mark.system
 def test_ctrl_c_heals_and_stops_everything_and_does_not_pass(project: Any) -> None:
     process = begin(project, FOREVER, "local")
     assert len(processes_below(project.root)) > 3
@@ -94,6 +95,7 @@ def test_ctrl_c_heals_and_stops_everything_and_does_not_pass(project: Any) -> No
     assert (project.root / "reports/index.html").exists()
 
 
+@pytest.mark.system
 def test_a_killed_run_leaves_no_node_and_no_passed_scenario(project: Any) -> None:
     process = begin(project, FOREVER, "local")
     process.kill()
@@ -164,6 +166,7 @@ def test_a_fault_that_cannot_be_healed_fails_the_run(
     assert "could not heal" in summary.because
 
 
+@pytest.mark.system
 def test_a_missing_program_is_reported_with_an_installation_hint(
     project: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -194,6 +197,7 @@ store = planc.cluster("store", planc.nodes(1, tool))  # tiny.plan:3
     assert "apt install no-such-package" in required.because
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("manner", ["raises", "swallows"])
 def test_a_status_function_cannot_block_a_scenario(project: Any, manner: str) -> None:
     (project.root / "plans/demo/systems").mkdir(parents=True, exist_ok=True)
@@ -216,6 +220,7 @@ store = planc.cluster("store", planc.nodes(1, tool))  # tiny.plan:3
     assert summary.verdict is ScenarioVerdict.PASSED, summary.because
 
 
+@pytest.mark.system
 def test_faults_are_injected_into_real_nodes_like_simulated_ones(project: Any) -> None:
     path = project.scenario(
         """
@@ -348,6 +353,7 @@ def test_a_scenario_that_waits_forever_times_out(
     assert summary.because == "tiny.plan:11: the scenario did not end within 5 s"
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("mode", ["default", "redirect"])
 def test_a_killed_supervisor_is_not_a_failure_of_the_system(
     project: Any, monkeypatch: pytest.MonkeyPatch, mode: str

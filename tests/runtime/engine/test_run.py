@@ -15,6 +15,8 @@ from tests.runtime.faults.conftest import TalkingProject
 from planc_runtime.engine.verdicts.failure_message import ScenarioFailed
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
+pytestmark = pytest.mark.process
+
 CRASH = """
 async with s.run(load, seconds=8.0) as run:
     run.at(1.0, planc.crash(planc.leader(store), seconds=1.0))

@@ -6,6 +6,8 @@ import os
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.scenario_folder import (
@@ -17,6 +19,7 @@ from planc_runtime.engine.scenario_folder import (
 from planc_runtime.interfaces.backend import Settings
 
 
+@pytest.mark.process
 def test_a_long_title_leaves_room_for_a_socket(tmp_path: Path) -> None:
     options = Options(reports=tmp_path / "r")
     folder = scenario_folder("a/plan", Test("test_" + "and_so_on_" * 30), options)

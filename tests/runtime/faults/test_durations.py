@@ -10,6 +10,8 @@ import pytest
 from planc_runtime.backends.sim.fault_injection import FaultMixin
 from planc_runtime.interfaces.fault_evidence import Evidence, installed
 
+pytestmark = pytest.mark.process
+
 N2 = 'planc.node(store, "n2")'
 PROOF, HEALED = 3.0, 0.2
 """The seconds that each verification takes, of the injection and of the healing."""

@@ -8,6 +8,8 @@ import pytest
 
 from planc_runtime.results.summary import ScenarioVerdict
 
+pytestmark = pytest.mark.process
+
 N2 = 'planc.node(store, "n2")'
 NODES = {
     "crash": f"planc.crash({N2}, seconds=0.5)",

@@ -4,7 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 from planc_runtime.results.summary import ScenarioVerdict
+
+pytestmark = pytest.mark.process
 
 CHAOS = """
 def chaos(target: planc.Expr) -> planc.Action:  # chaos.plan:1

@@ -4,6 +4,8 @@ import pytest
 
 from planc_runtime.pytest_plugin.exclusive_lock import host_lock
 
+pytestmark = pytest.mark.process
+
 NOTE = """
 from pathlib import Path
 

@@ -13,6 +13,8 @@ from xml.etree import ElementTree
 import pytest
 from tests.runtime.engine.conftest import Project
 
+pytestmark = pytest.mark.process
+
 MODULE = """
 @planc.scenario(
     PLAN, "good", clusters=[store], tags=["con-lead"], catches=["forgets"]

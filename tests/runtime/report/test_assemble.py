@@ -178,6 +178,7 @@ def run_module(*arguments: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, capture_output=True, text=True, check=False)
 
 
+@pytest.mark.process
 def test_the_module_reports_a_killed_run(leave: Leave, reports: Path) -> None:
     (leave() / "summary.json").unlink()
     done = run_module(str(reports))
@@ -186,6 +187,7 @@ def test_the_module_reports_a_killed_run(leave: Leave, reports: Path) -> None:
     assert (reports / "index.html").exists()
 
 
+@pytest.mark.process
 def test_the_module_needs_a_folder(tmp_path: Path) -> None:
     done = run_module(str(tmp_path / "nothing"))
     assert done.returncode == 2

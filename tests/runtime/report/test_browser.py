@@ -31,6 +31,7 @@ OURS = ("COVERAGE_", "COV_", "PYTEST_", "PLANC_")
 """The variables that the test suite sets for its own subprocesses must not reach this run."""
 
 pytestmark = [
+    pytest.mark.system,
     pytest.mark.skipif(
         CHROMIUM is None and not REQUIRED,
         reason="there is no Chromium: apt-get install chromium",

@@ -7,12 +7,15 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
+import pytest
 from coverage import CoverageData
 from lxml import etree, html
 
 from planc_runtime.report import assemble
 from planc_runtime.report.code_coverage import combine_coverage
 from planc_runtime.report.results_reader import read_plan
+
+pytestmark = pytest.mark.process
 
 Leave = Callable[..., Path]
 

@@ -70,6 +70,7 @@ def test_gates_are_on_every_page_and_summary(gated: Path) -> None:
         assert target.resolve() == (gated / "index.html").resolve()
 
 
+@pytest.mark.process
 def test_rendering_again_gives_the_same_files(gated: Path) -> None:
     render(analyze(gated), gates.GateResults.model_validate(FOUND))
     names = ["index.html", "summary.json", "summary.md", "consensus/first/index.html"]

@@ -85,6 +85,7 @@ def test_the_files_of_earlier_releases_can_be_read(release: str) -> None:
             assert read_record(summary, RunSummary, RUN).plans
 
 
+@pytest.mark.process
 def test_the_plug_in_imports_no_heavy_library() -> None:
     source = "import sys, planc_runtime.pytest_plugin; print(*sys.modules)"
     modules = subprocess.check_output([sys.executable, "-c", source], text=True).split()

@@ -54,6 +54,7 @@ def test_without_the_sdk_the_command_that_installs_it_is_named(
     assert "pip install 'planc[docker]'" in fault.value.help
 
 
+@pytest.mark.system
 def test_the_doctor_reports_why_docker_is_not_available(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

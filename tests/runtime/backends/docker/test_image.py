@@ -17,6 +17,8 @@ from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.fault_rules import DiskRule
 from support.docker import Run, Stage, require_engine
 
+pytestmark = pytest.mark.system
+
 IMAGE = "planc-test/etcd:1"
 
 

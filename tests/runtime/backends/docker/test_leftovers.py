@@ -23,6 +23,8 @@ from planc_runtime.backends.docker.engine_client import EngineClient
 from planc_runtime.interfaces.backend import Settings
 from support.docker import require_engine
 
+pytestmark = pytest.mark.system
+
 VICTIM = Path(__file__).with_name("victim.py")
 CONTAINERS = 1 + 2 + 2
 """The netns server, two network holders and two nodes."""

@@ -15,6 +15,8 @@ from planc_runtime.interfaces.fault_rules import ClockRule, ResourceRule
 from planc_runtime.interfaces.node import NodeState
 from support.docker import Run, Stage, line_in
 
+pytestmark = pytest.mark.system
+
 SLEEP = "print('up'); import time; time.sleep(1000)"
 DEAF = "import signal; signal.signal(signal.SIGTERM, signal.SIG_IGN); " + SLEEP
 

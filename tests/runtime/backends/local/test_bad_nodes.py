@@ -17,6 +17,8 @@ from planc_runtime.linux.process.log_limit import VARIABLE
 
 from .conftest import MARK, Run, Stage, line_in, marked
 
+pytestmark = pytest.mark.system
+
 NODE = Path(__file__).with_name("bad_node.py")
 LIMIT = 1 << 20
 PLAN = """

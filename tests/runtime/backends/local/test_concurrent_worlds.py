@@ -19,6 +19,8 @@ from planc_runtime.testing.cluster_fixture import ClusterFixture
 
 from .conftest import Run, Stage, line_in
 
+pytestmark = pytest.mark.system
+
 
 def test_two_worlds_use_the_same_ports_at_the_same_time(tmp_path: Path) -> None:
     both = threading.Barrier(2, timeout=30)

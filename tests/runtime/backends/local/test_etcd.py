@@ -17,6 +17,8 @@ from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.node import Launch, NodeInfo, NodeState, Peer
 
+pytestmark = pytest.mark.system
+
 NAMES = ("n1", "n2", "n3")
 PORTS = {"client": 2379, "peer": 2380}
 

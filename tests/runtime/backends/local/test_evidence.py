@@ -19,6 +19,8 @@ from planc_runtime.linux.supervisor.client import Incarnation, SupervisorClient
 
 from .conftest import Run, Stage, line_in, marked, wait_gone
 
+pytestmark = pytest.mark.system
+
 
 def _answering(monkeypatch: pytest.MonkeyPatch, op: str, answer: dict[str, Any] | None) -> None:
     """Replace the node supervisor's response to one kind of request."""

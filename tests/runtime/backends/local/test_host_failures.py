@@ -18,6 +18,8 @@ from planc_runtime.interfaces.node import NodeState
 
 from .conftest import Run, Stage, marked
 
+pytestmark = pytest.mark.system
+
 
 async def _never(world: Any) -> None:
     raise AssertionError("must not begin")

@@ -29,6 +29,8 @@ from planc_runtime.linux.supervisor.client import SupervisorClient
 
 from .conftest import MARK, Run, Stage, marked, none_left, wait_gone
 
+pytestmark = pytest.mark.system
+
 VICTIM = Path(__file__).with_name("victim.py")
 LIMIT = 5.0
 """The documented number of seconds that a node may outlive its test."""

@@ -19,6 +19,8 @@ from planc_runtime.linux.process import procfs
 
 from .conftest import Run, Stage, line_in, marked
 
+pytestmark = pytest.mark.system
+
 DAEMON = """
 import os, signal, sys, time
 signal.signal(signal.SIGTERM, signal.SIG_IGN)

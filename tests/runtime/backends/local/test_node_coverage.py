@@ -14,6 +14,8 @@ from planc_runtime.interfaces.node import Launch
 
 from .conftest import Run, Stage, eventually, line_in
 
+pytestmark = pytest.mark.system
+
 SERVICE = """\
 import asyncio
 import sys

@@ -9,6 +9,8 @@ from planc_runtime.engine.nodes.log_tail import last_lines
 
 from .conftest import Run, Stage, line_in
 
+pytestmark = pytest.mark.system
+
 
 @pytest.fixture
 def systems(tmp_path: Path) -> Path:

@@ -6,6 +6,8 @@ import dataclasses
 import os
 from types import CodeType
 
+import pytest
+
 from planc_runtime.backends.sim import code_cache
 from planc_runtime.backends.sim.code_cache import CodeCache, dataclasses_compiled_once
 
@@ -27,6 +29,7 @@ def test_code_is_compiled_once_and_copied() -> None:
     assert eval(first) == eval(second) == 42
 
 
+@pytest.mark.process
 def test_what_a_fork_has_compiled_need_not_be_compiled_again() -> None:
     codes = CodeCache()
     codes.share()
@@ -63,6 +66,7 @@ def test_dataclass_methods_are_compiled_once(monkeypatch) -> None:
     assert "exec" not in vars(dataclasses)
 
 
+@pytest.mark.process
 def test_the_parent_learns_which_modules_its_children_import() -> None:
     codes = CodeCache()
     codes.share()

@@ -15,6 +15,8 @@ from hypothesis import strategies as st
 
 from planc_runtime.interfaces.fault_rules import ClockRule, LinkRule
 
+pytestmark = pytest.mark.process
+
 SCENARIOS = Path(__file__).parent / "scenarios"
 
 

@@ -13,6 +13,8 @@ from planc_runtime.engine.inputs.schema_strategies import like, unlike
 from planc_runtime.history.history import History
 from planc_runtime.plan.schema import mismatches
 
+pytestmark = pytest.mark.process
+
 ORDER = {
     "type": "object",
     "properties": {

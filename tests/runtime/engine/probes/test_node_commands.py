@@ -11,6 +11,8 @@ from planc_runtime.linux.detection import network_mode
 from planc_runtime.linux.netns.rpc_server import ROOT, USERNS
 from planc_runtime.results.summary import ScenarioVerdict
 
+pytestmark = pytest.mark.system
+
 HEAD = f"""
 import planc_runtime.api as planc
 

@@ -9,6 +9,8 @@ import pytest
 
 from planc_runtime.results.summary import ScenarioVerdict
 
+pytestmark = pytest.mark.system
+
 SCRIPT = """
 import http.server, json, os, sys
 name, port, greeting = sys.argv[1:4]

@@ -26,6 +26,7 @@ def files_in(data: Path) -> LocalFiles:
     return LocalFiles(Placement("n1", "127.0.0.1", {}, data))
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("mode", [0o755, 0o700])
 def test_a_user_gets_its_data_also_below_a_closed_folder(tmp_path: Path, mode: int) -> None:
     data = tmp_path / "project" / "data"

@@ -15,6 +15,8 @@ from planc_runtime.report.case_comparison_tables import tables
 from planc_runtime.report.results_reader import read_plan
 from planc_runtime.results.summary import ScenarioSummary
 
+pytestmark = pytest.mark.process
+
 
 def tried(summary: ScenarioSummary) -> dict[float, str]:
     [search] = summary.expectations

@@ -12,6 +12,8 @@ from planc_runtime.linux.detection import network_mode
 from planc_runtime.linux.netns.rpc_server import ROOT, USERNS
 from planc_runtime.results.summary import ScenarioVerdict
 
+pytestmark = pytest.mark.system
+
 KNOCKING = """
 import ctypes, os, socket, struct
 

@@ -10,6 +10,8 @@ import pytest
 from planc_runtime.engine.usercode import worker_client
 from planc_runtime.results.summary import ScenarioVerdict
 
+pytestmark = pytest.mark.system
+
 
 def notes(project: Any) -> list[str]:
     lines = (project.folder / "events.jsonl").read_text().splitlines()

@@ -10,6 +10,8 @@ import pytest
 from planc_runtime.engine.verdicts import baseline_store
 from planc_runtime.engine.verdicts.baseline_store import BaselineStore, Runs
 
+pytestmark = pytest.mark.process
+
 WITH_FAULT = """
 async with s.run(load, seconds=12.0) as run:
     run.at(6.0, planc.slow(planc.links_of(planc.node(store, "n1")), {}, seconds=5.0))

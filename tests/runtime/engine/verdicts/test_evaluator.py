@@ -12,6 +12,8 @@ from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.results.summary import ExpectationSummary, ScenarioVerdict
 from planc_runtime.workloads import LoadStats
 
+pytestmark = pytest.mark.process
+
 RUN = """
 async with s.run(load, seconds=12.0) as run:
     run.at(4.0, planc.slow(planc.links_of(planc.node(store, "n1")), 0.05, seconds=2.0))

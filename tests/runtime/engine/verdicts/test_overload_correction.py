@@ -16,6 +16,8 @@ from planc_runtime.history import Outcome, Timeline
 from planc_runtime.results.summary import ScenarioVerdict
 from support.histories import history, op
 
+pytestmark = pytest.mark.process
+
 OVERLOADED = (0.0, 1000.0)
 
 

@@ -4,6 +4,7 @@ import random
 import tempfile
 from pathlib import Path
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from tests.runtime.linux.host_faults.conftest import Run, Stage
@@ -59,6 +60,7 @@ def test_symbolic_links_are_not_followed(tmp_path: Path) -> None:
     assert outside.read_text() == "x"
 
 
+@pytest.mark.system
 def test_a_flip_without_matching_content_is_skipped(run: Run) -> None:
     async def main(stage: Stage) -> None:
         stage.place("n1")

@@ -10,10 +10,13 @@ from planc_runtime.interfaces.fault_rules import ResourceRule
 from planc_runtime.linux.host_faults import feature_probe
 from planc_runtime.linux.process import procfs
 
-pytestmark = pytest.mark.skipif(
-    "throttle_cpu" in feature_probe.probe().missing,
-    reason=feature_probe.probe().missing.get("throttle_cpu", ""),
-)
+pytestmark = [
+    pytest.mark.system,
+    pytest.mark.skipif(
+        "throttle_cpu" in feature_probe.probe().missing,
+        reason=feature_probe.probe().missing.get("throttle_cpu", ""),
+    ),
+]
 
 BUSY = "while True: pass"
 THREADS = r"""

@@ -17,6 +17,8 @@ from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, ResourceRule
 
+pytestmark = pytest.mark.system
+
 HOUR = 3600.0
 
 Scenario = Callable[[Any, Etcd, str], Awaitable[None]]

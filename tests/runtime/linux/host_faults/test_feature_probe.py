@@ -13,6 +13,8 @@ from planc_runtime.interfaces.fault_rules import DiskRule
 from planc_runtime.linux.host_faults import feature_probe, vdso_patch
 from planc_runtime.linux.syscalls import seccomp
 
+pytestmark = pytest.mark.system
+
 EVERYTHING = {
     "slow_disk", "fail_fsync", "skew", "jump", "drift", "exhaust_files", "limit_memory",
     "throttle_cpu", "flip_bits", "fill_disk", "lose_unsynced",

@@ -18,6 +18,8 @@ from tests.runtime.linux.host_faults.intercepted_world import in_watched_world
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import DiskRule
 
+pytestmark = pytest.mark.system
+
 SEEDS = [*range(int(os.environ.get("PLANC_SEQUENCES", "30"))), 50, 59, 144, 157, 293, 375]
 """Each of the last examples once revealed a difference."""
 STAGES = (14, 8, 8)

@@ -16,6 +16,8 @@ from tests.runtime.linux.host_faults.redis_server import Redis
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus
 from planc_runtime.interfaces.fault_rules import DiskRule
 
+pytestmark = pytest.mark.system
+
 WRITING = r"""
 import errno, os, sys, tempfile, time
 open("f", "w").write("x" * 100)

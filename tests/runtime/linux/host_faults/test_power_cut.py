@@ -19,6 +19,8 @@ from tests.runtime.linux.host_faults.intercepted_world import in_watched_world
 
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus
 
+pytestmark = pytest.mark.system
+
 HELPERS = textwrap.dedent(HEAD.rpartition("    async def")[0])
 
 RunWatched = Callable[[Callable[[Stage], Awaitable[Any]]], Any]

@@ -18,6 +18,8 @@ from tests.runtime.linux.host_faults.redis_server import Redis
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus
 from planc_runtime.interfaces.node import Launch
 
+pytestmark = pytest.mark.system
+
 Scenario = Callable[[Any], Awaitable[Any]]
 
 

@@ -18,10 +18,13 @@ from planc_runtime.interfaces.fault_rules import DiskRule
 from planc_runtime.linux.host_faults import feature_probe
 from planc_runtime.linux.process import procfs
 
-pytestmark = pytest.mark.skipif(
-    "slow_disk" in feature_probe.probe().missing,
-    reason=feature_probe.probe().missing.get("slow_disk", ""),
-)
+pytestmark = [
+    pytest.mark.system,
+    pytest.mark.skipif(
+        "slow_disk" in feature_probe.probe().missing,
+        reason=feature_probe.probe().missing.get("slow_disk", ""),
+    ),
+]
 
 FOREVER = 1000.0
 """A delay in seconds that a released call never waits out."""

@@ -20,6 +20,7 @@ def own_vdso() -> bytes:
         return os.pread(memory.fileno(), end - begin, begin)
 
 
+@pytest.mark.system
 def test_the_code_is_what_its_listing_says(tmp_path: Path) -> None:
     if shutil.which("as") is None or os.uname().machine != vdso_patch.MACHINE:
         pytest.skip("no assembler for x86-64: `apt install binutils`")
@@ -58,6 +59,7 @@ def test_a_truncated_image_is_rejected(length: int) -> None:
         assert "image" in str(fault)  # noqa: PT017
 
 
+@pytest.mark.system
 def test_a_process_that_is_gone_cannot_be_patched() -> None:
     child = os.fork()
     if child == 0:

@@ -19,9 +19,13 @@ from planc_runtime.interfaces.fault_rules import ClockRule
 from planc_runtime.linux.host_faults import feature_probe
 from planc_runtime.linux.process import procfs
 
-pytestmark = pytest.mark.skipif(
-    "skew" in feature_probe.probe().missing, reason=feature_probe.probe().missing.get("skew", "")
-)
+pytestmark = [
+    pytest.mark.system,
+    pytest.mark.skipif(
+        "skew" in feature_probe.probe().missing,
+        reason=feature_probe.probe().missing.get("skew", ""),
+    ),
+]
 
 HOUR = 3600.0
 CLOSE = 60.0

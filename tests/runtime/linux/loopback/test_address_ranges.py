@@ -25,6 +25,7 @@ def test_a_prefix_is_free_again_after_its_release() -> None:
     again.close()
 
 
+@pytest.mark.system
 def test_a_range_stays_reserved_while_a_child_holds_its_lock() -> None:
     lease = AddressRange.take()
     heir = subprocess.Popen(

@@ -20,6 +20,8 @@ from planc_runtime.testing.cluster_fixture import ClusterFixture
 
 from .conftest import Play
 
+pytestmark = pytest.mark.system
+
 CYCLES = 10
 LIMIT = 10.0
 PAIRS = frozenset({("n1", "n2")})

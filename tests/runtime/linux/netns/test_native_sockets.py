@@ -18,6 +18,8 @@ from planc_runtime.testing.cluster_fixture import ClusterFixture
 
 from .conftest import Play
 
+pytestmark = pytest.mark.system
+
 LIBC = ctypes.CDLL(None, use_errno=True)
 
 

@@ -69,7 +69,7 @@ async def main(node):
         await asyncio.sleep(0.01)
 '''
 
-pytestmark = pytest.mark.usefixtures("lab")
+pytestmark = [pytest.mark.system, pytest.mark.usefixtures("lab")]
 
 
 @pytest.fixture(scope="module")

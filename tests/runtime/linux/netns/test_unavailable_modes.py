@@ -13,6 +13,8 @@ from planc_runtime.linux.detection.network_setup_hints import remedies
 from planc_vocabulary.network_mode_variable import VARIABLES
 from support import denied
 
+pytestmark = pytest.mark.system
+
 POWERLESS = "echo 0 > /proc/sys/user/max_user_namespaces && exec setpriv --bounding-set=-all " + (
     '--inh-caps=-all "$@"'
 )

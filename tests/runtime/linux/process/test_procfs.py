@@ -4,9 +4,12 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 from planc_runtime.linux.process import procfs
 
 
+@pytest.mark.system
 def test_a_program_with_parentheses_in_its_name_is_read_right(tmp_path: Path) -> None:
     program = tmp_path / "a) S (b 1"
     program.symlink_to("/bin/sleep")
@@ -20,6 +23,7 @@ def test_a_program_with_parentheses_in_its_name_is_read_right(tmp_path: Path) ->
         child.wait()
 
 
+@pytest.mark.system
 def test_descendants_are_found_generation_by_generation() -> None:
     nested = "sh -c 'sleep 100 & echo $!; wait'"
     child = subprocess.Popen(
@@ -36,6 +40,7 @@ def test_descendants_are_found_generation_by_generation() -> None:
     child.stdout.close()
 
 
+@pytest.mark.system
 def test_an_exited_process_is_not_a_descendant() -> None:
     child = subprocess.Popen([sys.executable, "-c", ""])
     os.waitid(os.P_PID, child.pid, os.WEXITED | os.WNOWAIT)

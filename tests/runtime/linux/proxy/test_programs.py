@@ -28,6 +28,8 @@ from planc_runtime.testing.cluster_fixture import ClusterFixture
 
 from .conftest import Play
 
+pytestmark = pytest.mark.system
+
 FORTH = frozenset({("n1", "n2")})
 BOTH = FORTH | {("n2", "n1")}
 

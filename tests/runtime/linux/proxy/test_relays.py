@@ -16,6 +16,8 @@ from planc_runtime.linux.proxy.connection_relay import Relay
 from planc_runtime.linux.proxy.link_state import Link
 from planc_runtime.linux.proxy.listener import Listener
 
+pytestmark = pytest.mark.system
+
 HOST = "127.64.77.9"
 
 

@@ -9,6 +9,8 @@ import pytest
 
 from planc_runtime.linux.proxy import sockaddr
 
+pytestmark = pytest.mark.system
+
 
 def inet(address: str, port: int) -> bytes:
     return struct.pack("=H", socket.AF_INET) + struct.pack("!H", port) + socket.inet_aton(address)

@@ -14,6 +14,8 @@ from planc_runtime.linux.supervisor.world_supervisor import _supervise_node
 
 from ...backends.local.conftest import MARK, eventually_sync, marked, wait_gone
 
+pytestmark = pytest.mark.system
+
 DAEMON = """
 import os, time
 if os.fork(): os._exit(0)
