@@ -1,5 +1,5 @@
-"""Code generation for the plan statements that run later, such as those in timelines and fault
-bodies.
+"""Code generation that turns a plan's fault injections, expectations and timeline statements into
+runtime API calls.
 """
 
 from __future__ import annotations

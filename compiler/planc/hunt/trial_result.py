@@ -1,5 +1,5 @@
-"""Reader that derives the outcome of one generated test case of `planc hunt` from its summary and
-event log.
+"""Result types for one generated test case of `planc hunt`, and the reader that builds them from
+its summary and event log.
 """
 
 from __future__ import annotations

@@ -1,4 +1,5 @@
-"""Application of non-overlapping automatic fixes to source text.
+"""Helpers that select the linter's non-overlapping automatic fixes and apply them to a plan's
+source text.
 
 A fix that overlaps an accepted one is deferred to the next round, which lints the updated plan.
 """

@@ -1,4 +1,6 @@
-"""Inputs of lint rules: a resolved plan with its files, or a single parsed file."""
+"""Data types that lint rules receive as input: an analysed plan with its source files, or a single
+parsed file.
+"""
 
 from __future__ import annotations
 

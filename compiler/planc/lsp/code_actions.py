@@ -1,4 +1,4 @@
-"""Code actions that apply the fixes of diagnostics, individually or all at once."""
+"""LSP code actions that apply the suggested fixes of diagnostics, individually or all at once."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Document, range and on-type formatting with minimal edits.
+"""Language server support for document, range and on-type formatting, which returns minimal text
+edits.
 
 Each chunk caches its layout, so a keystroke reformats one chunk. An edit is sent only for a chunk
 that changes, and covers its first to its last changed line.

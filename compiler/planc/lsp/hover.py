@@ -1,4 +1,6 @@
-"""Hover text for names, constant values and keywords."""
+"""Language server support for hover, which describes the name, constant or keyword under the
+cursor.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Go to definition, find references and document highlights."""
+"""Language server support for go to definition, find references and document highlights."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Document symbols, workspace symbols and folding ranges."""
+"""Language server support for the document outline, workspace symbol search and folding ranges."""
 
 from __future__ import annotations
 

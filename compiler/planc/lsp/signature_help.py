@@ -1,4 +1,6 @@
-"""Signature help for calls of functions, operations and declared faults."""
+"""LSP signature help, which shows the parameters of the function, operation or fault call at the
+cursor.
+"""
 
 from __future__ import annotations
 

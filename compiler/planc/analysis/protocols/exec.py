@@ -1,4 +1,6 @@
-"""Resolver for the requests of command-line clients: `run "get {k}"`."""
+"""Semantic analysis of the commands that a plan declares for a command-line client, such as `run
+"get {k}"`.
+"""
 
 from __future__ import annotations
 

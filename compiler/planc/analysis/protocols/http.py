@@ -1,4 +1,6 @@
-"""Resolver for the requests of HTTP clients: `GET "/kv/{k}"`."""
+"""Semantic analysis of the requests that a plan declares for an HTTP client, such as `GET
+"/kv/{k}"`.
+"""
 
 from __future__ import annotations
 

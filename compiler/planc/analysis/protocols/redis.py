@@ -1,4 +1,6 @@
-"""Resolver for the requests of Redis clients: `command ["GET", k]`."""
+"""Semantic analysis of the commands that a plan declares for a Redis client, such as `command
+["GET", k]`.
+"""
 
 from __future__ import annotations
 

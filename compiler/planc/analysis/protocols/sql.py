@@ -1,4 +1,4 @@
-"""Resolver for the requests of SQL clients: `query "..."` and `transaction of read, append`."""
+"""Semantic analysis of the queries and transactions that a plan declares for a SQL client."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Resolver for the requests of line-based TCP clients: `line "GET {k}"`."""
+"""Semantic analysis of the requests that a plan declares for a line-based TCP client, such as `line
+"GET {k}"`.
+"""
 
 from __future__ import annotations
 
