@@ -23,10 +23,10 @@ from typing import Any
 from tables import put
 
 from planc.hunt.base_scenario import BaseScenario
+from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.fault_schedule_strategies import RANDOM_FAULTS
 from planc.hunt.finding_store import FindingStore
 from planc.hunt.parameter_variation import parse_ranges
-from planc.hunt.scenario_loader import load_base_scenarios
 from planc.hunt.search import Search
 from planc.hunt.trial_executor import LocalTrialExecutor, local_executor
 from planc.project.project import Project, write_modules

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from planc.emit.layout import Statement, fits, lay_out
+from planc.emit.pretty_printer import Statement, fits, lay_out
 from planc.emit.python_tree import (
     Argument,
     Code,

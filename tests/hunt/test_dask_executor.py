@@ -15,8 +15,8 @@ from tests.hunt.schedules import fault
 
 from planc.errors import UsageError
 from planc.hunt import dask_executor
+from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.dask_executor import DaskTrialExecutor
-from planc.hunt.scenario_loader import load_base_scenarios
 from planc.hunt.trial import Trial
 from planc.project.project import Project
 from planc.runner import dask_cluster

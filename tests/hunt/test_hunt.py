@@ -17,6 +17,7 @@ from planc.errors import UsageError
 from planc.format import format_source
 from planc.hunt import failure_confirmation
 from planc.hunt.base_scenario import BaseScenario
+from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.corpus import Corpus
 from planc.hunt.fault_model import FaultKinds, FaultModel, infer_tolerated
 from planc.hunt.fault_schedule_strategies import (
@@ -26,7 +27,6 @@ from planc.hunt.fault_schedule_strategies import (
 )
 from planc.hunt.plan_printer import print_plan
 from planc.hunt.run_to_trial_converter import trial_from_run
-from planc.hunt.scenario_loader import load_base_scenarios
 from planc.hunt.shrinker import shrink
 from planc.hunt.state_coverage import StateCoverage, measure_coverage
 from planc.hunt.stats import HuntStats

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from coverage import CoverageData
 
-from planc.diff.code_references import imports
+from planc.diff.referenced_code_discovery import imports
 from planc.errors import UsageError
 from planc.impact.affected_scenarios import PlannedRun, analyze_impact
 from planc.impact.line_coverage_store import RunConditions, record_measurements

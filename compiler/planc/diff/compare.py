@@ -12,8 +12,8 @@ from dataclasses import dataclass, replace
 
 from planc import model as m
 from planc.diagnostics import Diagnostic
-from planc.diff import code_changes
-from planc.diff.allow_weaker import Allows
+from planc.diff import referenced_code_comparison
+from planc.diff.allow_weaker_annotations import Allows
 from planc.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Change, ScenarioRef, Verdict
 from planc.diff.change_collector import Differ, PendingChange
 from planc.diff.config_comparison import compare as compare_settings
@@ -118,7 +118,9 @@ class _Comparator:
         for old, new in self.matches.declarations:
             self.declaration(old, new)
         self.lets()
-        self.found += code_changes.compare(self.old, self.new, self.reaches[1], self.matches.files)
+        self.found += referenced_code_comparison.compare(
+            self.old, self.new, self.reaches[1], self.matches.files
+        )
         allows = Allows.between(self.old, self.new, self.matches)
         removals = Removals.between(self.old, self.new)
         found = [self.allowed(each, allows, removals) for each in self.found]

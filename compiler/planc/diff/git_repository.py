@@ -15,8 +15,8 @@ from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 
 from planc.config import CONFIGS, ConfigError, load_config
-from planc.diff.code_references import SUFFIX as PYTHON
-from planc.diff.code_references import (
+from planc.diff.referenced_code_discovery import SUFFIX as PYTHON
+from planc.diff.referenced_code_discovery import (
     imports,
     included_files,
     parts_of,

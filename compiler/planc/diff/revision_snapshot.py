@@ -13,8 +13,8 @@ from functools import cached_property
 
 from planc import model as m
 from planc.diagnostics import Diagnostic
-from planc.diff.code_references import Code
 from planc.diff.config_comparison import Settings
+from planc.diff.referenced_code_discovery import Code
 from planc.source import SourceFile, Span
 
 _LONGEST = 90

@@ -13,8 +13,8 @@ from planc.emit import literals
 from planc.emit.action_lowering import Actions
 from planc.emit.declaration_lowering import Declarations, constants
 from planc.emit.expression_lowering import Expressions
-from planc.emit.layout import Statement, fits, lay_out
 from planc.emit.prerequisite_collector import needs, user_code
+from planc.emit.pretty_printer import Statement, fits, lay_out
 from planc.emit.python_names import Names, identifier, name_all, name_tests, name_with_libraries
 from planc.emit.python_tree import (
     Argument,

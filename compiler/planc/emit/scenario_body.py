@@ -10,7 +10,7 @@ from planc.emit.call_lowering import condition as observed
 from planc.emit.call_lowering import in_scenario
 from planc.emit.declaration_lowering import Declarations
 from planc.emit.expression_lowering import Expressions
-from planc.emit.layout import INDENT, Statement, lay_out
+from planc.emit.pretty_printer import INDENT, Statement, lay_out
 from planc.emit.python_names import Names, identifier
 from planc.emit.python_tree import Argument, Call, Code, Constant, call, keyword
 from planc.emit.source_line_comments import SourceMarks

@@ -8,7 +8,7 @@ tables, and at most one consecutive blank line.
 from __future__ import annotations
 
 from planc.diagnostics.diagnostic import Diagnostic
-from planc.format.chunk_layout import ChunkLayout, join_chunks
+from planc.format.per_declaration_formatter import ChunkLayout, join_chunks
 from planc.source.file import SourceFile
 from planc.source.load import from_text
 from planc.syntax.parser import parse

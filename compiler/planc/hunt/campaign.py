@@ -16,10 +16,10 @@ from typing import Protocol
 from planc.atomic_write import write_atomically
 from planc.errors import UsageError, suggestion
 from planc.hunt.base_scenario import BaseScenario
+from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.corpus import Corpus
 from planc.hunt.finding_store import Finding, FindingStore
 from planc.hunt.parameter_variation import parse_ranges
-from planc.hunt.scenario_loader import load_base_scenarios
 from planc.hunt.search import Budget, Search
 from planc.hunt.state_coverage import StateCoverage
 from planc.hunt.stats import HuntStats

@@ -8,10 +8,10 @@ import os
 from collections.abc import Iterator, Sequence
 
 from planc.hunt.base_scenario import BaseScenario
+from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.failure_confirmation import Confirmer
 from planc.hunt.finding_store import FindingStore
 from planc.hunt.run_to_trial_converter import trial_from_run
-from planc.hunt.scenario_loader import load_base_scenarios
 from planc.hunt.trial import InvalidTrialError
 from planc.hunt.trial_executor import local_executor
 from planc.project.project import Project

@@ -18,7 +18,7 @@ from planc.config import ConfigError
 from planc.diff import Change, Verdict, compare
 from planc.diff.git_repository import BaseCommit, GitError, Repository
 from planc.errors import UsageError
-from planc.impact.changed_files import ChangedFiles
+from planc.impact.changed_file_impact_rules import ChangedFiles
 from planc.impact.file_kinds import is_below
 from planc.impact.line_coverage_store import RunConditions, load_measurements
 from planc.impact.scenario_dependencies import find_dependencies

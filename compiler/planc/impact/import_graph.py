@@ -13,7 +13,7 @@ import sys
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
-from planc.diff.code_references import (
+from planc.diff.referenced_code_discovery import (
     SUFFIX,
     imports_as_written,
     parse_python,

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from planc.cache import Inputs
 from planc.config import CONFIG
-from planc.diff.code_references import files_of, possible_references
+from planc.diff.referenced_code_discovery import files_of, possible_references
 
 if TYPE_CHECKING:
     from planc.pipeline import PlanResult, Result

@@ -8,8 +8,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
 from planc import model as m
-from planc.diff.code_references import SUFFIX, code_references, programs_in_command
 from planc.diff.declaration_usage import DeclarationUsage
+from planc.diff.referenced_code_discovery import SUFFIX, code_references, programs_in_command
 from planc.diff.revision_snapshot import Revision
 from planc.impact.import_graph import ImportClosure, ImportGraph, words_of
 from planc.impact.work_tree import WorkTree

@@ -15,8 +15,8 @@ from planc.config import MARKERS, find_root
 from planc.diagnostics import Diagnostic
 from planc.lsp.buffers import Buffer
 from planc.lsp.diagnostic_conversion import diagnostic
-from planc.lsp.diagnostics_client import CheckFailed, DiagnosticsClient
 from planc.lsp.diagnostics_worker import CheckResult, Request
+from planc.lsp.diagnostics_worker_client import CheckFailed, DiagnosticsClient
 from planc.lsp.positions import Encoding, PositionMap
 from planc.lsp.project_index import Project
 

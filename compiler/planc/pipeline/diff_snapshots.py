@@ -20,14 +20,14 @@ from planc.config import CONFIG, FOLDERS, load_config
 from planc.config.coverage_catalogue_reader import read_catalogue
 from planc.diagnostics import Severity
 from planc.diff import Snapshot
-from planc.diff.code_references import (
+from planc.diff.config_comparison import Settings
+from planc.diff.referenced_code_discovery import (
     CodeReference,
     code_references,
     files_of,
     hash_references,
     possible_references,
 )
-from planc.diff.config_comparison import Settings
 from planc.pipeline.build import Build
 from planc.pipeline.plan_discovery import find_plans
 from planc.source import SourceFile, Span

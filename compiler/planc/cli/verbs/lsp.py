@@ -20,7 +20,7 @@ def main(arguments: Sequence[str]) -> int:
     )
     parser.read(arguments)
     try:
-        from planc.lsp.stdio_transport import serve
+        from planc.lsp.stdio_server import serve
     except ModuleNotFoundError as error:
         if error.name not in ("pygls", "lsprotocol"):
             raise

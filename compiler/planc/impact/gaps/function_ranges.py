@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from planc.diff.code_references import parse_python
+from planc.diff.referenced_code_discovery import parse_python
 
 _GO_FUNCTION = re.compile(r"func\s+(?:\(\s*(?:\w+\s+)?\*?([\w.]+)[^)]*\)\s*)?(\w+)")
 _GO_NO_CODE = re.compile(

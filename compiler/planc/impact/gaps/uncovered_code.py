@@ -6,7 +6,7 @@ import ast
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from planc.diff.code_references import parse_python
+from planc.diff.referenced_code_discovery import parse_python
 from planc.impact.gaps.coverage_reader import FileCoverage
 from planc.impact.gaps.function_ranges import Function, find_functions, is_docstring
 from planc.impact.work_tree import WorkTree

@@ -10,7 +10,7 @@ from typing import Any
 from junit_xml import TestCase, TestSuite
 
 from planc.atomic_write import write_atomically
-from planc.escaping import markdown_text
+from planc.markup_escaping import markdown_text
 from planc.mutation.controls.results import Pair, Result, Results, ScenarioControls
 from planc.mutation.matrix_report_writer import findings_and_notes, write_matrix
 from planc_vocabulary.controls.catalog import CONTROLS

@@ -10,7 +10,7 @@ from typing import Any
 
 from junit_xml import TestCase, TestSuite
 
-from planc.escaping import markdown_text
+from planc.markup_escaping import markdown_text
 from planc.mutation.matrix_report_writer import findings_and_notes, write_matrix
 from planc.mutation.planted.matrix import HEALTHY, Cell, Matrix, Row, proven_by
 from planc_vocabulary.format_versions import MATRIX

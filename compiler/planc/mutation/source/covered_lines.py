@@ -9,7 +9,7 @@ from pathlib import Path
 
 from planc import model as m
 from planc.cache import Inputs
-from planc.diff.code_references import SUFFIX, code_references, files_of
+from planc.diff.referenced_code_discovery import SUFFIX, code_references, files_of
 from planc.pipeline.diff_snapshots import snapshot
 from planc.pipeline.generated_module_writer import generated_from
 from planc.project.project import Compiled

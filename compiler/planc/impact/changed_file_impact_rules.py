@@ -9,7 +9,7 @@ import posixpath
 from collections.abc import Collection
 from functools import cache
 
-from planc.diff.code_references import SUFFIX, semantic_hash
+from planc.diff.referenced_code_discovery import SUFFIX, semantic_hash
 from planc.impact.file_kinds import FileKind, is_below, kind_of, top_folder
 from planc.impact.line_coverage_store import Measurement, RunConditions
 from planc.impact.python_diff import first_executed_difference

@@ -12,8 +12,8 @@ from dataclasses import dataclass, field
 
 from planc import model as m
 from planc.diff.change import DIFFERENT, Change, ScenarioRef
-from planc.diff.code_references import CodeReference, code_references
 from planc.diff.declaration_usage import DeclarationUsage
+from planc.diff.referenced_code_discovery import CodeReference, code_references
 from planc.diff.revision_snapshot import Revision
 
 _SHOWN = 3
