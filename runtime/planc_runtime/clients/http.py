@@ -287,7 +287,7 @@ class HttpTransport:
         self._pool.close()
 
     async def _send(self, endpoint: Endpoint, request: HttpRequest) -> HttpResponse:
-        """Return the response to a request. Raises NotSent or NoAnswer."""
+        """Return the response to a request. Raises NotSent or NoResponse."""
         if (result := self._pending_result) is not None:
             self._pending_result, self.sent = None, True
             if isinstance(result, Exception):

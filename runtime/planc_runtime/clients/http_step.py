@@ -24,7 +24,7 @@ STEP_HEADERS = {"Accept": "*/*", "Accept-Encoding": "gzip, deflate", "User-Agent
 async def send(
     request: HttpRequest, seconds: float, tls: TlsConfig | None = None
 ) -> dict[str, Any]:
-    """Return the fields of the response; raises NotSent, NoAnswer and TimeoutError.
+    """Return the fields of the response; raises NotSent, NoResponse and TimeoutError.
 
     `seconds` limits the whole exchange. The authority of `tls` is trusted beside the host's own.
     """
@@ -40,7 +40,8 @@ async def send(
                 raise NoResponse("the server closed the connection before the request was sent")
             head, end, body = data.partition(b"\r\n\r\n")
             if body:
-                # The simulator draws a delay for each write, and pinned seeds rely on these two.
+                # The simulator draws a delay for each write, so pinned seeds depend on there being
+                # two writes.
                 connection.write(head + end)
             fields = fields_of(await connection.ask(body or data))
     finally:

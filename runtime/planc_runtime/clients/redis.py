@@ -111,7 +111,7 @@ class RedisTransport:
         return reply
 
     async def _send(self, node: Endpoint, request: bytes, *, asking: bool = False) -> RedisReply:
-        """Return the reply to a command; raises NotSent, NoAnswer."""
+        """Return the reply to a command; raises NotSent, NoResponse."""
         self.asked, self.sent = node, False
         try:
             connection = await self._pool.to(node, node.port or PORT)

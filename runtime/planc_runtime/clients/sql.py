@@ -172,7 +172,7 @@ class SqlTransport:
         raise refusal
 
     async def _call(self, endpoint: Endpoint, name: str, *arguments: Any) -> Any:
-        """Call a method of the driver. Raises NoAnswer if the driver raised unexpectedly."""
+        """Call a method of the driver. Raises NoResponse if the driver raised unexpectedly."""
         shape = _CALLS[name]
         reply = await self._driver_transport.ask(
             endpoint, shape, dict(zip(shape.parameters, arguments, strict=True))
@@ -244,7 +244,7 @@ class SqlTransport:
         return build_reply(job.operation, Outcome.OK, {**seen, **job.names}, seen)
 
     def _require(self, done: Any) -> None:
-        """Raise TransactionAborted for an SQL error, or NoAnswer if the connection was lost."""
+        """Raise TransactionAborted for an SQL error, or NoResponse if the connection was lost."""
         if not isinstance(done, SqlError):
             return
         names = done.names | {"connection lost"} if done.lost else done.names

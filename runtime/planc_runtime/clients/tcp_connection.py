@@ -16,7 +16,7 @@ from planc_runtime.clients.tls.errors import UncleanClose
 from planc_runtime.clients.tls.layer import connect_tls
 
 ResultCallback = Callable[[Any], None]
-"""Receives the parsed response, NoAnswer if the connection was lost, or TimeoutError."""
+"""Receives the parsed response, NoResponse if the connection was lost, or TimeoutError."""
 FastHandler = Callable[[bytes], bool]
 """Fast-path handler for raw response bytes. It returns false if it cannot handle them."""
 _SETTLE_ITERATIONS = 2
@@ -77,7 +77,7 @@ class TcpConnection(asyncio.Protocol):
         self.write(request)
 
     async def ask(self, request: bytes) -> Any:
-        """Send a request and return its response. Raises NoAnswer. The caller enforces the
+        """Send a request and return its response. Raises NoResponse. The caller enforces the
         timeout.
         """
         assert self._transport is not None

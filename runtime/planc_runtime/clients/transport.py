@@ -18,7 +18,7 @@ class Transport(Protocol):
         """True if any byte of the last request may have been sent. A timeout is then unknown."""
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
-        """Send a request and return the reply. Raises NotSent or NoAnswer; cancelled on timeout."""
+        """Return the reply to a request. Raises NotSent or NoResponse; cancelled on timeout."""
 
     async def drop(self, endpoint: Endpoint) -> None:
         """Close the connection to a node, so that the next request opens a new one."""

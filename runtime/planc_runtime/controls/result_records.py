@@ -1,5 +1,5 @@
-"""Builders of the records that tell `planc mutate --controls` which defects apply and what they
-affected.
+"""Builders of the result records of `planc mutate --controls`: the deliberate defects that apply to
+each expectation, and the effects of an injected defect.
 """
 
 from __future__ import annotations

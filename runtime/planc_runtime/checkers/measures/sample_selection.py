@@ -1,5 +1,5 @@
-"""Filters that select which operations count towards a performance metric and exclude misleading
-errors.
+"""Selection of the operations that count towards a performance metric, and reclassification of
+suspicious refusals and late responses as errors.
 """
 
 from __future__ import annotations
@@ -88,7 +88,8 @@ def _doubtful(kind: Sequence[Operation], faults: Intervals, any_success: bool) -
     if len(streaks) == 1:
         verb = canonical_verb(last[0].f) if last[0].means is None else last[0].means.verb
         if not any(o.outcome is Outcome.FAIL for o in last):
-            # A form answers every change with a redirect, and a sparse store every read with 404.
+            # A healthy web form redirects after every write, and a sparse store returns 404 for
+            # reads.
             return last if verb == "read" and not any_success else []
         return last if verb in _UNCONDITIONAL or not any_success else []
     usual = max((len(run) for refused, run in streaks[:-1] if refused), default=0)

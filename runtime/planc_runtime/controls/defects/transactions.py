@@ -1,4 +1,6 @@
-"""Deliberate defects that break the atomicity of transactions and of multi-key reads."""
+"""Deliberate defects that break atomicity by intercepting a client's transactions and multi-key
+reads.
+"""
 
 from __future__ import annotations
 

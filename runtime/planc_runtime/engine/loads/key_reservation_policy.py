@@ -1,6 +1,8 @@
-"""Policy that decides which data a workload must leave intact so that lost writes stay detectable.
+"""Policy that reserves keys which a workload must not overwrite, so that lost writes stay
+detectable.
 
-Scenarios that need no evidence are unchanged, so that their seeds send the same operations.
+Workloads are unchanged in scenarios whose checks need no such keys, so that their seeds send the
+same operations.
 """
 
 from __future__ import annotations
@@ -33,7 +35,9 @@ _MIN_PAUSE = 0.05
 
 
 def keeps_evidence(config: ScenarioConfig) -> bool:
-    """Return whether loads may keep evidence. An older finding must send the same operations."""
+    """Return whether loads may reserve keys. The replay of an older finding must send the same
+    operations.
+    """
     return simulator_version(config.declaration, config.options) != FIRST
 
 

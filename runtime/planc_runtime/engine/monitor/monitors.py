@@ -1,4 +1,6 @@
-"""Container that starts, saves and stops all background monitors of a scenario together."""
+"""Lifecycle manager that starts and stops all background monitors of a scenario and saves their
+data.
+"""
 
 from __future__ import annotations
 

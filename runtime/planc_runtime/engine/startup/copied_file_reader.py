@@ -1,4 +1,4 @@
-"""Reader of the project files that a service wants copied into each node's data directory."""
+"""Reader of the project files that are copied into each node's data directory before it starts."""
 
 from __future__ import annotations
 

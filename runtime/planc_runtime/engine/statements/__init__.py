@@ -1,1 +1,3 @@
-"""Execution of a scenario's statements: steps, blocks and searches."""
+"""Execution of a scenario's statements: steps, load and fault blocks, capacity searches and
+property tests.
+"""

@@ -1,4 +1,5 @@
-"""Wait for a service to clear its request backlog between two trials of a capacity search.
+"""Probe loop that waits for a service to clear its request backlog between two trials of a capacity
+search.
 
 A client that times out leaves its request in the server's queue. Without this wait, the next trial
 of `find largest` would measure the backlog of the previous one.
