@@ -24,8 +24,8 @@ from planc_runtime.clients.spec import (
     Statement,
     TransactionSteps,
 )
-from planc_runtime.clients.sql_atomicity import Atomicity, analyze_query
 from planc_runtime.clients.sql_driver import ISOLATION, Driver, Rows, SqlError
+from planc_runtime.clients.sql_rollback_analysis import Atomicity, analyze_query
 from planc_runtime.clients.transport import Transport
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply

@@ -14,7 +14,7 @@ from decimal import Decimal
 from typing import Any, NamedTuple
 
 from planc_runtime.clients.spec import Endpoint
-from planc_runtime.clients.sql_atomicity import (
+from planc_runtime.clients.sql_rollback_analysis import (
     Atomicity,
     analyze_query,
     is_atomic_in_postgres,

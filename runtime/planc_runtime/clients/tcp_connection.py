@@ -12,8 +12,8 @@ from planc_runtime.clients.errors import NoResponse, NotSent
 from planc_runtime.clients.http_parser import ResponseParser
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.clients.tls.config import TlsConfig
+from planc_runtime.clients.tls.encrypted_transport import connect_tls
 from planc_runtime.clients.tls.errors import UncleanClose
-from planc_runtime.clients.tls.layer import connect_tls
 
 ResultCallback = Callable[[Any], None]
 """Receives the parsed response, NoResponse if the connection was lost, or TimeoutError."""

@@ -12,8 +12,8 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.controls.detection_requirement_types import Requirement, Requirements, Subject
 from planc_runtime.controls.key_matching import body_values, same_key
-from planc_runtime.controls.requirement import Requirement, Requirements, Subject
 from planc_runtime.controls.run_interface import STOPPING_FAULTS, Run, injected_faults
 from planc_runtime.plan.builtin_functions import CountBy
 from planc_runtime.plan.call_conditions import CallCondition

@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import Any
 
 from planc_runtime.controls.controls_for_conditions import CallLog, condition_requirements
-from planc_runtime.controls.requirement import Requirement, Requirements, Subject
+from planc_runtime.controls.detection_requirement_types import Requirement, Requirements, Subject
 from planc_runtime.controls.run_interface import STOPPING_FAULTS, Run, injected_faults
 from planc_runtime.history.windows import Window, WindowKind
 from planc_runtime.plan.entities import Workload

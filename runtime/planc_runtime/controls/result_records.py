@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.controls.defects.base import Defect
-from planc_runtime.controls.requirement import Requirement, Requirements
+from planc_runtime.controls.detection_requirement_types import Requirement, Requirements
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary.controls.argument_parser import ControlSettings

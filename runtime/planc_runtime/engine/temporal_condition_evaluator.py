@@ -15,13 +15,13 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from planc_runtime.engine.calls.fanout import Fanout
-from planc_runtime.engine.monitor import condition_visibility
+from planc_runtime.engine.monitor import condition_observation_coverage
 from planc_runtime.engine.monitor.condition_sampler import Sample, is_plain, sample_condition
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.state.eval_context import EvalContext
-from planc_runtime.engine.state.node_visibility_record import Observations
+from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.errors import Inconclusive, PlancError, StepFailed
 from planc_runtime.faults.statement_completion_tracker import lasted_enough
@@ -225,7 +225,9 @@ def require_seen_roles(
     observations: Observations,
 ) -> Verdict:
     """Return the verdict, or inconclusive if the condition refers to a role that no node had."""
-    if (idle := condition_visibility.unseen_role(condition, roles, context, observations)) is None:
+    if (
+        idle := condition_observation_coverage.unseen_role(condition, roles, context, observations)
+    ) is None:
         return verdict
     return Verdict(Result.INCONCLUSIVE, f"inconclusive: {idle}", verdict.wanted, verdict.evidence)
 
@@ -293,7 +295,7 @@ class InvariantMonitor:
             return Verdict(
                 Result.INCONCLUSIVE, "the condition could never be evaluated", wanted, self.unknown
             )
-        found = condition_visibility.visible_times(
+        found = condition_observation_coverage.visible_times(
             self.condition, self.topology, self.context, self.observations, self.since
         )
         data = {"known": {name: round(share.of_time, 4) for name, share in found.items()}}
@@ -304,7 +306,7 @@ class InvariantMonitor:
             return Verdict(Result.INCONCLUSIVE, measured, wanted, self.unknown, data)
         measured = f"true in all of {count}" if self.wanted else f"true in none of {count}"
         measured = "; ".join(
-            filter(None, (measured, condition_visibility.describe_visibility(found)))
+            filter(None, (measured, condition_observation_coverage.describe_visibility(found)))
         )
         passed = Verdict(Result.PASSED, measured, wanted, (), data if found else {})
         return require_seen_roles(

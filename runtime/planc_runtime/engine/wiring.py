@@ -20,7 +20,7 @@ from planc_runtime.engine.inputs.workload_values import WorkloadValues
 from planc_runtime.engine.lifecycle import Lifecycle
 from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
 from planc_runtime.engine.loads.runner import LoadRunner
-from planc_runtime.engine.monitor.log_timestamps import LogTimestamps
+from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
 from planc_runtime.engine.monitor.monitors import Monitors
 from planc_runtime.engine.monitor.node_value_readers import ValueReaders
@@ -44,7 +44,7 @@ from planc_runtime.engine.startup.node_starter import NodeStarter
 from planc_runtime.engine.state.cluster_view import ClusterView
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.event_log import EventLog
-from planc_runtime.engine.state.node_visibility_record import Observations
+from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases

@@ -26,7 +26,7 @@ import pytest
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, HttpRequest, connect, http_body
 from planc_runtime.clients.errors import NoResponse, NotSent
-from planc_runtime.clients.http_step import STEP_HEADERS, send
+from planc_runtime.clients.http_step_client import STEP_HEADERS, send
 from planc_runtime.clients.tls.certificate_authority import CertificateAuthority, key_pem
 from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.engine.clients import factory

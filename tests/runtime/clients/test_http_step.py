@@ -6,7 +6,7 @@ import asyncio
 
 import pytest
 
-from planc_runtime.clients.http_step import send
+from planc_runtime.clients.http_step_client import send
 from planc_runtime.clients.spec import HttpRequest
 
 

@@ -17,7 +17,7 @@ from planc_runtime.checkers.measures.evaluate import (
 from planc_runtime.checkers.measures.measurement import Measurement
 from planc_runtime.checkers.measures.prometheus import ScrapedMetric, of_metric
 from planc_runtime.checkers.measures.registry import Part, Reading
-from planc_runtime.checkers.measures.time_blocks import measure_part
+from planc_runtime.checkers.measures.time_slice_metrics import measure_part
 from planc_runtime.interfaces.unit_formatting import show
 
 __all__ = [

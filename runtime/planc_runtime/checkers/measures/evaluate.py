@@ -10,12 +10,12 @@ from dataclasses import replace
 from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
 from planc_runtime.checkers.measures.registry import IMPLEMENTATIONS, MeasureInput, Part, Reading
-from planc_runtime.checkers.measures.sample_selection import (
+from planc_runtime.checkers.measures.sample_filtering_and_reclassification import (
     DOUBTFUL_REFUSALS,
     in_window,
     without_doubtful_refusals,
 )
-from planc_runtime.checkers.measures.time_blocks import measure_part
+from planc_runtime.checkers.measures.time_slice_metrics import measure_part
 from planc_runtime.history import History, Operation, Timeline, Window
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.windows import NO_RESPONSE

@@ -20,7 +20,7 @@ from math import ceil, inf
 from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
 from planc_runtime.checkers.measures.registry import Part, per_part
-from planc_runtime.checkers.measures.sample_selection import (
+from planc_runtime.checkers.measures.sample_filtering_and_reclassification import (
     without_conflicts,
     without_refused_connections,
 )

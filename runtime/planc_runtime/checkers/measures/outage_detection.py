@@ -14,7 +14,10 @@ from dataclasses import dataclass, replace
 from itertools import accumulate, pairwise
 from math import inf
 
-from planc_runtime.checkers.measures.sample_selection import GRACE, stall_threshold
+from planc_runtime.checkers.measures.sample_filtering_and_reclassification import (
+    GRACE,
+    stall_threshold,
+)
 from planc_runtime.history import FaultWindow, Operation, Outcome, Timeline
 from planc_runtime.history.windows import Load
 

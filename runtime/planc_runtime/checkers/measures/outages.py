@@ -22,7 +22,7 @@ from planc_runtime.checkers.measures.outage_detection import (
     unrecovered_node,
 )
 from planc_runtime.checkers.measures.registry import MeasureInput, per_window
-from planc_runtime.checkers.measures.sample_selection import GRACE
+from planc_runtime.checkers.measures.sample_filtering_and_reclassification import GRACE
 from planc_runtime.checkers.operation_formatting import plural, seconds
 from planc_runtime.history import FaultWindow, History, Intervals, Operation, Timeline, WindowKind
 from planc_runtime.interfaces.unit_formatting import show

@@ -17,7 +17,7 @@ from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
 from planc_runtime.checkers.measures.payload_size import payload
 from planc_runtime.checkers.measures.registry import MeasureInput, Part, per_part, per_window
-from planc_runtime.checkers.measures.sample_selection import (
+from planc_runtime.checkers.measures.sample_filtering_and_reclassification import (
     as_seen_inside,
     in_window,
     stall_threshold,

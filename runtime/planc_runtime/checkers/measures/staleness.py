@@ -23,7 +23,7 @@ from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.checkers.measures.latency import least_samples, statistic
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
 from planc_runtime.checkers.measures.registry import MeasureInput, per_window
-from planc_runtime.checkers.measures.sample_selection import GRACE
+from planc_runtime.checkers.measures.sample_filtering_and_reclassification import GRACE
 from planc_runtime.checkers.operation_formatting import describe, plural
 from planc_runtime.checkers.realtime_order import changed_nothing
 from planc_runtime.history import History, Operation, Outcome

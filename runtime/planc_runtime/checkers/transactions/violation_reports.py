@@ -14,7 +14,7 @@ from planc_runtime.checkers.transactions.explain_dependency import (
     explain_edge,
     special_case,
 )
-from planc_runtime.checkers.transactions.explain_order import OrderExplanation
+from planc_runtime.checkers.transactions.explain_version_order_conflict import OrderExplanation
 from planc_runtime.checkers.transactions.graph import Kind
 from planc_runtime.checkers.transactions.levels import ALSO_KNOWN_AS, Level, violated_levels
 from planc_runtime.checkers.transactions.minimize import minimize

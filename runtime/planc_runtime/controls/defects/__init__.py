@@ -2,25 +2,31 @@
 
 from __future__ import annotations
 
-from planc_runtime.controls.defects import coordination, data, nodes, responses, transactions
+from planc_runtime.controls.defects import (
+    coordination_defect_injectors,
+    nodes,
+    read_write_defect_injectors,
+    responses,
+    transaction_defect_injectors,
+)
 from planc_runtime.controls.defects.base import Defect
 
 DEFECTS: dict[str, type[Defect]] = {
     "lost-data": nodes.LostData,
     "no-recovery": nodes.NoRecovery,
     "isolated-replicas": nodes.IsolatedReplicas,
-    "dropped-writes": data.DroppedWrites,
-    "stale-reads": data.StaleReads,
-    "duplicated-requests": data.DuplicatedRequests,
-    "reordered-writes": data.ReorderedWrites,
-    "false-failures": data.FalseFailures,
-    "split-transactions": transactions.SplitTransactions,
-    "torn-reads": transactions.TornReads,
-    "double-grants": coordination.DoubleGrants,
-    "ignored-fencing": coordination.IgnoredFencing,
-    "repeated-ids": coordination.RepeatedIds,
-    "duplicated-deliveries": coordination.DuplicatedDeliveries,
-    "missed-deliveries": coordination.MissedDeliveries,
+    "dropped-writes": read_write_defect_injectors.DroppedWrites,
+    "stale-reads": read_write_defect_injectors.StaleReads,
+    "duplicated-requests": read_write_defect_injectors.DuplicatedRequests,
+    "reordered-writes": read_write_defect_injectors.ReorderedWrites,
+    "false-failures": read_write_defect_injectors.FalseFailures,
+    "split-transactions": transaction_defect_injectors.SplitTransactions,
+    "torn-reads": transaction_defect_injectors.TornReads,
+    "double-grants": coordination_defect_injectors.DoubleGrants,
+    "ignored-fencing": coordination_defect_injectors.IgnoredFencing,
+    "repeated-ids": coordination_defect_injectors.RepeatedIds,
+    "duplicated-deliveries": coordination_defect_injectors.DuplicatedDeliveries,
+    "missed-deliveries": coordination_defect_injectors.MissedDeliveries,
     "late-responses": responses.LateResponses,
     "error-responses": responses.ErrorResponses,
     "false-successes": responses.FalseSuccesses,

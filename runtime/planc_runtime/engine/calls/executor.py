@@ -15,7 +15,7 @@ from planc_runtime.clients.error_hints import suggest_fix
 from planc_runtime.clients.errors import NoResponse as NoAnswer
 from planc_runtime.clients.errors import NotSent
 from planc_runtime.clients.http_encoder import InvalidRequest
-from planc_runtime.clients.http_step import send
+from planc_runtime.clients.http_step_client import send
 from planc_runtime.clients.tls.errors import failure_text
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.caller_hosts import CallerHosts

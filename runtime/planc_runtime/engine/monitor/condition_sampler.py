@@ -8,7 +8,7 @@ from typing import Any
 
 from planc_runtime.engine.monitor.assumed_roles_view import HypotheticalView
 from planc_runtime.engine.state.eval_context import EvalContext
-from planc_runtime.engine.state.node_visibility_record import Observations
+from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.plan.builtin_functions import CountBy, StatusOf
 from planc_runtime.plan.compound_expr import Both, Call, Either, Negate
 from planc_runtime.plan.entities import Cluster

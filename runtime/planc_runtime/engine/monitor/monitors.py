@@ -4,10 +4,10 @@ data.
 
 from __future__ import annotations
 
-from planc_runtime.engine.monitor.log_timestamps import LogTimestamps
+from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
 from planc_runtime.engine.monitor.merged_log import LINE_TIMES, write_merged_log
-from planc_runtime.engine.monitor.message_log import write_messages
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
+from planc_runtime.engine.monitor.network_message_log_writer import write_messages
 from planc_runtime.engine.monitor.resource_gauges import ResourceGauges
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.overload.detector import OverloadMonitor

@@ -11,12 +11,12 @@ import contextlib
 from collections.abc import Sequence
 from typing import Any
 
-from planc_runtime.engine.monitor.log_timestamps import LogTimestamps
+from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeFailed
 from planc_runtime.engine.probes.status import StatusProbe, role_of
-from planc_runtime.engine.state.node_visibility_record import Observations
+from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.interfaces.backend import World
 from planc_runtime.plan.scope import Missing

@@ -18,8 +18,8 @@ from planc_runtime.clients.http_parser import ResponseParser
 from planc_runtime.clients.spec import HttpRequest
 from planc_runtime.clients.tcp_connection import TcpConnection, host_port, resolve_future
 from planc_runtime.clients.tls.config import TlsConfig
+from planc_runtime.clients.tls.encrypted_transport import connect_tls
 from planc_runtime.clients.tls.errors import ClosedAfterHandshake, UncleanClose, failure_text
-from planc_runtime.clients.tls.layer import connect_tls
 
 
 class ProbeFailed(Exception):

@@ -7,7 +7,7 @@ from typing import Any
 
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
-from planc_runtime.engine.state.node_visibility_record import Observations
+from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.plan.nodeset import NodeSet, field_of
 from planc_runtime.plan.scope import Missing
 

@@ -24,8 +24,8 @@ from planc_runtime.clients.python import PythonTransport
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec
 from planc_runtime.engine.overload.detector import OverloadMonitor, busy_process
 from planc_runtime.engine.usercode import serialization
-from planc_runtime.engine.usercode.host_contexts import HostContexts
 from planc_runtime.engine.usercode.loader import error_for, load_client, load_reference
+from planc_runtime.engine.usercode.network_host_thread_contexts import HostContexts
 from planc_runtime.engine.usercode.object_store import ObjectStore
 from planc_runtime.errors import CannotRun, NotInstalled, PlancError
 from planc_runtime.history.history import History

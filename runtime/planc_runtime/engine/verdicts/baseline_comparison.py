@@ -22,11 +22,11 @@ from planc_runtime.checkers.measures.baseline_comparison import (
     widened,
 )
 from planc_runtime.checkers.measures.interval_comparison import Bounds
-from planc_runtime.checkers.measures.sample_selection import (
+from planc_runtime.checkers.measures.sample_filtering_and_reclassification import (
     DOUBTFUL_REFUSALS,
     without_doubtful_refusals,
 )
-from planc_runtime.checkers.measures.time_blocks import (
+from planc_runtime.checkers.measures.time_slice_metrics import (
     intervals,
     least_operations,
     supports_blocks,

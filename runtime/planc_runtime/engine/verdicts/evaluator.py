@@ -9,7 +9,7 @@ from functools import partial
 from typing import Any
 
 from planc_runtime.engine.state.eval_context import EvalContext
-from planc_runtime.engine.state.node_visibility_record import Observations
+from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state_machine_explorer import StateMachineExplorer

@@ -8,7 +8,7 @@ from typing import Any
 
 from planc_runtime.checkers.log_patterns import Log, no_line_matches
 from planc_runtime.checkers.reached_log_markers import was_reached
-from planc_runtime.engine.monitor.log_timestamps import LogTimestamps
+from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig

@@ -19,7 +19,7 @@ from planc_runtime.checkers.measures.baseline_comparison import (
     orders,
 )
 from planc_runtime.checkers.measures.registry import Part
-from planc_runtime.checkers.measures.time_blocks import values
+from planc_runtime.checkers.measures.time_slice_metrics import values
 from planc_runtime.history import Intervals
 from support.histories import op
 

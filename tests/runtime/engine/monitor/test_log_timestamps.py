@@ -8,7 +8,7 @@ from types import SimpleNamespace
 from typing import Any
 
 from planc_runtime.backend_support.local_storage import LocalLog
-from planc_runtime.engine.monitor.log_timestamps import LogTimestamps
+from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
 from planc_runtime.engine.monitor.merged_log import LINE_TIMES, write_merged_log
 from planc_runtime.interfaces.node import Placement
 

@@ -7,7 +7,7 @@ from typing import Any
 
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
-from planc_runtime.engine.state.node_visibility_record import Observations, VisibleTime
+from planc_runtime.engine.state.node_observation_history import Observations, VisibleTime
 from planc_runtime.plan.builtin_functions import CountBy
 from planc_runtime.plan.compound_expr import Call
 from planc_runtime.plan.entities import Cluster

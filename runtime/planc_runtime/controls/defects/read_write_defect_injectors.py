@@ -8,7 +8,10 @@ from dataclasses import replace
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.controls.defects.base import Defect, elements, succeeded
-from planc_runtime.controls.defects.transactions import drop_write_steps, has_write_steps
+from planc_runtime.controls.defects.transaction_defect_injectors import (
+    drop_write_steps,
+    has_write_steps,
+)
 from planc_runtime.controls.interception import Request
 from planc_runtime.controls.run_interface import Run
 from planc_runtime.history.http_not_found import NOT_FOUND
