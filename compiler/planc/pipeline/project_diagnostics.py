@@ -1,5 +1,5 @@
-"""Diagnostics for errors outside a plan's text: invalid paths, unwritable output and unsupported
-backend capabilities.
+"""Diagnostics for errors outside a plan's text: invalid paths, clashing module names, unwritable
+output and unsupported backend capabilities.
 """
 
 from __future__ import annotations

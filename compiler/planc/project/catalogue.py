@@ -1,5 +1,5 @@
-"""Reader for a project's catalogue of test requirements, which also maps each requirement (a row)
-to the scenarios that cover it.
+"""Reader for a project's catalogue of test requirements, and mapping of each requirement to the
+scenarios that cover it.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Handles of active simulated faults, and the injection of link faults."""
+"""Handles that heal active faults in the simulator, and the injection of network link faults."""
 
 from __future__ import annotations
 

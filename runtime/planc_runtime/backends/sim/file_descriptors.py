@@ -1,6 +1,6 @@
 """File descriptor wrappers that report a simulated node's writes and syncs to the disk model.
 
-They report writes and syncs to the disk model, and raise the errors of disk faults.
+They also raise the errors of disk faults.
 """
 
 from __future__ import annotations

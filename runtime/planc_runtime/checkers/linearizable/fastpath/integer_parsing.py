@@ -1,4 +1,5 @@
-"""Vectorized parsing of integer values, which clients often read back as strings.
+"""Vectorized conversion of a history's values to integer arrays, for the fast paths of the
+linearizability checker. Clients often read integers back as strings.
 
 All strings are joined and parsed as one array of digits. That is several times faster than looking
 up each value in a dictionary.

@@ -1,4 +1,6 @@
-"""Integer opcodes of register operations, shared by the fast paths."""
+"""Integer opcodes of register operations and a filter for failed operations, shared by the fast
+paths of the linearizability checker.
+"""
 
 from __future__ import annotations
 
