@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from tests.cli.conftest import PLAN, Planc
 
-from planc.project.catalogue import parse_catalogue
+from planc.project.requirements_catalogue import parse_catalogue
 from planc.runner.pytest_supervisor import PytestSession
 from planc.runner.result import RunResult
 from planc_runtime.report import html

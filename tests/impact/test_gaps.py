@@ -14,7 +14,7 @@ from coverage import CoverageData
 
 from planc.impact.gaps.function_ranges import find_functions
 from planc.impact.gaps.go_coverage import parse_profile
-from planc_vocabulary.git_blobs import file_blob_hash
+from planc_vocabulary.git_blob_hashes import file_blob_hash
 
 Planc = Callable[..., Any]
 

@@ -12,7 +12,7 @@ from planc.pipeline.diff_snapshots import snapshot
 from planc.show import Diagrams, SourceText, build_diagrams, mermaid, svg, terminal_renderer
 from planc.show.mermaid import axis, gantt, moment
 from planc.show.plan_prose import explain
-from planc.show.source_text import seconds
+from planc.show.text_formatting import seconds
 from planc.show.timeline_builder import Bar, Timeline
 
 from .conftest import Parse

@@ -23,7 +23,14 @@ from planc.diff.change import (
     by_size,
     combine_verdicts,
 )
-from planc_vocabulary.schemas import ANYTHING, NOTHING, TYPES, BadSchema, Shape, normalize_schema
+from planc_vocabulary.json_schema import (
+    ANYTHING,
+    NOTHING,
+    TYPES,
+    BadSchema,
+    Shape,
+    normalize_schema,
+)
 
 _COMPARED = {
     "const", "enum", "items", "maxItems", "maxLength", "maximum", "minItems", "minLength",

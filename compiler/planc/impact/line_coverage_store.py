@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any
 
 from planc.atomic_write import write_atomically
 from planc.impact.work_tree import Blobs, WorkTree
-from planc_vocabulary.git_blobs import blob_hash
+from planc_vocabulary.git_blob_hashes import blob_hash
 
 if TYPE_CHECKING:
     from coverage import CoverageData

@@ -14,7 +14,7 @@ from planc.analysis import Analyzer
 from planc.analysis.scenario_resolver import scenario
 from planc.lsp.document import Document, PositionedChunk
 from planc.lsp.project_index import Project
-from planc.show.source_text import SourceText, seconds, share
+from planc.show.text_formatting import SourceText, seconds, share
 from planc.show.timeline_builder import Timeline, timeline
 from planc.syntax import nodes as n
 

@@ -12,7 +12,7 @@ from planc import model as m
 from planc.lsp.constant_evaluation import Values
 from planc.lsp.document import Document, PositionedChunk
 from planc.lsp.project_index import Project
-from planc.show.source_text import seconds
+from planc.show.text_formatting import seconds
 from planc.show.timeline_builder import Bar
 
 Hint = tuple[int, str, str]

@@ -7,6 +7,6 @@ sentences.
 """
 
 from planc.show.diagram_model import Diagrams, build_diagrams
-from planc.show.source_text import SourceText
+from planc.show.text_formatting import SourceText
 
 __all__ = ["Diagrams", "SourceText", "build_diagrams"]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from planc import model as m
-from planc.show.source_text import SourceText, seconds, share
+from planc.show.text_formatting import SourceText, seconds, share
 from planc.show.timeline_builder import Timeline, timeline
 
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from planc import model as m
-from planc.show.source_text import join_words
+from planc.show.text_formatting import join_words
 from planc_vocabulary.operation_semantics import parse_meaning
 from planc_vocabulary.operation_verbs import VERBS
 

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.show.operation_prose import explain_operations
-from planc.show.source_text import SourceText, join_words, seconds
 from planc.show.statement_prose import StatementDescriber
+from planc.show.text_formatting import SourceText, join_words, seconds
 
 
 def explain(plan: m.Plan, source_text: SourceText) -> str:

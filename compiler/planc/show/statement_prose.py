@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from planc import model as m
-from planc.show.source_text import SourceText, join_words
+from planc.show.text_formatting import SourceText, join_words
 
 
 class StatementDescriber:

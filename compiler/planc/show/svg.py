@@ -7,8 +7,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from planc.show.diagram_model import Diagrams, Node, StateMachine, Topology
-from planc.show.source_text import seconds
 from planc.show.svg_canvas import WIDTH, Canvas, text_width, truncate
+from planc.show.text_formatting import seconds
 from planc.show.timeline_builder import Bar, Timeline, span_text
 
 _LEFT, _RIGHT = 24.0, WIDTH - 24.0

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from planc.show.diagram_model import Diagrams, StateMachine, Topology
-from planc.show.source_text import seconds
+from planc.show.text_formatting import seconds
 from planc.show.timeline_builder import Bar, Timeline, span_text
 
 _WIDTH = 44

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from planc import model as m
-from planc.show.source_text import SourceText, seconds
+from planc.show.text_formatting import SourceText, seconds
 
 Kind = Literal["load", "fault", "check", "step"]
 UNKNOWN = 2.0

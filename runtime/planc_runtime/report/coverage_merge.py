@@ -13,7 +13,7 @@ from coverage.exceptions import CoverageException, CoverageWarning
 
 from planc_runtime.atomic_files import remove_tree
 from planc_runtime.report.model import PlanReport
-from planc_vocabulary.git_blobs import file_blob_hash
+from planc_vocabulary.git_blob_hashes import file_blob_hash
 
 SOURCES = "sources.json"
 """The file that records the git blob id of each source file at the time of measurement."""

@@ -13,7 +13,7 @@ from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE
 from planc.gates.threshold_checks import percent
 from planc.project.project import Compiled
 from planc.runner.report_dir import LOG, display_path
-from planc.runner.reporting import RunReports
+from planc.runner.report_pipeline import RunReports
 from planc.runner.request import RunRequest
 from planc.runner.result import INTERRUPTED, NO_TESTS, RunResult, totals
 from planc_runtime.results.line_coverage import read_line_coverage

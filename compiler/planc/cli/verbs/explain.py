@@ -53,7 +53,7 @@ def main(arguments: Sequence[str]) -> int:
 
 def _plan(path: str) -> int:
     from planc.show.plan_prose import explain
-    from planc.show.source_text import SourceText
+    from planc.show.text_formatting import SourceText
 
     found = resolve_plans(Project.of([path]), [path])
     if found is None:

@@ -16,8 +16,8 @@ from planc.gates.threshold_checks import percent
 from planc.impact.gaps.analysis import MEASURE_COMMAND, analyze_gaps
 from planc.impact.gaps.coverage_reader import ProjectCoverage
 from planc.impact.gaps.uncovered_code import Gap
-from planc.project.catalogue import CatalogueRow, read_catalogue, rows_with_scenarios
 from planc.project.project import Project, compiled_plans
+from planc.project.requirements_catalogue import CatalogueRow, read_catalogue, rows_with_scenarios
 from planc.runner.report_dir import display_path
 from planc_vocabulary import limits
 

@@ -81,7 +81,7 @@ def _rows(project: Project) -> Iterable[str] | None:
     """Return the rows of the project's catalogue, if planc.yaml names one."""
     if project.config.catalogue is None:
         return None
-    from planc.project.catalogue import read_catalogue
+    from planc.project.requirements_catalogue import read_catalogue
 
     return read_catalogue(project)
 

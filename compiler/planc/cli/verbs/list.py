@@ -14,8 +14,13 @@ from planc.cli.console import rich_console
 from planc.cli.output.diagnostics import show_diagnostics
 from planc.errors import UsageError
 from planc.exit_status import CLEAN, FINDINGS
-from planc.project.catalogue import CatalogueRow, markdown, read_catalogue, rows_with_scenarios
 from planc.project.project import Compiled, CompiledPlan, Project, compiled_plans
+from planc.project.requirements_catalogue import (
+    CatalogueRow,
+    markdown,
+    read_catalogue,
+    rows_with_scenarios,
+)
 
 FORMATS = ("text", "json", "markdown")
 

@@ -32,20 +32,20 @@ from planc.errors import UsageError
 from planc.exit_status import CLEAN, FINDINGS
 from planc.gates.evaluation import evaluate, exit_status
 from planc.gates.input_collection import GateInputs, collect_inputs
-from planc.project.catalogue import read_catalogue
 from planc.project.host_capabilities import require_backend
 from planc.project.project import Compiled, Project, key_of
+from planc.project.requirements_catalogue import read_catalogue
 from planc.runner import determinism_check
 from planc.runner.debugger_job_control import Terminal
 from planc.runner.executors import Executor, ForkServerExecutor, SubprocessExecutor
 from planc.runner.filter_expressions import matches_any
 from planc.runner.phased_execution import check_phases, run_phases
+from planc.runner.pytest_node_id_parser import chosen_tests, without_tests
 from planc.runner.pytest_supervisor import on_stop_signal
 from planc.runner.report_dir import lock_or_side_dir
-from planc.runner.reporting import RunReports, report_compile_errors
+from planc.runner.report_pipeline import RunReports, report_compile_errors
 from planc.runner.request import RunRequest
 from planc.runner.result import NO_TESTS, RunResult, record_errors
-from planc.runner.scenario_arguments import chosen_tests, without_tests
 from planc.runner.selection import ScenarioFilter, Selection, at_least
 from planc.runner.stale_junit_cleanup import remove_stale_junit
 from planc_runtime.results.gates import GateResults

@@ -15,7 +15,7 @@ from planc.impact.work_tree import WorkTree
 from planc.project.project import CompiledPlan, CompiledScenario
 from planc_runtime.results.line_coverage import read_line_coverage, read_source_versions
 from planc_runtime.results.summary import ScenarioSummary
-from planc_vocabulary.git_blobs import blob_hash
+from planc_vocabulary.git_blob_hashes import blob_hash
 
 
 @dataclass(frozen=True)

@@ -22,8 +22,8 @@ from planc_runtime.backends.docker.engine_client import EngineClient
 from planc_runtime.backends.docker.exit_events import ExitWatcher
 from planc_runtime.backends.docker.host_faults import DockerHostFaults
 from planc_runtime.backends.docker.host_image_builder import ensure_image
+from planc_runtime.backends.docker.netns_client import ContainerNetwork, open_network
 from planc_runtime.backends.docker.netns_holder_containers import NetworkHolders
-from planc_runtime.backends.docker.network import ContainerNetwork, open_network
 from planc_runtime.backends.docker.node import DockerNode, HostFaultCalls
 from planc_runtime.backends.docker.ownership_labels import Labels
 from planc_runtime.backends.docker.reaper_client import Reaper, remove_orphans

@@ -13,7 +13,7 @@ from typing import Any
 
 from planc_runtime.backends.docker import host_image_builder
 from planc_runtime.backends.docker.engine_client import EngineClient, explain
-from planc_runtime.backends.docker.network import ContainerNetwork
+from planc_runtime.backends.docker.netns_client import ContainerNetwork
 from planc_runtime.backends.docker.ownership_labels import Labels
 from planc_runtime.errors import CannotRun
 

@@ -14,9 +14,9 @@ from planc_runtime.backends.sim import determinism_tracing
 from planc_runtime.backends.sim.cluster_environment import SimWorld
 from planc_runtime.backends.sim.code_cache import dataclasses_compiled_once
 from planc_runtime.backends.sim.deterministic_task_hashes import silence
-from planc_runtime.backends.sim.errors import Deadlock, NothingScheduled
 from planc_runtime.backends.sim.event_loop import SimLoop
 from planc_runtime.backends.sim.garbage_collection import COLLECTION_POLICY
+from planc_runtime.backends.sim.halt_errors import Deadlock, NothingScheduled
 from planc_runtime.backends.sim.stdlib_patching import install
 from planc_runtime.backends.sim.watchdog import Watchdog
 from planc_runtime.interfaces.backend import Settings, World

@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from planc_runtime.backends.sim.errors import ProcessGone
+from planc_runtime.backends.sim.halt_errors import ProcessGone
 from planc_runtime.backends.sim.unsupported import raise_unsupported
 
 if TYPE_CHECKING:

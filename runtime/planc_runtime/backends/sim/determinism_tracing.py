@@ -15,8 +15,8 @@ from types import FrameType
 from typing import Any
 
 from planc_runtime.backends.sim.callbacks import Callback
-from planc_runtime.backends.sim.errors import is_program_frame, name_of
 from planc_runtime.backends.sim.event_loop import SimLoop
+from planc_runtime.backends.sim.halt_errors import is_program_frame, name_of
 
 TRACE_VARIABLE = "PLANC_TRACE"
 """The environment variable with which `planc run --check-determinism` enables tracing."""

@@ -15,14 +15,14 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.backends.sim import failed_task_detection
 from planc_runtime.backends.sim.callbacks import Callback
 from planc_runtime.backends.sim.deterministic_task_hashes import restart_numbering
-from planc_runtime.backends.sim.errors import (
+from planc_runtime.backends.sim.failed_task_detection import FailedTasks
+from planc_runtime.backends.sim.halt_errors import (
     Deadlock,
     Livelock,
     NothingScheduled,
     ProcessGone,
     name_of,
 )
-from planc_runtime.backends.sim.failed_task_detection import FailedTasks
 from planc_runtime.backends.sim.loop_async_generators import AsyncGeneratorMixin
 from planc_runtime.backends.sim.loop_executors import ExecutorMixin
 from planc_runtime.backends.sim.loop_networking import NetworkingMixin

@@ -11,7 +11,7 @@ import traceback
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backends.sim.deterministic_task_hashes import SimTask, all_tasks_created
-from planc_runtime.backends.sim.errors import ProcessGone
+from planc_runtime.backends.sim.halt_errors import ProcessGone
 
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.process import Process

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from contextvars import copy_context
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.backends.sim.errors import ProcessGone
+from planc_runtime.backends.sim.halt_errors import ProcessGone
 from planc_runtime.backends.sim.process import PROCESS, Process
 from planc_runtime.backends.sim.unsupported import unsupported_method
 

@@ -14,7 +14,7 @@ from heapq import heapify, heappop, heappush
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backends.sim.callbacks import Callback, Timer
-from planc_runtime.backends.sim.errors import NothingScheduled
+from planc_runtime.backends.sim.halt_errors import NothingScheduled
 from planc_runtime.backends.sim.host import Host
 from planc_runtime.backends.sim.process import PROCESS, Process
 

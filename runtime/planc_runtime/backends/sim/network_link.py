@@ -14,7 +14,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
-from planc_runtime.backend_support.delay_threshold import DELAY_THRESHOLD
+from planc_runtime.backend_support.packet_delay_threshold import DELAY_THRESHOLD
 from planc_runtime.interfaces.fault_rules import LinkRule
 
 RTO = 0.2

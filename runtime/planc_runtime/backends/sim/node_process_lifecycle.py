@@ -13,8 +13,8 @@ from typing import IO, Any
 
 from planc_runtime.backends.sim.callbacks import Callback
 from planc_runtime.backends.sim.deterministic_task_hashes import silence
-from planc_runtime.backends.sim.errors import ProcessGone
 from planc_runtime.backends.sim.event_loop import SimLoop, exit_code
+from planc_runtime.backends.sim.halt_errors import ProcessGone
 from planc_runtime.backends.sim.host import Host
 from planc_runtime.backends.sim.process import Process
 from planc_runtime.interfaces.node import NodeInfo

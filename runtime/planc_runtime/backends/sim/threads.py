@@ -21,7 +21,7 @@ from typing import Any
 
 from planc_runtime.backends.sim import blocking_retry_loops
 from planc_runtime.backends.sim.callbacks import Callback
-from planc_runtime.backends.sim.errors import ProcessGone, program_line
+from planc_runtime.backends.sim.halt_errors import ProcessGone, program_line
 from planc_runtime.backends.sim.process import PROCESS, Process
 
 POOL = 8

@@ -18,8 +18,8 @@ from time import monotonic
 from types import CodeType, FrameType
 from typing import Any
 
-from planc_runtime.backends.sim.errors import ProcessGone, Stalled, program_line
 from planc_runtime.backends.sim.event_loop import SimLoop
+from planc_runtime.backends.sim.halt_errors import ProcessGone, Stalled, program_line
 from planc_runtime.backends.sim.process import PROCESS, Process
 
 CALLBACK_TIMEOUT = 20.0

@@ -20,7 +20,7 @@ from planc_runtime.interfaces.backend import World
 from planc_runtime.plan.compound_expr import deep_value
 from planc_runtime.plan.entities import GeneratorSpec
 from planc_runtime.plan.schema import Schema
-from planc_vocabulary.schemas import DRAFT
+from planc_vocabulary.json_schema import DRAFT
 
 
 def generator_request(

@@ -23,7 +23,7 @@ from planc_runtime.engine.inputs.scalar_strategies import (
     strings,
 )
 from planc_runtime.plan.schema import Schema, identity, of_item, of_property
-from planc_vocabulary.schemas import NOTHING, ONLY_IN, TYPES, Shape, as_type_list
+from planc_vocabulary.json_schema import NOTHING, ONLY_IN, TYPES, Shape, as_type_list
 
 _MANY = 5
 """The maximum length of a list whose schema sets no limit."""

@@ -10,7 +10,7 @@ from collections import Counter
 from random import Random
 from typing import Any
 
-from planc_runtime.backend_support.delay_threshold import DELAY_THRESHOLD
+from planc_runtime.backend_support.packet_delay_threshold import DELAY_THRESHOLD
 from planc_runtime.linux.netns import ethernet_frames
 
 QUEUE = 1000

@@ -11,7 +11,7 @@ import random
 from collections import Counter
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.backend_support.delay_threshold import DELAY_THRESHOLD
+from planc_runtime.backend_support.packet_delay_threshold import DELAY_THRESHOLD
 
 if TYPE_CHECKING:
     from planc_runtime.linux.proxy.delayed_byte_stream import ByteStream

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.backends.sim.errors import Deadlock, Livelock
+from planc_runtime.backends.sim.halt_errors import Deadlock, Livelock
 from planc_runtime.errors import Inconclusive, NotSupported
 
 

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from planc_runtime.backends.sim import watchdog
-from planc_runtime.backends.sim.errors import Stalled
+from planc_runtime.backends.sim.halt_errors import Stalled
 
 HEAD = """
     import asyncio, concurrent.futures, queue, threading, time

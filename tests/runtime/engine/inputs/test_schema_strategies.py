@@ -21,7 +21,7 @@ from planc_runtime.engine.inputs.schema_strategies import like, unlike
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.schema import mismatches
 from planc_runtime.plan.string_format_checks import has_format
-from planc_vocabulary.schemas import DRAFT, TEXT_FORMATS
+from planc_vocabulary.json_schema import DRAFT, TEXT_FORMATS
 
 
 class Colour(enum.Enum):

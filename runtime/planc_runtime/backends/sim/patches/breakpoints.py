@@ -10,7 +10,7 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
-from planc_runtime.backends.sim.errors import program_line
+from planc_runtime.backends.sim.halt_errors import program_line
 from planc_runtime.backends.sim.patches.patcher import Patches
 from planc_runtime.backends.sim.process import PROCESS, Process
 from planc_runtime.debugger import stop

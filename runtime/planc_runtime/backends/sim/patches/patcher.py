@@ -12,7 +12,7 @@ from importlib.abc import MetaPathFinder
 from importlib.machinery import ModuleSpec, PathFinder
 from typing import Any
 
-from planc_runtime.backends.sim.errors import ProcessGone
+from planc_runtime.backends.sim.halt_errors import ProcessGone
 from planc_runtime.backends.sim.process import PROCESS
 
 _SIM_PACKAGE = "planc_runtime.backends.sim"

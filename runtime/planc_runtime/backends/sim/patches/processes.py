@@ -11,7 +11,7 @@ import signal
 import subprocess
 from typing import Any
 
-from planc_runtime.backends.sim.errors import ProcessGone
+from planc_runtime.backends.sim.halt_errors import ProcessGone
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
 from planc_runtime.backends.sim.process import PROCESS, Process
 from planc_runtime.backends.sim.unsupported import unsupported_function

@@ -5,7 +5,7 @@ type, or a record of required properties. The normal form is draft 2020-12 witho
 which every `$ref` points into the `$defs` at the top.
 """
 
-from planc_vocabulary.schemas.normal_form import (
+from planc_vocabulary.json_schema.normal_form import (
     ANYTHING,
     DEFINED,
     DRAFT,
@@ -19,7 +19,7 @@ from planc_vocabulary.schemas.normal_form import (
     as_type_list,
     is_number,
 )
-from planc_vocabulary.schemas.normalizer import Document, normalize_schema, part_of
+from planc_vocabulary.json_schema.normalizer import Document, normalize_schema, part_of
 
 __all__ = [
     "ANYTHING",

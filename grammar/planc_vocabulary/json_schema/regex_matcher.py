@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable
 from functools import cache
 
-from planc_vocabulary.schemas.normal_form import BadSchema
+from planc_vocabulary.json_schema.normal_form import BadSchema
 
 _PYTHON_ONLY = re.compile(
     r"(?<!\\)(?:\\\\)*(?:\\[AZNU]|\(\?(?:[P#>]|[aimsux]+\))|\{,\d+\}|[*+?}]\+)"

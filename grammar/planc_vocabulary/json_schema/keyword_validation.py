@@ -6,7 +6,7 @@ import math
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from planc_vocabulary.schemas.normal_form import (
+from planc_vocabulary.json_schema.normal_form import (
     BY_NAME,
     FLOAT32,
     ONE,
@@ -20,7 +20,7 @@ from planc_vocabulary.schemas.normal_form import (
     is_number,
     words,
 )
-from planc_vocabulary.schemas.regex_matcher import matcher
+from planc_vocabulary.json_schema.regex_matcher import matcher
 
 _RANGES = {
     **{f"int{bits}": (-(2 ** (bits - 1)), 2 ** (bits - 1) - 1) for bits in (8, 16, 32, 64)},

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
-from planc_vocabulary.schemas.keyword_validation import (
+from planc_vocabulary.json_schema.keyword_validation import (
     ANNOTATIONS,
     KEYWORDS,
     REFERENCES,
@@ -17,7 +17,7 @@ from planc_vocabulary.schemas.keyword_validation import (
     modernize,
     settle_format,
 )
-from planc_vocabulary.schemas.normal_form import (
+from planc_vocabulary.json_schema.normal_form import (
     ANYTHING,
     DEFINED,
     DRAFT,
@@ -31,7 +31,7 @@ from planc_vocabulary.schemas.normal_form import (
 )
 
 if TYPE_CHECKING:
-    from planc_vocabulary.schemas.ref_resolver import Target
+    from planc_vocabulary.json_schema.ref_resolver import Target
 
 _DRAFT_4 = "http://json-schema.org/draft-04/schema#"
 """The draft on which Swagger 2.0 and OpenAPI 3.0 are based."""
@@ -62,7 +62,7 @@ class Document:
     @cached_property
     def root(self) -> Target:
         # The library takes long to import, and most plans have no schema.
-        from planc_vocabulary.schemas.ref_resolver import document_root
+        from planc_vocabulary.json_schema.ref_resolver import document_root
 
         draft = _Dialect().of(self.contents).draft
         return document_root(self.contents, self.uri, draft, self.retrieve)

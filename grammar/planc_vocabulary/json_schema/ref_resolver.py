@@ -16,7 +16,7 @@ from jsonschema_specifications import REGISTRY  # type: ignore[import-untyped]
 from referencing import Registry, Resource, Specification, exceptions
 from referencing.jsonschema import DRAFT202012, lookup_recursive_ref, specification_with
 
-from planc_vocabulary.schemas.normal_form import BadSchema
+from planc_vocabulary.json_schema.normal_form import BadSchema
 
 _INLINE = 'move it into `$defs`, and refer to it as "#/$defs/NAME"'
 

@@ -5,7 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Literal
 
-from planc_vocabulary.schemas.normal_form import DEFINED, IN_PLACE, ONLY_IN, Shape, map_subschemas
+from planc_vocabulary.json_schema.normal_form import (
+    DEFINED,
+    IN_PLACE,
+    ONLY_IN,
+    Shape,
+    map_subschemas,
+)
 
 Direction = Literal["request", "response"]
 
