@@ -1,4 +1,4 @@
-"""JSON Lines encoding of operations.
+"""Encoding and decoding of history operations as JSON Lines.
 
 Keys have a fixed order and empty ones are kept, so two runs of one seed can be compared byte for
 byte and `jq` can extract a column.

@@ -1,4 +1,4 @@
-"""HTML, Markdown, JUnit and JSON reports, rendered from the folders of the scenarios.
+"""Generation of HTML, Markdown, JUnit and JSON reports from the saved results of a test run.
 
 The engine writes one folder per scenario. This package runs and checks nothing, so reports can be
 rendered again at any time from those folders alone (`python -m planc_runtime.report DIR`), even if

@@ -1,4 +1,6 @@
-"""Layout of the index's sparklines: the verdicts and measures of earlier runs."""
+"""Layout of the sparklines on the report's index page, which show the verdicts and measurements of
+earlier runs.
+"""
 
 from __future__ import annotations
 

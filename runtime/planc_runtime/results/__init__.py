@@ -7,8 +7,8 @@
 | `negative_control_record` | `controls.json` |
 | `manifest` | `run.json` |
 | `run_summary`, `trends` | `summary.json` of a plan and of a run |
-| `gates` | `gates.json` |
-| `junit` | `junit.xml` |
+| `quality_gate_results` | `gates.json` |
+| `junit_xml_serializer` | `junit.xml` |
 | `line_coverage` | `coverage.xml` |
 | `progress_messages` | the progress lines of a pytest session |
 

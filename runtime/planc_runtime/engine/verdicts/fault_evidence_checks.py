@@ -1,4 +1,4 @@
-"""Checks that make a pass inconclusive unless the run could have revealed data loss across its
+"""Checks that make a pass inconclusive if the run could not have revealed data loss caused by its
 faults.
 """
 

@@ -1,4 +1,6 @@
-"""Draining of queues after the load, because a queued message is neither delivered nor lost."""
+"""Consumer that drains the queues after the load, so that checkers can distinguish lost messages
+from messages that are still queued.
+"""
 
 from __future__ import annotations
 
@@ -77,7 +79,9 @@ class QueueDrain:
         return found
 
     def _consumer(self, put: Recorded) -> _Consumer | None:
-        """Return a consumer for a message: its producer's client, or a load's on its cluster."""
+        """Return a client that can consume a message: its producer's client, or the client of a
+        load on the same cluster.
+        """
         names = self.config.declaration.body.__globals__
         loads: list[Workload] = [*self.phases.workloads, *declared(names, Workload)]
         own = next((each for each in loads if each.name == put.workload), None)
@@ -105,7 +109,7 @@ class QueueDrain:
     async def _empty(
         self, consumer: _Consumer, where: list[Endpoint], seen: set[Hashable], deadline: float
     ) -> None:
-        """Dequeue one at a time, which keeps the order, until nothing new comes out."""
+        """Dequeue one message at a time, to preserve their order, until no new message arrives."""
         name, now, process = consumer.dequeue.name, self.phases.now, next(self.oplog.processes)
         means = explicit_meaning(name, consumer.dequeue.meaning)
         spec, rng = (

@@ -1,4 +1,4 @@
-"""Runner of a history checker that, after a pass, also measures whether it could have found
+"""Runner that executes a history checker and, after a pass, measures its power to detect
 anomalies.
 """
 
