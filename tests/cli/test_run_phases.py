@@ -14,8 +14,8 @@ from planc.runner import phased_execution as phased
 from planc.runner.phased_execution import check_phases, expressions
 from planc.runner.request import RunRequest
 from planc.runner.result import RunProgress, RunResult
-from planc_runtime.results.gates import GateVerdict
 from planc_runtime.results.progress_messages import ScenarioResult
+from planc_runtime.results.quality_gate_results import GateVerdict
 
 Planc = Callable[..., Any]
 

@@ -15,10 +15,10 @@ from planc.gates.input_collection import GateInputs, collect_inputs
 from planc.gates.threshold_checks import percent
 from planc.project.project import Compiled, CompiledPlan, CompiledScenario
 from planc_runtime.checkers.measures.baseline_comparison import compare
-from planc_runtime.results.gates import Gate, GateVerdict
 from planc_runtime.results.line_coverage import read_line_coverage
 from planc_runtime.results.manifest import OmittedScenario
 from planc_runtime.results.progress_messages import ScenarioResult
+from planc_runtime.results.quality_gate_results import Gate, GateVerdict
 from planc_runtime.results.run_summary import RunSummary
 from planc_runtime.results.trends import MeasureTrend
 

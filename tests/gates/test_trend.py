@@ -16,7 +16,7 @@ from planc.gates.performance_trend_gate import trend
 from planc_runtime.report import trend_store
 from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
 from planc_runtime.report.regressions import measure_trends
-from planc_runtime.results.gates import Gate, GateVerdict
+from planc_runtime.results.quality_gate_results import Gate, GateVerdict
 
 P99 = "expect p99 latency < 1s"
 

@@ -10,9 +10,9 @@ from collections.abc import Callable, Iterable
 from planc.config.coverage_catalogue_reader import coverable
 from planc.gates.input_collection import GateInputs
 from planc.gates.threshold_checks import at_least, gate, percent
-from planc_runtime.results.gates import Gate, GateVerdict
 from planc_runtime.results.line_coverage import LineCoverage
 from planc_runtime.results.progress_messages import OK_VERDICTS
+from planc_runtime.results.quality_gate_results import Gate, GateVerdict
 
 
 def code_coverage(coverage: LineCoverage, share: float) -> Gate:

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from planc.gates.threshold_checks import at_least, gate, percent
 from planc_runtime.results.confidence_intervals import wilson
 from planc_runtime.results.detection_power import power_of
-from planc_runtime.results.gates import Gate, GateVerdict
+from planc_runtime.results.quality_gate_results import Gate, GateVerdict
 from planc_runtime.results.summary import ScenarioSummary
 
 

@@ -18,9 +18,9 @@ from planc.gates.performance_trend_gate import trend
 from planc.gates.plan_weakening_detection import Weakening
 from planc.gates.threshold_checks import gate, percent
 from planc.project.project import Compiled
-from planc_runtime.results.gates import Gate, GateVerdict
 from planc_runtime.results.manifest import OmittedScenario
 from planc_runtime.results.progress_messages import ScenarioResult
+from planc_runtime.results.quality_gate_results import Gate, GateVerdict
 from planc_vocabulary.severities import SEVERITIES
 
 if TYPE_CHECKING:

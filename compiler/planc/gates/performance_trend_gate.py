@@ -8,7 +8,7 @@ import math
 from collections.abc import Callable, Iterator, Sequence
 
 from planc.gates.threshold_checks import gate, percent
-from planc_runtime.results.gates import Gate, GateVerdict
+from planc_runtime.results.quality_gate_results import Gate, GateVerdict
 from planc_runtime.results.trends import MeasureTrend
 
 _MORE_RUNS = (

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from planc_runtime.results.gates import Gate, GateVerdict
+from planc_runtime.results.quality_gate_results import Gate, GateVerdict
 
 _EPSILON = 1e-9
 """The tolerance for rounding errors, so that 49 of 50 meets a threshold of 98 %."""

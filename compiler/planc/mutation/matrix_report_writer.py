@@ -10,7 +10,7 @@ from typing import Any
 from junit_xml import TestSuite
 
 from planc.atomic_write import write_atomically
-from planc_runtime.results import junit
+from planc_runtime.results import junit_xml_serializer
 
 
 def write_matrix(
@@ -21,7 +21,9 @@ def write_matrix(
     texts = {
         folder / "matrix.json": json.dumps(document, indent=2) + "\n",
         folder / "matrix.md": markdown,
-        folder / junit.FILE_NAME: junit.junit_document(map(junit.suite_element, suites)),
+        folder / junit_xml_serializer.FILE_NAME: junit_xml_serializer.junit_document(
+            map(junit_xml_serializer.suite_element, suites)
+        ),
     }
     for path, text in texts.items():
         write_atomically(path, text, errors="replace")
@@ -40,6 +42,6 @@ def remove_run_junit(folder: Path, keep: Path | None = None) -> None:
 
     CI servers collect every JUnit file, and these are full of intended failures.
     """
-    for path in folder.glob(f"*/**/{junit.FILE_NAME}"):
+    for path in folder.glob(f"*/**/{junit_xml_serializer.FILE_NAME}"):
         if path.parent != keep:
             path.unlink(missing_ok=True)

@@ -14,9 +14,9 @@ from planc.runner.result import NO_TESTS, RunResult, record_errors
 from planc.runner.selection import UnaffectedScenario
 from planc_runtime.report import Analysis, analyze, render
 from planc_runtime.results import manifest
-from planc_runtime.results.gates import GateResults, write_gates
 from planc_runtime.results.merge import merge_concurrent_runs
 from planc_runtime.results.progress_messages import ScenarioResult
+from planc_runtime.results.quality_gate_results import GateResults, write_gates
 from planc_runtime.results.run_summary import RunSummary
 from planc_runtime.results.write_errors import explain_write_errors
 from planc_vocabulary.report_dir_lock import ReportDir

@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 
 from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
-from planc_runtime.faults.link_fault_extension import ExtendableHandle
+from planc_runtime.faults.link_faults_for_new_clients import ExtendableHandle
 from planc_runtime.history.verdict import FaultWindow
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import InjectionStatus, sum_effects

@@ -20,7 +20,7 @@ from planc_runtime.faults.active_fault_registry import (
     ActiveFaults,
     uninterruptible,
 )
-from planc_runtime.faults.apply import apply_fault
+from planc_runtime.faults.fault_kind_dispatch import apply_fault
 from planc_runtime.faults.handle import CallbackHandle
 from planc_runtime.faults.interfaces import Evaluator, FaultTarget, FaultTopology
 from planc_runtime.faults.process_faults import UP, on_each, start
@@ -55,10 +55,10 @@ from planc_runtime.plan.actions import (
     When,
 )
 from planc_runtime.plan.expr import Expr, NamedValue, evaluate, let, value_of
-from planc_runtime.plan.limit_checks import check_limit
 from planc_runtime.plan.node_targets import NodeGroup
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary import limits
 from planc_vocabulary.faults import FAULTS
 

@@ -13,7 +13,7 @@ from random import Random
 from planc_runtime.errors import NotSupported
 from planc_runtime.faults.handle import CallbackHandle
 from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
-from planc_runtime.faults.link_fault_extension import ExtendableHandle
+from planc_runtime.faults.link_faults_for_new_clients import ExtendableHandle
 from planc_runtime.faults.target_resolver import Targets
 from planc_runtime.interfaces.backend import FaultHandle, HasLinks
 from planc_runtime.interfaces.fault_evidence import (

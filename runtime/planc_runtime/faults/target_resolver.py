@@ -14,10 +14,10 @@ from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.compound_expr import Range
 from planc_runtime.plan.entities import Mock
 from planc_runtime.plan.expr import Expr, value_of
-from planc_runtime.plan.limit_checks import check_limit
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.node_targets import AnyOf, NodeGroup, Others, nodes_in
 from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary import limits
 from planc_vocabulary.faults import FAULTS
 

@@ -16,8 +16,8 @@ from planc_runtime.report.join_jsonl import join_lines
 from planc_runtime.report.model import PlanReport, RunReport
 from planc_runtime.report.regressions import measure_trends
 from planc_runtime.report.results_reader import SCENARIOS, read_run
-from planc_runtime.results.gates import GateResults, read_gates
 from planc_runtime.results.json_record import write_record
+from planc_runtime.results.quality_gate_results import GateResults, read_gates
 from planc_runtime.results.run_summary import RunSummary
 from planc_runtime.results.write_errors import explain_write_errors
 

@@ -27,7 +27,7 @@ from planc_runtime.report.timeline_data import DRAWN
 from planc_runtime.report.trend_charts import curves
 from planc_runtime.report.trend_store import Trend, store_error
 from planc_runtime.report.view_models import Link, PlanView, view
-from planc_runtime.results.gates import GateResults
+from planc_runtime.results.quality_gate_results import GateResults
 
 __all__ = ["PlanView", "render_index", "render_plan", "view"]
 

@@ -17,8 +17,8 @@ from planc_runtime.report.failure_groups import FailureGroup, group_failures
 from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
 from planc_runtime.report.plain_text import describe, in_short, seconds, totals
 from planc_runtime.report.severity_counts import USUAL, by_severity
-from planc_runtime.results.gates import GateResults
 from planc_runtime.results.manifest import DID_NOT_RUN
+from planc_runtime.results.quality_gate_results import GateResults
 from planc_runtime.results.summary import ScenarioVerdict
 from planc_vocabulary.text_sanitizer import sanitize
 

@@ -9,9 +9,9 @@ from pydantic import Field
 
 from planc_runtime.report.case_comparison_tables import Table, tables
 from planc_runtime.report.model import PlanReport, RunReport
-from planc_runtime.results.gates import GateResults
 from planc_runtime.results.json_record import write_record
 from planc_runtime.results.manifest import DID_NOT_RUN
+from planc_runtime.results.quality_gate_results import GateResults
 from planc_runtime.results.run_summary import PlanEntry, PlanSummary, RunSummary, ScenarioEntry
 from planc_runtime.results.trends import MeasureTrend
 

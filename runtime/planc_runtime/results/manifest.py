@@ -14,7 +14,7 @@ from pathlib import Path
 from pydantic import Field
 
 from planc_runtime.atomic_files import remove_tree
-from planc_runtime.results import gates
+from planc_runtime.results import quality_gate_results
 from planc_runtime.results.json_record import Record, find_record, write_record
 from planc_runtime.results.write_errors import check_writable, explain_write_errors
 from planc_vocabulary.format_versions import RUN
@@ -97,7 +97,7 @@ def begin_run(reports: Path, plans: Iterable[str], *, new_baseline: bool = False
     keys = sorted(plans)
     with explain_write_errors(reports):
         check_writable(reports)
-        remove_tree(reports / gates.FILE_NAME)
+        remove_tree(reports / quality_gate_results.FILE_NAME)
         write_manifest(reports, RunManifest(plans=keys, new_baseline=new_baseline))
         for key in keys:
             clear_plan(reports, key)

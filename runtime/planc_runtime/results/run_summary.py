@@ -6,9 +6,9 @@ from pathlib import Path
 
 from pydantic import Field
 
-from planc_runtime.results.gates import Gate
 from planc_runtime.results.json_record import Record, find_record
 from planc_runtime.results.manifest import OmittedScenario, PhaseSummary
+from planc_runtime.results.quality_gate_results import Gate
 from planc_runtime.results.summary import FILE_NAME, ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.trends import MeasureTrend
 from planc_vocabulary.format_versions import RUN

@@ -13,8 +13,8 @@ from hypothesis import strategies as st
 from planc_runtime.backends.sim.network import Network
 from planc_runtime.backends.sim.network_link import RTO_MAX, next_attempt
 from planc_runtime.faults.handle import CallbackHandle
-from planc_runtime.faults.link_fault_extension import ExtendableHandle
 from planc_runtime.faults.link_faults import both_ways, one_way
+from planc_runtime.faults.link_faults_for_new_clients import ExtendableHandle
 from planc_runtime.interfaces.fault_evidence import Evidence, installed
 from planc_runtime.interfaces.fault_rules import LinkRule
 

@@ -12,7 +12,7 @@ import pytest
 from lxml import html
 
 from planc_runtime.report import analyze, assemble, render
-from planc_runtime.results import gates
+from planc_runtime.results import quality_gate_results
 from planc_runtime.results.manifest import begin_run
 
 Leave = Callable[..., Path]
@@ -25,7 +25,7 @@ FOUND = {
             "name": "weakening", "verdict": "failed", "measured": "1 change", "wanted": "nothing",
             "details": [f"a.plan:3: {EVIL}"],
         },
-        {"name": "code coverage", "verdict": gates.GateVerdict.INCONCLUSIVE.value,
+        {"name": "code coverage", "verdict": quality_gate_results.GateVerdict.INCONCLUSIVE.value,
          "measured": "none", "wanted": "80 %"},
     ],
 }  # fmt: skip
@@ -35,7 +35,7 @@ FOUND = {
 def gated(leave: Leave, reports: Path) -> Path:
     leave()
     leave(plan="web/deep/gateway")
-    (reports / gates.FILE_NAME).write_text(json.dumps(FOUND))
+    (reports / quality_gate_results.FILE_NAME).write_text(json.dumps(FOUND))
     return reports
 
 
@@ -72,7 +72,7 @@ def test_gates_are_on_every_page_and_summary(gated: Path) -> None:
 
 @pytest.mark.process
 def test_rendering_again_gives_the_same_files(gated: Path) -> None:
-    render(analyze(gated), gates.GateResults.model_validate(FOUND))
+    render(analyze(gated), quality_gate_results.GateResults.model_validate(FOUND))
     names = ["index.html", "summary.json", "summary.md", "consensus/first/index.html"]
     first = [(gated / name).read_text() for name in names]
     command = [sys.executable, "-m", "planc_runtime.report", str(gated)]
@@ -99,6 +99,6 @@ def test_a_new_run_does_not_inherit_the_gates_of_the_last(gated: Path, leave: Le
 
 @pytest.mark.parametrize("text", ["", "{", '{"gates": [1]}', '{"gates": []}', "[]"])
 def test_a_damaged_file_costs_the_gates_and_nothing_else(gated: Path, text: str) -> None:
-    (gated / gates.FILE_NAME).write_text(text)
+    (gated / quality_gate_results.FILE_NAME).write_text(text)
     assemble(gated)
     assert rows(gated) == []

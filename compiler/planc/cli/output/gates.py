@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from planc_runtime.results.gates import GateResults, GateVerdict
+from planc_runtime.results.quality_gate_results import GateResults, GateVerdict
 
 if TYPE_CHECKING:
     from rich.console import Console

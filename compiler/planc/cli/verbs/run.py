@@ -48,7 +48,7 @@ from planc.runner.request import RunRequest
 from planc.runner.result import NO_TESTS, RunResult, record_errors
 from planc.runner.selection import ScenarioFilter, Selection, at_least
 from planc.runner.stale_junit_cleanup import remove_stale_junit
-from planc_runtime.results.gates import GateResults
+from planc_runtime.results.quality_gate_results import GateResults
 from planc_vocabulary.report_dir_lock import ReportDir
 
 if TYPE_CHECKING:

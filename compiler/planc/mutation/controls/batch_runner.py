@@ -22,8 +22,8 @@ from planc.runner.pytest_supervisor import on_stop_signal
 from planc.runner.report_dir import LOG, display_path
 from planc.runner.request import RunRequest
 from planc.runner.result import NO_TESTS, RunResult, totals
-from planc_runtime.results.gates import GateVerdict
 from planc_runtime.results.progress_messages import ScenarioResult
+from planc_runtime.results.quality_gate_results import GateVerdict
 from planc_vocabulary.controls.argument_parser import SURVEY
 
 FOLDER = "controls"

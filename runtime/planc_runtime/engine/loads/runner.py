@@ -26,7 +26,7 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.backend import CanExec
 from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.expr import describe
-from planc_runtime.plan.limit_checks import check_limit
+from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.spec import LoadSpec
 from planc_vocabulary import limits

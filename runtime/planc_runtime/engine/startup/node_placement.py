@@ -17,8 +17,8 @@ from planc_runtime.interfaces.backend import ReportsMissing, World
 from planc_runtime.interfaces.node import Placement
 from planc_runtime.plan.entities import Cluster, Nodes
 from planc_runtime.plan.expr import ErrorExpr
-from planc_runtime.plan.limit_checks import check_limit
 from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary import limits
 
 

@@ -37,11 +37,11 @@ from planc_runtime.plan.entities import (
     Workload,
 )
 from planc_runtime.plan.expr import Expr, NamedValue, describe, evaluate, value_of
-from planc_runtime.plan.limit_checks import check_limit
 from planc_runtime.plan.location import SourceLocation, caller_location, result_is_assigned
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary import limits
 
 

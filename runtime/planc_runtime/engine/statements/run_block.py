@@ -28,8 +28,8 @@ from planc_runtime.faults.injector import FaultInjector, InjectorFactory
 from planc_runtime.faults.statement_completion_tracker import Entry
 from planc_runtime.plan.actions import Action
 from planc_runtime.plan.entities import Workload
-from planc_runtime.plan.limit_checks import check_limit
 from planc_runtime.plan.location import SourceLocation, caller_location
+from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.workloads import LoadStats
 from planc_vocabulary import limits
 

@@ -20,8 +20,8 @@ from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReaso
 from planc_runtime.interfaces.backend import World
 from planc_runtime.plan import declaration_builders
 from planc_runtime.plan.expr import Expr
-from planc_runtime.plan.limit_checks import check_limit
 from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary import limits
 

@@ -27,9 +27,9 @@ from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import UNSENT_HELP
 from planc_runtime.plan.call_results import AbsentResult, DataResult, MultiNodeResult, UnsentResult
 from planc_runtime.plan.expr import CallResult, Expr, NamedValue, describe
-from planc_runtime.plan.limit_checks import check_limit
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.requests import NOTHING
+from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary import limits
 

@@ -38,7 +38,7 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.verdicts.baseline_store import BaselineStore, Runs, store_for
 from planc_runtime.engine.verdicts.overload_correction import OverloadCorrection
-from planc_runtime.engine.verdicts.workload_time_selection import no_mark, timeline_of
+from planc_runtime.engine.verdicts.workload_timeline_and_history import no_mark, timeline_of
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict

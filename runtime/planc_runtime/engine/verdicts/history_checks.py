@@ -26,15 +26,15 @@ from planc_runtime.engine.verdicts.fault_evidence_checks import (
     lacks_survivors,
 )
 from planc_runtime.engine.verdicts.final_reads import FinalReads
+from planc_runtime.engine.verdicts.history_checker_runner import run_checker
 from planc_runtime.engine.verdicts.lock_lease_annotation import (
     OF_LOCKS,
     with_lease_hint,
     with_leases,
 )
 from planc_runtime.engine.verdicts.queue_drain import QueueDrain
-from planc_runtime.engine.verdicts.run_checker import run_checker
 from planc_runtime.engine.verdicts.window_evidence_checks import unless_silent
-from planc_runtime.engine.verdicts.workload_time_selection import no_mark, shared_history
+from planc_runtime.engine.verdicts.workload_timeline_and_history import no_mark, shared_history
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_history, normalize_operation

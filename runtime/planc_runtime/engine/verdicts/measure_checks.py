@@ -24,7 +24,7 @@ from planc_runtime.engine.verdicts.overload_correction import (
     OverloadCheck,
     OverloadCorrection,
 )
-from planc_runtime.engine.verdicts.workload_time_selection import (
+from planc_runtime.engine.verdicts.workload_timeline_and_history import (
     no_mark,
     shared_history,
     timeline_of,

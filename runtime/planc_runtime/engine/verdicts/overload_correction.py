@@ -19,7 +19,7 @@ from dataclasses import dataclass, replace
 from planc_runtime.engine.overload.cpu_waits import CpuWaits
 from planc_runtime.engine.overload.detector import OVERLOAD_SHARE, OverloadMonitor
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.verdicts.workload_time_selection import timeline_of
+from planc_runtime.engine.verdicts.workload_timeline_and_history import timeline_of
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
