@@ -1,6 +1,6 @@
 """Randomized search for fault schedules that violate a plan's invariants (`planc hunt`).
 
-    plans -> base scenarios     scenario_loader, with statement_filter, case_expansion,
+    plans -> base scenarios     base_scenario_loader, with statement_filter, case_expansion,
                                 invariant_collector, cluster_variants and fault_model
     base scenario -> trial      trial_generator, with parameter_variation and
                                 fault_schedule_strategies
