@@ -18,7 +18,7 @@ PACKAGES = [
 ]
 FILES = [
     ROOT / "runtime" / "planc_runtime" / "errors.py",
-    ROOT / "runtime" / "planc_runtime" / "backends" / "sim" / "errors.py",
+    ROOT / "runtime" / "planc_runtime" / "backends" / "sim" / "halt_errors.py",
 ]
 GAP = "…"
 """The mark for a variable part of a message, on the page and in a string of the source."""
