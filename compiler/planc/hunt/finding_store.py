@@ -94,7 +94,7 @@ class FindingStore:
             *textwrap.wrap(f"{_headline(violation)} {violation.measured}", _COMMENT_WIDTH),
             *details,
             f"Found by: {self._command}",
-            f"Seen again by: planc run {path}{on}{plant}",
+            f"Replay with: planc run {path}{on}{plant}",
         ]
         keywords = fault_keywords(trial)
         title = _subject(violation) + (f" through {' and '.join(keywords)}" if keywords else "")

@@ -81,8 +81,8 @@ _DELIVERED = "no message was delivered after it was acknowledged. Send more mess
 _METHODS: Mapping[str, InjectionMethod] = {
     "linearizable": InjectionMethod(
         _OBJECTS,
-        "nothing was read after it was written. Run more operations per key, or read after the "
-        "write",
+        "nothing was read after it was written. Run both writes and reads, with more "
+        "operations per key",
         (swapped_on_one_object,),
     ),
     "sequential": InjectionMethod(

@@ -150,7 +150,7 @@ def _recovery_line(found: _Recovery) -> str:
     fault, outage = found.fault, found.worst
     if outage is None:
         return f"{fault.name} at {seconds(fault.start)} s: no request waited"
-    until = "and never again until the load ended at" if outage.is_open else "until"
+    until = "until the load ended, without recovery, at" if outage.is_open else "until"
     span = f"from {seconds(outage.start)} s {until} {seconds(outage.end)} s"
     what = " ".join(filter(None, (outage.kind, "unserved")))
     return f"{fault.name} at {seconds(fault.start)} s: {show(outage.length, 's')} {what}, {span}"
