@@ -12,7 +12,7 @@ ROOT = Path(__file__).parents[2]
 PACKAGES = [
     *(
         ROOT / "runtime" / "planc_runtime" / name
-        for name in ("engine", "faults", "checkers", "power", "history", "plan")
+        for name in ("engine", "faults", "checkers", "detection_power", "history", "plan")
     ),
     ROOT / "compiler" / "planc" / "gates",
 ]

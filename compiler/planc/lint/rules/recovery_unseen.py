@@ -52,7 +52,7 @@ def check(plan: Subject) -> Iterator[Finding]:
                 if limit is not None and left is not None and left < limit:
                     yield Finding(
                         statement.span,
-                        f"the workload ends {left:g}s after the last fault, so a recovery of "
+                        f"the workload ends {left:g}s after a fault begins, so a recovery of "
                         f"{limit:g}s cannot be observed",
                         help="make the run longer, or inject the fault earlier",
                         related=(Related(timed_fault.place.span, "this fault"),),
