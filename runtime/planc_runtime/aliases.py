@@ -1,4 +1,4 @@
-"""Former names of the public Python API of `planc_runtime`, which keep working.
+"""Backward-compatible aliases for the renamed public API of `planc_runtime`.
 
 `AliasFinder` describes the tables. docs/reference/python-api.md lists the current names.
 """

@@ -1,5 +1,4 @@
-"""Loader for the table of malformed example plans and the syntax error message that each must
-produce.
+"""Loader of the table of invalid plans, which gives the parser its hints and serves as tests.
 
 There is one TOML file per range of codes, as in planc.diagnostics.codes. Every entry is a test:
 

@@ -1,6 +1,4 @@
-"""Selection of the operations that count towards a performance metric, and reclassification of
-suspicious refusals and late responses as errors.
-"""
+"""Filters that select operations for measures, and count lasting rejections as errors."""
 
 from __future__ import annotations
 

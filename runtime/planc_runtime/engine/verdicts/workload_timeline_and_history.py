@@ -1,4 +1,4 @@
-"""Selection of the time range and the operations that an expectation on one workload covers."""
+"""Selection of the time range and the operations against which an expectation is evaluated."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Patching of a process' vDSO, which changes its wall clock in any programming language.
+"""Patcher of a process's vDSO, which fakes its wall-clock time without changing the program.
 
 Programs read the clock through code that the kernel maps into them. The mapping is copy-on-write,
 so a write through /proc/PID/mem gives the process a private copy. The patch makes the clock
