@@ -58,6 +58,7 @@ def bases(project: Path) -> list[BaseScenario]:
     return load_base_scenarios(Project(project, Project.find().config), ["plans/first.plan"])
 
 
+@pytest.mark.process
 def test_a_generated_crash_is_found_and_saved_as_a_plan(
     starter: Path, planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:
