@@ -39,7 +39,8 @@ class AliasFinder:
         self.members = members
 
     def install(self) -> None:
-        # It goes first, or a leftover `__pycache__` folder would pass for a former package.
+        # The finder must come first, or a leftover `__pycache__` folder would be imported as a
+        # former package.
         sys.meta_path.insert(0, self)
         for name in {*self.names, *self.members} & sys.modules.keys():
             self._add_aliases(sys.modules[name])

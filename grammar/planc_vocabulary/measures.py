@@ -32,14 +32,16 @@ _UNITS = {
 
 @dataclass(frozen=True, slots=True)
 class MeasureControls:
-    """The controls that move a measure. An upper limit needs one that raises the measure."""
+    """The negative controls that change a measure. Testing an upper limit requires one that raises
+    the measure.
+    """
 
     raised_by: tuple[str, ...] = ()
     lowered_by: tuple[str, ...] = ()
     regressed_by: tuple[str, ...] = ()
     """Controls that must break `not slower than baseline`."""
     exempt: str = ""
-    """Why no control can move the measure."""
+    """The reason why no control can change the measure."""
 
 
 @dataclass(frozen=True, slots=True)

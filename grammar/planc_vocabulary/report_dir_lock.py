@@ -20,7 +20,7 @@ _HELD = b"held\n"
 
 
 class ReportDir:
-    """A locked report directory. Use it as `with ReportDir.acquire(...)`."""
+    """A locked report directory. Use it as `with ReportDir.take(...)`."""
 
     def __init__(self, reports: Path, folder: Path, lock: int | None) -> None:
         self.reports = reports

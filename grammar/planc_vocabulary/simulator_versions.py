@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 FIRST = 1
-"""The version for a plan that pins a seed and names no version: such plans predate versions."""
+"""The version for a plan that pins a seed but no version. Such plans were written before the
+simulator had versions.
+"""
 CURRENT = 2
 VERSIONS = range(FIRST, CURRENT + 1)
 
