@@ -132,10 +132,10 @@ def placeholder_function(index: dict[str, Any], row: dict[str, Any]) -> Callable
     source = index["path"]
     key = (source.partition("/")[2] or source).removesuffix(SUFFIX)
     plan = IndexedPlan(key, source, tuple(index["tags"]), index["title"], index["severity"])
-    known = IndexedScenario(
+    indexed = IndexedScenario(
         plan, row["title"], tuple(row["tags"]), tuple(row["catches"]), severity=row["severity"]
     )
-    setattr(scenario, DECLARATION, known)
+    setattr(scenario, DECLARATION, indexed)
     scenario.__name__ = row["test"]
     return scenario
 

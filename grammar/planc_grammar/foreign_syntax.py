@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 
-_EDGE = r"(?:(?<!\w)|(?!\w))"
+_WORD_BOUNDARY = r"(?:(?<!\w)|(?!\w))"
 """Matches anywhere except in the middle of a word."""
 
 
@@ -57,11 +57,11 @@ def load_rewrite_rules() -> tuple[RewriteRule, ...]:
         RewriteRule(
             message=row["message"],
             pairs=tuple(
-                (re.compile(pattern, re.IGNORECASE), written)
-                for pattern, written in [
+                (re.compile(pattern, re.IGNORECASE), replacement)
+                for pattern, replacement in [
                     *(
-                        (f"{_EDGE}(?:{phrase}){_EDGE}", written)
-                        for phrase, written in row.get("words", ())
+                        (f"{_WORD_BOUNDARY}(?:{phrase}){_WORD_BOUNDARY}", replacement)
+                        for phrase, replacement in row.get("words", ())
                     ),
                     *row.get("patterns", ()),
                 ]

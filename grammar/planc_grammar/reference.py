@@ -20,7 +20,7 @@ from planc_grammar import grammar_source
 _SECTION = re.compile(r"// --- (.+?) -+$")
 _DOC = re.compile(r"// doc: (.+?) \[(\w+)\]$")
 _ALIAS = re.compile(r"\s*->\s*\w+\s*$")
-_OF_HTTP = re.compile(r"-> (http_\w+|mock_route)$")
+_HTTP_RULE = re.compile(r"-> (http_\w+|mock_route)$")
 
 CONTEXTS = {
     "file": "{}\n",
@@ -74,15 +74,15 @@ def read_pages(grammar: str | None = None) -> list[Page]:
     pages: list[Page] = []
     entry: Entry | None = None
     for line in grammar.splitlines():
-        bare = line.strip()
-        if section := _SECTION.match(bare):
+        stripped = line.strip()
+        if section := _SECTION.match(stripped):
             pages.append(Page(section[1]))
             entry = None
-        elif doc := _DOC.match(bare):
+        elif doc := _DOC.match(stripped):
             entry = Entry(doc[1], doc[2])
             pages[-1].entries.append(entry)
         elif entry is not None:
-            _add(entry, bare)
+            _add(entry, stripped)
     return [page for page in pages if page.entries]
 
 
@@ -105,7 +105,7 @@ def render(page: Page) -> str:
         "",
     ]
     for entry in page.entries:
-        parts += [f"## {entry.title}", "", *_without_edges(entry.prose), ""]
+        parts += [f"## {entry.title}", "", *_strip_blank_lines(entry.prose), ""]
         parts += ["```plan", *entry.example, "```", ""]
         if entry.settings:
             parts += [*entry.settings, ""]
@@ -117,7 +117,7 @@ def render(page: Page) -> str:
     return "\n".join(parts).rstrip() + "\n"
 
 
-def _without_edges(lines: list[str]) -> list[str]:
+def _strip_blank_lines(lines: list[str]) -> list[str]:
     return "\n".join(lines).strip().split("\n")
 
 
@@ -153,7 +153,7 @@ def _alternatives(rules: list[str]) -> Iterator[tuple[str, str]]:
             body = line[1:].strip()
         else:
             continue
-        if _OF_HTTP.search(body):
+        if _HTTP_RULE.search(body):
             body = body.replace("NAME", "METHOD", 1)
         form = _readable(_ALIAS.sub("", body))
         if form and form != "<BROKEN>":

@@ -84,8 +84,8 @@ class AliasFinder:
 
         def lookup(name: str) -> Any:
             if name in names:
-                home, _, current = names[name].rpartition(":")
-                return getattr(import_module(home) if home else module, current)
+                module_name, _, current = names[name].rpartition(":")
+                return getattr(import_module(module_name) if module_name else module, current)
             if fallback is not None:
                 return fallback(name)
             raise AttributeError(f"module {module.__name__!r} has no attribute {name!r}")

@@ -70,8 +70,8 @@ class FaultDefinition:
             if found["slot"]:
                 return value(found["slot"])
             [slot] = _SLOT.findall(found["optional"])
-            given = value(slot)
-            return found["optional"].replace(f"{{{slot}}}", given) + " " if given else ""
+            slot_value = value(slot)
+            return found["optional"].replace(f"{{{slot}}}", slot_value) + " " if slot_value else ""
 
         return _PART.sub(part, self.sentence).rstrip()
 

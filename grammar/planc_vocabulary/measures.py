@@ -122,9 +122,11 @@ def with_statistics(name: str) -> str:
     return " | ".join(f"{statistic} {name}" for statistic in (PERCENTILE, *STATISTICS))
 
 
-_SERVED = MeasureControls(("false-successes",), ("error-responses", "no-recovery"), ("brownout",))
-_UNSERVED = MeasureControls(("error-responses", "no-recovery"), ("false-successes",))
-_OF_NODES = MeasureControls(
+_SUCCESS_CONTROLS = MeasureControls(
+    ("false-successes",), ("error-responses", "no-recovery"), ("brownout",)
+)
+_FAILURE_CONTROLS = MeasureControls(("error-responses", "no-recovery"), ("false-successes",))
+_NODE_METRIC_CONTROLS = MeasureControls(
     exempt="planc cannot change a node's resource usage or metrics from outside"
 )
 
@@ -153,7 +155,7 @@ MEASURES: dict[str, MeasureDefinition] = {
         MeasureDefinition(
             "throughput", "throughput", "rate",
             "operations served per second, including those that were refused",
-            controls=_SERVED, examples=("throughput >= 90/s",),
+            controls=_SUCCESS_CONTROLS, examples=("throughput >= 90/s",),
             better="higher", function="throughput",
         ),
         MeasureDefinition(
@@ -165,30 +167,30 @@ MEASURES: dict[str, MeasureDefinition] = {
         ),
         MeasureDefinition(
             "goodput", "goodput", "rate", "successful operations per second",
-            controls=_SERVED, examples=("goodput within 5% of 100/s",), snippet="goodput >= {90/s}",
+            controls=_SUCCESS_CONTROLS, examples=("goodput within 5% of 100/s",), snippet="goodput >= {90/s}",
             better="higher", variant_of="throughput", at_most="throughput", function="goodput",
         ),
         MeasureDefinition(
             "error rate", "error rate", "percent", "the share of operations not served",
-            controls=_UNSERVED, examples=("error rate during faults < 10%",),
+            controls=_FAILURE_CONTROLS, examples=("error rate during faults < 10%",),
             snippet="error rate < {1%}", better="lower", function="error_rate",
         ),
         MeasureDefinition(
             "availability", "availability", "percent", "the share of operations served",
-            controls=_SERVED, examples=("availability >= 95%",), snippet="availability >= {95%}",
+            controls=_SUCCESS_CONTROLS, examples=("availability >= 95%",), snippet="availability >= {95%}",
             better="higher", function="availability",
         ),
         MeasureDefinition(
             "availability over time", "availability over time", "percent",
             "the share of time that is not downtime, regardless of the number of operations",
-            controls=_SERVED, examples=("availability over time >= 99%",),
+            controls=_SUCCESS_CONTROLS, examples=("availability over time >= 99%",),
             snippet="availability over time >= {99%}", better="higher", has_trend=False,
             of_outages=True, variant_of="availability", function="availability_over_time",
         ),
         MeasureDefinition(
             "downtime", "downtime", "duration",
             "the total length of the outages longer than 0.5 s, for all operations or for one kind",
-            controls=_UNSERVED, examples=("downtime < 3s",),
+            controls=_FAILURE_CONTROLS, examples=("downtime < 3s",),
             better="lower", of_outages=True, function="downtime",
         ),
         MeasureDefinition(
@@ -216,28 +218,28 @@ MEASURES: dict[str, MeasureDefinition] = {
         MeasureDefinition(
             "memory growth", "memory growth of T", "size",
             "the largest growth of a node's memory, from a least-squares fit",
-            per_operation=False, of_nodes=True, controls=_OF_NODES,
+            per_operation=False, of_nodes=True, controls=_NODE_METRIC_CONTROLS,
             examples=("memory growth of leader(store) < 10MiB",),
             signed=True, gauge="memory", function="memory_growth",
         ),
         MeasureDefinition(
             "open files", "open files of T", "number",
             "the largest number of files that a node had open",
-            per_operation=False, of_nodes=True, controls=_OF_NODES,
+            per_operation=False, of_nodes=True, controls=_NODE_METRIC_CONTROLS,
             examples=("open files of n1 < 100",),
             counts="files", gauge="files", function="open_files_of",
         ),
         MeasureDefinition(
             "open files growth", "open files growth of T", "number",
             "the largest growth of a node's open files, from a least-squares fit",
-            per_operation=False, of_nodes=True, controls=_OF_NODES,
+            per_operation=False, of_nodes=True, controls=_NODE_METRIC_CONTROLS,
             examples=("open files growth of each of store < 10",),
             counts="files", signed=True, gauge="files", function="open_files_growth",
         ),
         MeasureDefinition(
             METRIC, "increase | rate | max | min | mean of metric S of T", "any",
             "a statistic of a scraped Prometheus metric, checked for each node",
-            per_operation=False, of_nodes=True, controls=_OF_NODES,
+            per_operation=False, of_nodes=True, controls=_NODE_METRIC_CONTROLS,
             snippet='increase of metric "{errors_total}" of {store} <= {0}',
             signed=True, function="of_metric",
         ),

@@ -56,13 +56,15 @@ class Meaning:
 def _order(meaning: Meaning) -> tuple[int, ...]:
     verb = VERBS.get(meaning.verb)
     known = verb.roles if verb is not None else ("key",)
-    places = {role: place for place, role in enumerate(known)}
-    for place, role in enumerate(known):
+    positions = {role: position for position, role in enumerate(known)}
+    for position, role in enumerate(known):
         if role in VALUES:
-            places.update(dict.fromkeys(VALUES, place))
+            positions.update(dict.fromkeys(VALUES, position))
     last = len(known)
-    relevant = [place for place, role in enumerate(meaning.roles) if role not in _IGNORED_ROLES]
-    return tuple(sorted(relevant, key=lambda i: (places.get(meaning.roles[i], last), i)))
+    relevant = [
+        position for position, role in enumerate(meaning.roles) if role not in _IGNORED_ROLES
+    ]
+    return tuple(sorted(relevant, key=lambda i: (positions.get(meaning.roles[i], last), i)))
 
 
 @cache

@@ -12,7 +12,7 @@ from collections.abc import Iterable, Sequence
 from importlib.machinery import ModuleSpec, PathFinder
 from pathlib import Path
 
-_MACHINE_CODE = b"\x7fELF"
+_ELF_MAGIC = b"\x7fELF"
 
 
 def on_path(name: str, path: str | None = None) -> Path | None:
@@ -32,14 +32,14 @@ def in_wheel(name: str, wheel: str) -> tuple[Path, str] | None:
         return None
     files = (file for file in distribution.files or () if file.name == name)
     programs = (Path(str(distribution.locate_file(file))) for file in files)
-    found = next(filter(_is_machine_code, programs), None)
+    found = next(filter(_is_elf_binary, programs), None)
     return None if found is None else (found, distribution.version)
 
 
 def in_project(name: str, path: str, folders: Iterable[Path]) -> Path | None:
     """Return the program at `path` in one of `folders`. `path` is the file or its directory."""
-    places = (folder / path for folder in folders)
-    programs = (place / name if place.is_dir() else place for place in places)
+    candidates = (folder / path for folder in folders)
+    programs = (place / name if place.is_dir() else place for place in candidates)
     return next((program for program in programs if program.is_file()), None)
 
 
@@ -67,9 +67,9 @@ def _installed(top: str) -> ModuleSpec | None:
     return next((spec for spec in found if spec is not None), None)
 
 
-def _is_machine_code(program: Path) -> bool:
+def _is_elf_binary(program: Path) -> bool:
     try:
         with program.open("rb") as file:
-            return file.read(len(_MACHINE_CODE)) == _MACHINE_CODE
+            return file.read(len(_ELF_MAGIC)) == _ELF_MAGIC
     except OSError:
         return False

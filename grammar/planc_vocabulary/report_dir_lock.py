@@ -36,10 +36,10 @@ class ReportDir:
 
         Raises OSError.
         """
-        if (place := cls.alone(reports)) is not None:
+        if (directory := cls.alone(reports)) is not None:
             for earlier in finished_private_dirs(reports):
                 shutil.rmtree(earlier, ignore_errors=True)
-            return place
+            return directory
         folder = Path(tempfile.mkdtemp(prefix=_PRIVATE_PREFIX, dir=reports))
         folder.chmod(0o755)
         return cls(reports, folder, _try_lock(folder)[1])

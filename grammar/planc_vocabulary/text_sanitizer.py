@@ -16,8 +16,8 @@ _SEQUENCES = re.compile(
 """Complete ECMA-48 escape sequences."""
 _CONTROLS = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028\u2029\u202a-\u202e\u2066-\u2069]")
 """Control characters other than tab and newline, and bidirectional formatting characters."""
-_COMMANDS = re.compile(r"^(\s*):(?=:)", re.MULTILINE)
-_MARKED = re.compile(r"##(?=\w*\[)")
+_COLON_COMMANDS = re.compile(r"^(\s*):(?=:)", re.MULTILINE)
+_HASH_COMMANDS = re.compile(r"##(?=\w*\[)")
 
 
 def strip_escapes(text: str) -> str:
@@ -31,4 +31,4 @@ def sanitize(text: str) -> str:
 
     A space is inserted into the command markers of GitHub Actions, Azure Pipelines and TeamCity.
     """
-    return _MARKED.sub("# #", _COMMANDS.sub(r"\1: ", strip_escapes(text)))
+    return _HASH_COMMANDS.sub("# #", _COLON_COMMANDS.sub(r"\1: ", strip_escapes(text)))

@@ -59,9 +59,9 @@ class Session:
 
     def _root(self, file: str) -> str:
         root = find_root(file)
-        inside = os.path.join(self.folder, "")
+        folder_prefix = os.path.join(self.folder, "")
         is_marked = any(os.path.exists(os.path.join(root, each)) for each in MARKERS)
-        return self.folder if file.startswith(inside) and not is_marked else root
+        return self.folder if file.startswith(folder_prefix) and not is_marked else root
 
     def uri(self, project: Project, path: str) -> str:
         """Return a file's URI, in the editor's spelling if the file is open."""
@@ -152,11 +152,13 @@ class Session:
             uri, buffer = open_now.get(path, (self.uri(project, path), None))
             if buffer is not None and buffer.version != versions.get(path):
                 continue
-            here = findings.found.get(path, [])
-            self.found[uri] = here
-            listed = [diagnostic(e, positions, lambda p: self.uri(project, p)) for e in here]
+            file_diagnostics = findings.found.get(path, [])
+            self.found[uri] = file_diagnostics
+            lsp_diagnostics = [
+                diagnostic(e, positions, lambda p: self.uri(project, p)) for e in file_diagnostics
+            ]
             version = buffer.version if buffer else None
-            self.publish(lsp.PublishDiagnosticsParams(uri, listed, version))
+            self.publish(lsp.PublishDiagnosticsParams(uri, lsp_diagnostics, version))
         self.published[project.root] = {path for path in reported if findings.found.get(path)}
 
     def end(self) -> None:

@@ -28,20 +28,24 @@ def signature(project: Project, document: Document, offset: int) -> Signature | 
     cursor = cursor_at(positioned.chunk.text, offset - positioned.start)
     if cursor is None or cursor.text is not None:
         return None
-    opened: list[int] = []
+    open_brackets: list[int] = []
     for index, token in enumerate(cursor.statement):
         if token.kind in ("LPAR", "LSQB", "_RECORD"):
-            opened.append(index)
-        elif token.kind in ("RPAR", "RSQB", "RBRACE") and opened:
-            opened.pop()
-    if not opened or cursor.statement[opened[-1]].kind != "LPAR" or opened[-1] == 0:
+            open_brackets.append(index)
+        elif token.kind in ("RPAR", "RSQB", "RBRACE") and open_brackets:
+            open_brackets.pop()
+    if (
+        not open_brackets
+        or cursor.statement[open_brackets[-1]].kind != "LPAR"
+        or open_brackets[-1] == 0
+    ):
         return None
-    at = opened[-1]
-    active = _commas(cursor.statement[at + 1 :])
-    return _of_name(project, document, cursor.statement[:at], active)
+    open_paren = open_brackets[-1]
+    active = _count_top_level_commas(cursor.statement[open_paren + 1 :])
+    return _signature_of_name(project, document, cursor.statement[:open_paren], active)
 
 
-def _commas(tokens: list[Token]) -> int:
+def _count_top_level_commas(tokens: list[Token]) -> int:
     depth = commas = 0
     for token in tokens:
         depth += token.kind in ("LPAR", "LSQB", "_RECORD")
@@ -50,16 +54,16 @@ def _commas(tokens: list[Token]) -> int:
     return commas
 
 
-def _of_name(
+def _signature_of_name(
     project: Project, document: Document, tokens: list[Token], active: int
 ) -> Signature | None:
     name = tokens[-1].text
     if len(tokens) > 2 and tokens[-2].kind == "DOT":
         owner = tokens[-3].text
-        for found, _, form in operations_of(project, document, owner):
-            if found == name:
-                inside = form[form.index("(") + 1 : -1]
-                return Signature(form, tuple(filter(None, inside.split(", "))), active)
+        for operation_name, _, form in operations_of(project, document, owner):
+            if operation_name == name:
+                parameter_list = form[form.index("(") + 1 : -1]
+                return Signature(form, tuple(filter(None, parameter_list.split(", "))), active)
         name = f"{owner}.{name}"
     if symbol := project.lookup(document, name):
         node = symbol[1].declaration.node

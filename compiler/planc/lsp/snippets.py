@@ -8,7 +8,7 @@ from functools import cache
 from planc.vocabulary import FAULTS
 from planc_vocabulary.measures import MEASURES
 
-_PARTS = {
+_SLOT_SNIPPETS = {
     "T": "{n1}", "LINKS": "links of {n1}", "D": "{50ms}", "P%": "{10%}", "R": "{1Mbit/s}",
     "SIZE": "{64MiB}", "S": '"{wal/*}"', "[N]": "{3}", "SIGNAL": "{HUP}",
 }  # fmt: skip
@@ -68,7 +68,7 @@ DECLARATIONS: dict[str, str] = {
     "  expect no acknowledged write is lost\n}}",
 }
 
-_PLACE = re.compile(r"\{\{|\}\}|\{([^{}]*)\}")
+_PLACEHOLDER = re.compile(r"\{\{|\}\}|\{([^{}]*)\}")
 
 
 def render_snippet(pattern: str, *, snippets: bool) -> str:
@@ -81,25 +81,25 @@ def render_snippet(pattern: str, *, snippets: bool) -> str:
     def place(match: re.Match[str]) -> str:
         nonlocal number
         if match.group() in ("{{", "}}"):
-            sign = match.group()[0]
-            return f"\\{sign}" if snippets and sign == "}" else sign
+            brace = match.group()[0]
+            return f"\\{brace}" if snippets and brace == "}" else brace
         if not snippets:
             return match[1]
         number += 1
-        inside = match[1].replace("\\", "\\\\").replace("$", "\\$")
-        return f"${{{number}:{inside}}}" if inside else "$0"
+        placeholder = match[1].replace("\\", "\\\\").replace("$", "\\$")
+        return f"${{{number}:{placeholder}}}" if placeholder else "$0"
 
-    return _PLACE.sub(place, pattern)
+    return _PLACEHOLDER.sub(place, pattern)
 
 
 @cache
 def fault_patterns() -> dict[str, tuple[str, str]]:
     """Return the label and snippet pattern of each built-in fault, by kind."""
-    found = {}
+    patterns = {}
     for kind, fault in FAULTS.items():
         words = [word for word in fault.form.split() if word not in ("[from", "T]")]
-        pattern = " ".join(_PARTS.get(word, word) for word in words)
+        pattern = " ".join(_SLOT_SNIPPETS.get(word, word) for word in words)
         if fault.lasts and kind != "flap":
             pattern += " for {5s}"
-        found[kind] = fault.form, pattern.replace("{n1} | {n1}", "{n1} | {others}")
-    return found
+        patterns[kind] = fault.form, pattern.replace("{n1} | {n1}", "{n1} | {others}")
+    return patterns

@@ -14,7 +14,7 @@ from planc.source.span import Span
 _JSON_KEYS = {"capability": "ability", "capabilities": "abilities"}
 """The stored keys that differ from the names of their fields."""
 _MISSING = object()
-_KINDS: list[type[Part]] = []
+_NODE_CLASSES: list[type[Part]] = []
 _FIELDS: dict[type[Part], tuple[tuple[str, Any], ...]] = {}
 _ADAPTERS: dict[type[Part], Any] = {}
 
@@ -32,7 +32,7 @@ class Part:
     }
 
     def __init_subclass__(cls) -> None:
-        _KINDS.append(cls)
+        _NODE_CLASSES.append(cls)
 
     def __init__(self, **given: Any) -> None:
         values = self.__dict__
@@ -67,19 +67,19 @@ class Part:
     @classmethod
     def from_json(cls, text: str | bytes) -> Self:
         """Parse the output of `to_json`. Raises pydantic's ValidationError for invalid input."""
-        found: Self = _adapter(cls).validate_json(text)
-        return found
+        result: Self = _adapter(cls).validate_json(text)
+        return result
 
 
 def fields(kind: type[Part]) -> tuple[tuple[str, Any], ...]:
     """Return the names of a class's fields with their defaults, all of which are immutable."""
     if kind not in _FIELDS:
-        found: dict[str, Any] = {}
+        result: dict[str, Any] = {}
         for base in reversed(kind.__mro__):
             for name, annotation in getattr(base, "__annotations__", {}).items():
                 if not annotation.startswith("ClassVar"):
-                    found[name] = base.__dict__.get(name, found.get(name, _MISSING))
-        _FIELDS[kind] = tuple(found.items())
+                    result[name] = base.__dict__.get(name, result.get(name, _MISSING))
+        _FIELDS[kind] = tuple(result.items())
     return _FIELDS[kind]
 
 
@@ -90,7 +90,7 @@ def _adapter(kind: type[Part]) -> Any:
 
         from pydantic import TypeAdapter
 
-        for each in _KINDS:
+        for each in _NODE_CLASSES:
             if "__dataclass_fields__" not in each.__dict__:
                 dataclass(init=False, repr=False, eq=False, kw_only=True)(each)
         _ADAPTERS[kind] = TypeAdapter(kind)

@@ -13,26 +13,26 @@ from planc.model.statements import FaultUse
 
 def walk(part: Any) -> Iterator[Part]:
     """Yield `part` and its descendants in pre-order, following the order of the fields."""
-    waiting = [part]
-    while waiting:
-        current = waiting.pop()
+    pending = [part]
+    while pending:
+        current = pending.pop()
         if isinstance(current, Part):
             yield current
-            waiting.extend(reversed(current.__dict__.values()))
+            pending.extend(reversed(current.__dict__.values()))
         elif type(current) is tuple:
-            waiting.extend(reversed(current))
+            pending.extend(reversed(current))
 
 
 def walk_scenario(plan: Plan, scenario: Scenario) -> Iterator[Part]:
     """Yield every node of a scenario and of the declared faults that it invokes."""
     seen: set[str] = set()
-    waiting: list[Part] = [scenario]
-    while waiting:
-        for item in walk(waiting.pop()):
+    pending: list[Part] = [scenario]
+    while pending:
+        for item in walk(pending.pop()):
             yield item
             if isinstance(item, FaultUse) and item.key not in seen:
                 seen.add(item.key)
-                waiting.append(plan.declaration(item.key))
+                pending.append(plan.declaration(item.key))
 
 
 def references(part: Any) -> Iterator[str]:

@@ -28,8 +28,8 @@ def check_backends(
     machine: HostProbe | None,
 ) -> list[Diagnostic]:
     """Report what the backends do not support and, with `machine`, what this host lacks."""
-    found = check_capabilities(results, on, machine)
-    refused = {each.label for each in found}
+    diagnostics = check_capabilities(results, on, machine)
+    reported_labels = {each.label for each in diagnostics}
     build = Build(Inputs(root), None, config)
     for result in results:
         plan = None if result.index is None else build.model(result.path)
@@ -44,14 +44,16 @@ def check_backends(
                 build.analyzer.resolver.names.model,
                 strict=True,
             )
-            found += strict.all()
+            diagnostics += strict.all()
             prerequisites = Prerequisites(Path(root), config, plan, backend)
             for scenario in selected:
                 # Prerequisites are irrelevant if the backend cannot run the scenario at all.
-                if f'needed by "{scenario.name}"' not in refused:
+                if f'needed by "{scenario.name}"' not in reported_labels:
                     unsupported = prerequisites.unsupported(scenario)
-                    found += unsupported or (prerequisites.missing(scenario) if machine else ())
-    return found
+                    diagnostics += unsupported or (
+                        prerequisites.missing(scenario) if machine else ()
+                    )
+    return diagnostics
 
 
 def _runs_on(scenario: m.Scenario, backend: str) -> bool:

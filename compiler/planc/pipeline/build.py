@@ -51,8 +51,8 @@ class Build:
         """Build one plan or library and cache the result."""
         plan = self.analyzer.plan(path) or library(self.analyzer, path)
         file = self.project.load(path)
-        reach = [path, *(each.path for each in file.reach())]
-        found = [each for each in self.project.problems.all() if each.span.path in reach]
+        reachable_paths = [path, *(each.path for each in file.reach())]
+        found = [each for each in self.project.problems.all() if each.span.path in reachable_paths]
         failed = any(each.severity is Severity.ERROR for each in found)
 
         value: dict[str, object] = {
@@ -64,8 +64,8 @@ class Build:
         if plan is not None and not failed:
             value |= self.outputs_of(plan, modules)
         state = " ".join(
-            word
-            for word, is_set in (
+            flag
+            for flag, is_set in (
                 ("clean", not found),
                 ("whole", modules or plan is None),
                 ("library", isinstance(plan, Library)),
@@ -75,7 +75,7 @@ class Build:
         if self.plan_cache is not None and not failed:
             tried = {place for each in file.reach() for place in each.tried}
             # The configuration is an input, because it determines the modules' relative paths.
-            files = sorted({*reach, *tried, *CONFIGS})
+            files = sorted({*reachable_paths, *tried, *CONFIGS})
             self.plan_cache.put(path, files, value, state=state)
         return FreshEntry(value, state)
 
@@ -97,8 +97,8 @@ class Build:
     def library_module(self, library: Library) -> str:
         from planc.emit.module_renderer import emit_library
 
-        own = output_path(self.config, library.path, library=True)
-        return emit_library(library, partial(self.place, own))
+        module_path = output_path(self.config, library.path, library=True)
+        return emit_library(library, partial(self.place, module_path))
 
     def place(self, module: str, library: str) -> str:
         """Return the path of a library's module relative to another module."""
@@ -108,9 +108,9 @@ class Build:
     def model(self, path: str) -> Plan | None:
         """Return the model of a plan, or None for a library or a plan with errors."""
         plan = self.analyzer.plan(path)
-        reach = {each.path for each in self.project.load(path).reach()}
+        reachable_paths = {each.path for each in self.project.load(path).reach()}
         invalid = (
-            each.span.path in reach and each.severity is Severity.ERROR
+            each.span.path in reachable_paths and each.severity is Severity.ERROR
             for each in self.project.problems.all()
         )
         return None if any(invalid) else plan

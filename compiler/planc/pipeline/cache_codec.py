@@ -34,7 +34,7 @@ def diagnostic_from(row: Row) -> Diagnostic:
         label,
         help,
         tuple(notes),
-        tuple(Related(Span(*place), text) for place, text in related),
-        tuple(Edit(Span(*place), text) for place, text in fix),
+        tuple(Related(Span(*span_row), text) for span_row, text in related),
+        tuple(Edit(Span(*span_row), text) for span_row, text in fix),
         Severity(severity),
     )

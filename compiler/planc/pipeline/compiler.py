@@ -64,7 +64,7 @@ def _results(
     config = load_config(root)
     inputs = Inputs(root)
     plan_cache = Cache(inputs) if cache else None
-    plans, refused = find_plans(root, config, paths)
+    plans, path_errors = find_plans(root, config, paths)
 
     build: Build | None = None
 
@@ -72,20 +72,20 @@ def _results(
         nonlocal build
         entry = plan_cache.get(plan) if plan_cache else None
         if entry is None or (modules and not entry.complete):
-            build = build or _start(inputs, plan_cache, config)
+            build = build or _new_build(inputs, plan_cache, config)
             entry = build.plan(plan, modules=modules)
         return PlanResult(plan, config, entry)
 
     results = [one(plan) for plan in plans]
-    further = [*refused, *_clashes(results)]
+    project_errors = [*path_errors, *_clashes(results)]
     if on:
         from planc.pipeline.backend_checks import check_backends
 
-        further += check_backends(root, config, results, on, machine)
-    return Result(root, config, results, further, one if modules else None)
+        project_errors += check_backends(root, config, results, on, machine)
+    return Result(root, config, results, project_errors, one if modules else None)
 
 
-def _start(inputs: Inputs, plan_cache: Cache | None, config: Config) -> Build:
+def _new_build(inputs: Inputs, plan_cache: Cache | None, config: Config) -> Build:
     from planc.pipeline.build import Build
 
     return Build(inputs, plan_cache, config)
@@ -110,7 +110,7 @@ def models(
     paths = list(paths)
     root = os.path.abspath(root) if root is not None else find_root(paths[0] if paths else ".")
     config = load_config(root)
-    plans, refused = find_plans(root, config, paths)
-    build = _start(Inputs(root), None, config)
-    found = {plan: model for plan in plans if (model := build.model(plan)) is not None}
-    return found, Diagnostics([*refused, *build.project.problems.all()])
+    plans, path_errors = find_plans(root, config, paths)
+    build = _new_build(Inputs(root), None, config)
+    models_by_path = {plan: model for plan in plans if (model := build.model(plan)) is not None}
+    return models_by_path, Diagnostics([*path_errors, *build.project.problems.all()])

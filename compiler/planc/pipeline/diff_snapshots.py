@@ -53,10 +53,12 @@ def snapshots(
     """
     sides = [Inputs(old_root), Inputs(new_root)]
     plans = list(files) if files else [_plans(each.root) for each in sides]
-    wanted = _changed_plans(sides[0], sides[1], plans[0], plans[1])
-    total = len(wanted[0]) + len(wanted[1])
-    first = _snapshot(sides[0], wanted[0], lambda done: progress(done, total))
-    second = _snapshot(sides[1], wanted[1], lambda done: progress(len(wanted[0]) + done, total))
+    changed_paths = _changed_plans(sides[0], sides[1], plans[0], plans[1])
+    total = len(changed_paths[0]) + len(changed_paths[1])
+    first = _snapshot(sides[0], changed_paths[0], lambda done: progress(done, total))
+    second = _snapshot(
+        sides[1], changed_paths[1], lambda done: progress(len(changed_paths[0]) + done, total)
+    )
     first, second = _with_code(first, second, sides)
     if files:
         return first, second
@@ -65,9 +67,9 @@ def snapshots(
 
 def _with_code(old: Snapshot, new: Snapshot, sides: Sequence[Inputs]) -> tuple[Snapshot, Snapshot]:
     """Add the Python code that the plans name, and the project modules that it imports."""
-    named = {place for side in (old, new) for plan in side.plans.values()
+    references = {place for side in (old, new) for plan in side.plans.values()
              for place, _ in code_references(plan)}  # fmt: skip
-    before, after = hash_references((sides[0], sides[1]), named)
+    before, after = hash_references((sides[0], sides[1]), references)
     return replace(old, code=before), replace(new, code=after)
 
 
@@ -114,9 +116,9 @@ def _snapshot(inputs: Inputs, paths: Iterable[str], progress: Callable[[int], No
     for done, path in enumerate(paths, 1):
         model = build.model(path)
         file = build.project.load(path)
-        reach = {each.path for each in file.reach()}
+        reachable_paths = {each.path for each in file.reach()}
         invalid = tuple(each for each in build.project.problems.all()
-                      if each.span.path in reach and each.severity is Severity.ERROR)  # fmt: skip
+                      if each.span.path in reachable_paths and each.severity is Severity.ERROR)  # fmt: skip
         if invalid:
             broken[path] = invalid
         elif model is not None:
@@ -160,32 +162,32 @@ def _changed_plans(
     both = {*old_plans} & {*new_plans}  # A file can still exist although it is no longer a plan.
     shared = {path for path in both if old.hash(path) == new.hash(path) != "-"}
     names = {PurePosixPath(path).name for path in {*old_plans, *new_plans} - shared}
-    other_code = _with_other_code(old, new, _with_libraries(new, shared))
-    names |= {PurePosixPath(path).name for path in other_code}
-    suspects = _users(new, shared, names) | other_code
+    changed_code = _files_with_changed_code(old, new, _with_libraries(new, shared))
+    names |= {PurePosixPath(path).name for path in changed_code}
+    possibly_changed = _dependent_files(new, shared, names) | changed_code
     return (
-        [path for path in old_plans if path not in shared or path in suspects],
-        [path for path in new_plans if path not in shared or path in suspects],
+        [path for path in old_plans if path not in shared or path in possibly_changed],
+        [path for path in new_plans if path not in shared or path in possibly_changed],
     )
 
 
 def _with_libraries(inputs: Inputs, paths: Iterable[str]) -> set[str]:
     """Return the paths of the plans and of the libraries that they may use."""
     found = set(paths)
-    waiting = list(found)
-    while waiting:
-        path = waiting.pop()
+    pending = list(found)
+    while pending:
+        path = pending.pop()
         for each in _USE.findall(inputs.data(path) or b""):
             used = each.decode("utf-8", "replace")
             for folder in (posixpath.dirname(path), ""):
                 place = posixpath.normpath(posixpath.join(folder, used))
                 if place not in found and inputs.data(place) is not None:
                     found.add(place)
-                    waiting.append(place)
+                    pending.append(place)
     return found
 
 
-def _with_other_code(old: Inputs, new: Inputs, paths: Iterable[str]) -> set[str]:
+def _files_with_changed_code(old: Inputs, new: Inputs, paths: Iterable[str]) -> set[str]:
     """Return the plans and libraries that name changed Python code."""
     same: dict[CodeReference, bool] = {}
     found = set()
@@ -198,7 +200,7 @@ def _with_other_code(old: Inputs, new: Inputs, paths: Iterable[str]) -> set[str]
     return found
 
 
-def _users(inputs: Inputs, paths: Iterable[str], changed: set[str]) -> set[str]:
+def _dependent_files(inputs: Inputs, paths: Iterable[str], changed: set[str]) -> set[str]:
     """Return a superset of the files that use a changed file, directly or indirectly.
 
     Libraries are matched by file name only. A library outside the plan list is assumed to have

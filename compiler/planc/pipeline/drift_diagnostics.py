@@ -20,7 +20,7 @@ def drift_diagnostics(result: Result, drifts: Iterable[Drift]) -> list[Diagnosti
 
 
 def _diagnostic(result: Result, drift: Drift) -> Diagnostic:
-    inside = os.path.join(result.root, drift.path)
+    module_path = os.path.join(result.root, drift.path)
     if drift.kind == "missing":
         return Diagnostic(
             code_of("missing-module"),
@@ -37,7 +37,7 @@ def _diagnostic(result: Result, drift: Drift) -> Diagnostic:
             whole_file(drift.path),
             help=f"`{_command(result)}` removes it",
         )
-    if generated_from(inside) is None:
+    if generated_from(module_path) is None:
         return not_generated(drift.path, drift.plan)
     return Diagnostic(
         code_of("stale-module"),
@@ -49,9 +49,9 @@ def _diagnostic(result: Result, drift: Drift) -> Diagnostic:
 
 def _command(result: Result, plan: str = "") -> str:
     """Return the command that regenerates a plan's module, or without `plan` removes orphans."""
-    here = os.getcwd()
+    cwd = os.getcwd()
     root = os.path.abspath(result.root)
-    if not plan and os.path.commonpath([here, root]) == root:
+    if not plan and os.path.commonpath([cwd, root]) == root:
         return "planc compile"
-    path = os.path.relpath(os.path.join(root, plan or result.config.plans), here)
+    path = os.path.relpath(os.path.join(root, plan or result.config.plans), cwd)
     return f"planc compile {quote(path.replace(os.sep, '/'))}"

@@ -14,23 +14,23 @@ from planc.emit.module_renderer import emit
 
 def eject(plan: m.Plan, scenario: m.Scenario, path: str) -> str:
     """Return the module for one scenario. `path` is its destination, relative to the root."""
-    alone = plan.changed(
+    single_scenario_plan = plan.changed(
         path=path, scenarios=(scenario,), declarations=_dependencies(plan, scenario), allows=()
     )
-    lines = _without_comments(emit(alone).text).splitlines(keepends=True)
+    lines = _without_comments(emit(single_scenario_plan).text).splitlines(keepends=True)
     return "".join(lines[2:]).replace("\n\n\n\n", "\n\n\n").lstrip("\n")
 
 
 def _dependencies(plan: m.Plan, scenario: m.Scenario) -> tuple[m.AnyDeclaration, ...]:
     """Return the declarations that a scenario depends on, in the plan's order."""
     keys = {*m.references(scenario), *scenario.clusters, *scenario.mocks}
-    waiting = list(keys)
+    pending = list(keys)
     declared = {each.key: each for each in plan.declarations}
-    while waiting:
-        key = waiting.pop()
-        more = set(m.references(declared[key])) - keys if key in declared else set()
-        keys |= more
-        waiting += more
+    while pending:
+        key = pending.pop()
+        new_keys = set(m.references(declared[key])) - keys if key in declared else set()
+        keys |= new_keys
+        pending += new_keys
     return tuple(each for each in plan.declarations if each.key in keys)
 
 

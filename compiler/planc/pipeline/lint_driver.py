@@ -58,19 +58,21 @@ def lint_files(
     """Lint the files at `paths`, relative to the root. May raise UnknownRule or RuleFailed."""
     rows = None if catalogue is None else frozenset(catalogue)
     build = Build(EditedInputs(root, texts or {}), None)
-    wanted = list(dict.fromkeys(paths))
+    unique_paths = list(dict.fromkeys(paths))
     plans, files, errors = [], [], []
-    for done, path in enumerate(wanted, 1):
+    for done, path in enumerate(unique_paths, 1):
         model = build.model(path)
-        reach = {each.path: each for each in build.project.load(path).reach()}
+        reachable_files = {each.path: each for each in build.project.load(path).reach()}
         invalid = [each for each in build.project.problems.all()
-                 if each.span.path in reach and each.severity is Severity.ERROR]  # fmt: skip
+                 if each.span.path in reachable_files and each.severity is Severity.ERROR]  # fmt: skip
         errors += invalid
         if not any(each.span.path == path for each in invalid):
             files.append(_file(build, path))
         if model is not None and not invalid:
-            plans.append(Subject(model, {each: _file(build, each) for each in reach}, rows))
-        progress(done, len(wanted))
+            plans.append(
+                Subject(model, {each: _file(build, each) for each in reachable_files}, rows)
+            )
+        progress(done, len(unique_paths))
     found = lint(plans, files, selection)
     sources = {path: build.source(path) for path in build.project.files}
     return LintResult(found, Diagnostics(errors), sources, texts or {})
@@ -90,24 +92,24 @@ def apply_fixes(
     """Apply fixes in memory until none remain."""
     paths = list(paths)
     rows = None if catalogue is None else frozenset(catalogue)
-    now = lint_files(root, paths, selection, catalogue=rows)
+    current = lint_files(root, paths, selection, catalogue=rows)
     fixed = 0
     for _ in range(MAX_FIX_ROUNDS):
-        texts, count = _round(now)
+        texts, count = _apply_fix_round(current)
         if not count:
             break
         after = lint_files(root, paths, selection, catalogue=rows, texts=texts)
-        if _error_keys(after) - _error_keys(now):
+        if _error_keys(after) - _error_keys(current):
             break
-        now, fixed = after, fixed + count
-    return LintResult(now.found, now.errors, now.sources, now.texts, fixed)
+        current, fixed = after, fixed + count
+    return LintResult(current.found, current.errors, current.sources, current.texts, fixed)
 
 
 def _error_keys(linted: LintResult) -> set[tuple[str, str]]:
     return {(each.span.path, each.message) for each in linted.errors}
 
 
-def _round(linted: LintResult) -> tuple[dict[str, str], int]:
+def _apply_fix_round(linted: LintResult) -> tuple[dict[str, str], int]:
     """Apply one round of fixes. Return the new texts and the number of fixed findings."""
     edits = select_edits(linted.found)
     texts = dict(linted.texts)

@@ -12,8 +12,8 @@ if TYPE_CHECKING:
     from planc.diagnostics import Diagnostic
 
 SUFFIX = ".plan"
-_ENVIRONMENT = "pyvenv.cfg"
-_MODULES = "node_modules"
+_VIRTUALENV_MARKER = "pyvenv.cfg"
+_NODE_MODULES = "node_modules"
 _REPORT_FILES = {"source.plan", "summary.json"}
 """The files that identify a scenario's report directory."""
 
@@ -30,16 +30,16 @@ def find_plans(
         folder = os.path.join(root, config.plans)
         paths = [folder if os.path.isdir(folder) else root]
     found: set[str] = set()
-    refused: list[Diagnostic] = []
-    for given in paths:
-        path = os.path.abspath(given)
+    errors: list[Diagnostic] = []
+    for argument in paths:
+        path = os.path.abspath(argument)
         for file in plans_below(path) if os.path.isdir(path) else (path,):
-            inner = os.path.relpath(file, root).replace(os.sep, "/")
-            if inner.startswith("../") or os.path.isabs(inner):
-                refused.append(_outside(os.fspath(given)))
+            relative_path = os.path.relpath(file, root).replace(os.sep, "/")
+            if relative_path.startswith("../") or os.path.isabs(relative_path):
+                errors.append(_outside(os.fspath(argument)))
             else:
-                found.add(inner)
-    return sorted(found), refused
+                found.add(relative_path)
+    return sorted(found), errors
 
 
 def plans_below(folder: str | os.PathLike[str]) -> Iterator[str]:
@@ -49,10 +49,10 @@ def plans_below(folder: str | os.PathLike[str]) -> Iterator[str]:
     of plans in reports.
     """
     for parent, folders, files in os.walk(folder):
-        if _ENVIRONMENT in files or _REPORT_FILES.issubset(files):
+        if _VIRTUALENV_MARKER in files or _REPORT_FILES.issubset(files):
             folders.clear()
             continue
-        folders[:] = sorted(name for name in folders if not name.startswith((".", _MODULES)))
+        folders[:] = sorted(name for name in folders if not name.startswith((".", _NODE_MODULES)))
         for name in sorted(files):
             if name.endswith(SUFFIX) and not name.startswith("."):
                 yield os.path.join(parent, name)

@@ -24,7 +24,7 @@ from planc_vocabulary import program_lookup
 from planc_vocabulary.limits import LOCAL_NODES
 from planc_vocabulary.measures import MEASURES
 
-_VALUE = "\U000f0000"
+_RUNTIME_PLACEHOLDER = "\U000f0000"
 """The placeholder for a value in a command that is known only at run time."""
 
 Problem = tuple[Span, str, str]
@@ -81,16 +81,16 @@ class Prerequisites:
         replaced = {each.name for each in scenario.own_clusters}
         found: list[m.Part] = []
         seen: set[str] = set()
-        waiting: list[object] = [scenario, *map(self._declared.get, scenario.clusters)]
+        pending: list[object] = [scenario, *map(self._declared.get, scenario.clusters)]
         seen.update(scenario.clusters)
-        while waiting:
-            for part in m.walk(waiting.pop()):
+        while pending:
+            for part in m.walk(pending.pop()):
                 found.append(part)
                 if isinstance(part, m.Reference | m.FaultUse) and part.key not in seen:
                     seen.add(part.key)
                     used = self._declared.get(part.key)
                     if not (isinstance(used, m.Cluster) and used.name in replaced):
-                        waiting.append(used)
+                        pending.append(used)
         return found
 
     # --- unsupported features ---
@@ -140,7 +140,7 @@ class Prerequisites:
         folders = (self.root / service.folder, self.root)
         if self._has_image(service):
             return
-        lacking = [need for need in service.needs if not self._is_met(need, folders)]
+        lacking = [need for need in service.needs if not self._is_installed(need, folders)]
         for need in lacking:
             message = f"the service `{service.name}` needs `{need.name}`, which is not installed"
             yield need.span, message, " or ".join(map(_install_hint, need.sources))
@@ -156,21 +156,31 @@ class Prerequisites:
             if found := self._python(service.python, path):
                 yield service.span, f"the service `{service.name}`: {found.message}", found.help
         if self.backend != "sim":
-            yield from self._of_process(service, folders)
+            yield from self._process_problems(service, folders)
 
-    def _is_met(self, need: m.Need, folders: tuple[Path, Path]) -> bool:
+    def _is_installed(self, need: m.Need, folders: tuple[Path, Path]) -> bool:
         if need.form == "module":
             return program_lookup.find_module(need.name, (*folders, *self._project)) is not None
         return self.backend == "sim" or _locate(need, folders) is not None
 
-    def _of_process(self, service: m.Service, folders: tuple[Path, Path]) -> Iterator[Problem]:
+    def _process_problems(
+        self, service: m.Service, folders: tuple[Path, Path]
+    ) -> Iterator[Problem]:
         cwd, user = _static_text(service.cwd), _static_text(service.user)
-        settled = _VALUE not in cwd and service.setup is None
-        if service.cwd and settled and not any((folder / cwd).is_dir() for folder in folders):
+        is_static = _RUNTIME_PLACEHOLDER not in cwd and service.setup is None
+        if service.cwd and is_static and not any((folder / cwd).is_dir() for folder in folders):
             fix = "the path is relative to this file or to the project root"
             yield service.cwd.span, f"there is no directory `{cwd}`", fix
-        switches = self.backend == "local" and service.command is not None and os.geteuid() == 0
-        if service.user and switches and user and _VALUE not in user and not _is_user(user):
+        switches_user = (
+            self.backend == "local" and service.command is not None and os.geteuid() == 0
+        )
+        if (
+            service.user
+            and switches_user
+            and user
+            and _RUNTIME_PLACEHOLDER not in user
+            and not _is_user(user)
+        ):
             fix = "install the package that creates this user"
             yield service.user.span, f"there is no user `{user}` on this host", fix
 
@@ -188,28 +198,30 @@ class Prerequisites:
             )
             return
         needs = [(need, service) for service in services for need in service.needs]
-        if _VALUE in name or any(need.name == name for need, _ in needs):
+        if _RUNTIME_PLACEHOLDER in name or any(need.name == name for need, _ in needs):
             return
         program = Path(name).name
-        declare = f'declare where it comes from: needs binary {program} from path "bin/{program}"'
+        declare_hint = (
+            f'declare where it comes from: needs binary {program} from path "bin/{program}"'
+        )
         if os.path.isabs(name):
             if not os.access(name, os.X_OK):
-                yield command.span, f"there is no program `{name}`", declare
+                yield command.span, f"there is no program `{name}`", declare_hint
         elif os.sep in name:
-            made = (each for s in services for each, _ in (*s.files, *s.copies))
-            given = os.path.normpath(name) in map(os.path.normpath, made)
-            if starts and not given and services[0].setup is None:
+            provided_files = (each for s in services for each, _ in (*s.files, *s.copies))
+            is_provided = os.path.normpath(name) in map(os.path.normpath, provided_files)
+            if starts and not is_provided and services[0].setup is None:
                 message = f"there is no program `{name}` in the data directory of a node"
-                yield command.span, message, f"{declare}, and write `{program}` here"
+                yield command.span, message, f"{declare_hint}, and write `{program}` here"
         elif not any("PATH" in dict(service.env) for service in services):
             found = (_locate(need, (self.root / s.folder, self.root)) for need, s in needs)
-            beside = [str(each.parent) for each in found if each is not None]
-            path = os.pathsep.join([*beside, os.environ.get("PATH", os.defpath)])
+            binary_dirs = [str(each.parent) for each in found if each is not None]
+            path = os.pathsep.join([*binary_dirs, os.environ.get("PATH", os.defpath)])
             if program_lookup.on_path(name, path) is None:
                 yield (
                     command.span,
                     f"the program `{name}` is not on the PATH",
-                    f"install it, or {declare}",
+                    f"install it, or {declare_hint}",
                 )
 
     # --- Python ---------------------------------------------------------------------------------
@@ -217,7 +229,7 @@ class Prerequisites:
     def _of_python(self, parts: list[m.Part]) -> Iterator[Problem]:
         libraries = ((self.root / path).parent for path in self.plan.uses)
         for part in parts:
-            if _generates(part) and program_lookup.find_module("hypothesis") is None:
+            if _uses_generated_values(part) and program_lookup.find_module("hypothesis") is None:
                 assert isinstance(part, m.Item)
                 message = "generated values need the Python package `hypothesis`"
                 yield part.span, message, "pip install 'planc[inputs]'"
@@ -253,7 +265,7 @@ def _reference(part: m.Part) -> str | None:
     return None
 
 
-def _generates(part: m.Part) -> bool:
+def _uses_generated_values(part: m.Part) -> bool:
     described = isinstance(part, m.Values) and part.described is not None
     return described or isinstance(part, m.GeneratedValues)
 
@@ -266,8 +278,10 @@ def _static_text(text: m.Expression | None) -> str:
         case m.Constant(value=str() as value) | m.Reference(value=str() as value):
             return value
         case m.Template(parts=parts):
-            return "".join(part if isinstance(part, str) else _VALUE for part in parts)
-    return _VALUE
+            return "".join(
+                part if isinstance(part, str) else _RUNTIME_PLACEHOLDER for part in parts
+            )
+    return _RUNTIME_PLACEHOLDER
 
 
 def _locate(need: m.Need, folders: tuple[Path, Path]) -> Path | None:

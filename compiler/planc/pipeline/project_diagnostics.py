@@ -143,7 +143,7 @@ def _missing_on_host(
     capabilities = BACKENDS[backend].capabilities
     if backend == "docker":
         # Without a container engine, even a scenario without faults cannot start its nodes.
-        scenarios = [{**each, "needs": each["needs"] or _to_start(each)} for each in scenarios]
+        scenarios = [{**each, "needs": each["needs"] or _startup_needs(each)} for each in scenarios]
     needed = {need[0] for scenario in scenarios for need in scenario["needs"]} & capabilities
     here = machine.here(backend, needed) if needed else None
     if here is None:
@@ -162,19 +162,19 @@ def _missing_on_host(
     ]
 
 
-def _to_start(scenario: dict[str, Any]) -> list[list[Any]]:
+def _startup_needs(scenario: dict[str, Any]) -> list[list[Any]]:
     return [["restart", "start T", scenario["span"]]] if scenario["clusters"] else []
 
 
 def _host_fix(backend: str, here: HostCapabilities) -> str:
-    where = (
+    mode_note = (
         f"`{backend}` uses the network mode `{here.network_mode}` here; "
         if here.network_mode != backend
         else ""
     )
     what = " or ".join(here.remedies)
     remedy = f"fix: {what}" if what else "`planc doctor` shows the details"
-    return f'{where}{remedy}; or write `skip on {backend} "reason"` in the scenario'
+    return f'{mode_note}{remedy}; or write `skip on {backend} "reason"` in the scenario'
 
 
 def _missing_on_backend(scenario: dict[str, Any], backend: str) -> list[Diagnostic]:
@@ -198,5 +198,5 @@ def _missing_on_backend(scenario: dict[str, Any], backend: str) -> list[Diagnost
 
 
 def _backend_fix(backend: str, others: list[str]) -> str:
-    instead = f"it is supported on {', '.join(others)}; " if others else ""
-    return f'{instead}write `skip on {backend} "reason"` in the scenario to skip it there'
+    alternatives = f"it is supported on {', '.join(others)}; " if others else ""
+    return f'{alternatives}write `skip on {backend} "reason"` in the scenario to skip it there'

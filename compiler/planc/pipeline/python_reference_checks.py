@@ -12,7 +12,7 @@ from pathlib import Path
 from planc.diagnostics import did_you_mean
 from planc_vocabulary.program_lookup import find_module
 
-_DYNAMIC = ("import *", "__getattr__", "globals()", "sys.modules", "setattr(", "exec(")
+_DYNAMIC_MARKERS = ("import *", "__getattr__", "globals()", "sys.modules", "setattr(", "exec(")
 """A module that contains one of these can define names that its source does not show."""
 
 
@@ -41,8 +41,8 @@ class PythonReferenceChecker:
         module, _, name = reference.partition(":")
         if find_module(module, folders) is None:
             known = (file.stem for folder in folders for file in folder.glob("*.py"))
-            places = ", ".join(f"`{self._display(folder)}`" for folder in folders)
-            help = did_you_mean(module, known) or f"install it, or put it into one of {places}"
+            folder_list = ", ".join(f"`{self._display(folder)}`" for folder in folders)
+            help = did_you_mean(module, known) or f"install it, or put it into one of {folder_list}"
             return UnresolvedReference(f"there is no module `{module}`", help)
         file = _source(module, folders)
         if file is None:
@@ -57,7 +57,7 @@ class PythonReferenceChecker:
             )
         except (OSError, ValueError, RecursionError):
             return None
-        static = not any(word in text for word in _DYNAMIC)
+        static = not any(marker in text for marker in _DYNAMIC_MARKERS)
         found = _missing_name(tree, module, name.partition(".")[0], methods) if static else None
         return found or self._missing_import(file, folders, set())
 
@@ -74,15 +74,17 @@ class PythonReferenceChecker:
         if "sys.path" in text or "importorskip" in text:
             return None
         for module, line in _imports(tree):
-            top = module.partition(".")[0]
-            if find_module(top, folders) is None:
-                message = f"there is no module `{top}`, which {self._display(file)}:{line} imports"
-                return UnresolvedReference(message, f"install the package that provides `{top}`")
-            inner = _source(module, folders)
+            top_package = module.partition(".")[0]
+            if find_module(top_package, folders) is None:
+                message = f"there is no module `{top_package}`, which {self._display(file)}:{line} imports"
+                return UnresolvedReference(
+                    message, f"install the package that provides `{top_package}`"
+                )
+            imported_file = _source(module, folders)
             if (
-                inner
-                and inner not in seen
-                and (found := self._missing_import(inner, folders, seen))
+                imported_file
+                and imported_file not in seen
+                and (found := self._missing_import(imported_file, folders, seen))
             ):
                 return found
         return None

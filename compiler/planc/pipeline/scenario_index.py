@@ -85,35 +85,37 @@ def _needs(plan: m.Plan, scenario: m.Scenario) -> list[list[Any]]:
             form = FAULTS[fault.name].form
             found.setdefault(fault.capability, [fault.capability, form, list(fault.span)])
     for cluster in _clusters(plan, scenario):
-        for capability, form, span in [*_network(cluster), *_addresses(plan, cluster)]:
+        for capability, form, span in [*_network_needs(cluster), *_address_needs(plan, cluster)]:
             found.setdefault(capability, [capability, form, list(span)])
-    for capability, form, span in _of_steps(plan, scenario):
+    for capability, form, span in _step_needs(plan, scenario):
         found.setdefault(capability, [capability, form, list(span)])
     return list(found.values())
 
 
-def _network(cluster: m.Cluster) -> list[tuple[str, str, Span]]:
+def _network_needs(cluster: m.Cluster) -> list[tuple[str, str, Span]]:
     """Return the capabilities that a cluster's baseline link settings require."""
     found = []
     if (links := cluster.links) is not None:
-        wanted = (
+        link_settings = (
             ("slow", "links D", True),
             ("drop", "links D loss P%", links.loss),
             ("limit", "links D rate R", links.rate),
         )
-        found += [(capability, form, links.span) for capability, form, on in wanted if on]
+        found += [
+            (capability, form, links.span) for capability, form, enabled in link_settings if enabled
+        ]
     if cluster.retransmit is not None:
         found.append(("retransmit", "retransmit D", cluster.span))
     return found
 
 
-def _addresses(plan: m.Plan, cluster: m.Cluster) -> Iterator[tuple[str, str, Span]]:
+def _address_needs(plan: m.Plan, cluster: m.Cluster) -> Iterator[tuple[str, str, Span]]:
     """Yield the uses of IPv6 addresses in a cluster's services."""
     for service in _services_of(plan, cluster):
-        yield from _ipv6(service)
+        yield from _ipv6_needs(service)
 
 
-def _of_steps(plan: m.Plan, scenario: m.Scenario) -> Iterator[tuple[str, str, Span]]:
+def _step_needs(plan: m.Plan, scenario: m.Scenario) -> Iterator[tuple[str, str, Span]]:
     """Yield the capabilities that steps other than faults require, including `after ready`."""
     clusters = _clusters(plan, scenario)
     setup = [each.after_ready for cluster in clusters for each in _services_of(plan, cluster)]
@@ -125,7 +127,7 @@ def _of_steps(plan: m.Plan, scenario: m.Scenario) -> Iterator[tuple[str, str, Sp
             yield "partition", "call ... from HOST", item.origin.span
 
 
-def _ipv6(part: m.Service) -> Iterator[tuple[str, str, Span]]:
+def _ipv6_needs(part: m.Service) -> Iterator[tuple[str, str, Span]]:
     for item in m.walk(part):
         match item:
             case m.Member(field="ip6") | m.Reference(means="word", name="ip6"):
@@ -147,7 +149,7 @@ def _cases(plan: m.Plan, scenario: m.Scenario) -> list[dict[str, Any]]:
     """Return the parameters of each test case, in pytest's order."""
     tables: list[list[dict[str, Any]]] = []
     for loop in scenario.loops:
-        tables.append([{loop.name: value} for value in _members(plan, loop.values)])
+        tables.append([{loop.name: value} for value in _loop_values(plan, loop.values)])
     if scenario.cases is not None:
         columns = scenario.cases.columns
         rows = scenario.cases.rows
@@ -157,14 +159,14 @@ def _cases(plan: m.Plan, scenario: m.Scenario) -> list[dict[str, Any]]:
     return [{k: v for part in parts for k, v in part.items()} for parts in product(*tables)]
 
 
-def _members(plan: m.Plan, values: m.Expression) -> list[Any]:
+def _loop_values(plan: m.Plan, values: m.Expression) -> list[Any]:
     """Return the values of a loop over a list literal or a `let` that names one."""
     match values:
         case m.ListOf(items=items):
             return [_display(item) for item in items]
         case m.Reference(means="let", key=key):
             named = plan.declaration(key)
-            return _members(plan, named.value) if isinstance(named, m.Let) else []
+            return _loop_values(plan, named.value) if isinstance(named, m.Let) else []
     return []
 
 

@@ -32,8 +32,8 @@ _OK_STATUSES = (0, 1)
 
 def require_backend(backend: str) -> None:
     """Raise UsageError if this operating system does not support the backend."""
-    if lack := unsupported_reason(backend):
-        raise UsageError(lack, REMEDY)
+    if reason := unsupported_reason(backend):
+        raise UsageError(reason, REMEDY)
 
 
 class HostCapabilities:
@@ -44,10 +44,10 @@ class HostCapabilities:
 
     def here(self, backend: str, needed: Collection[str]) -> Here | None:
         require_backend(backend)
-        known = self._read_cache()
-        if known is None or not _provides(known, backend, needed):
-            known = self._probe()
-        found = known["backends"].get(backend)
+        probe_result = self._read_cache()
+        if probe_result is None or not _provides(probe_result, backend, needed):
+            probe_result = self._probe()
+        found = probe_result["backends"].get(backend)
         if found is None:
             return None
         return Here(found["rung"], found["missing"], tuple(found["remedies"]))
@@ -56,7 +56,7 @@ class HostCapabilities:
         try:
             cached = json.loads(self._cache_file.read_text("utf-8"))
             found: dict[str, Any] = cached["found"]
-            usable = cached["of"] == _identity() and _is_complete(found)
+            usable = cached["of"] == _cache_key() and _is_complete(found)
             return found if usable else None
         except (OSError, ValueError, KeyError, TypeError, AttributeError):
             return None
@@ -78,7 +78,7 @@ class HostCapabilities:
         """Cache the result. A folder that is not writable is not an error."""
         with contextlib.suppress(OSError):
             self._cache_file.parent.mkdir(exist_ok=True)
-            write_atomically(self._cache_file, json.dumps({"of": _identity(), "found": found}))
+            write_atomically(self._cache_file, json.dumps({"of": _cache_key(), "found": found}))
 
 
 def _is_complete(found: dict[str, Any]) -> bool:
@@ -91,12 +91,12 @@ def _is_complete(found: dict[str, Any]) -> bool:
     )
 
 
-def _provides(known: dict[str, Any], backend: str, needed: Collection[str]) -> bool:
-    found = known["backends"].get(backend)
+def _provides(probe_result: dict[str, Any], backend: str, needed: Collection[str]) -> bool:
+    found = probe_result["backends"].get(backend)
     return found is not None and not set(needed) & set(found["missing"])
 
 
-def _identity() -> list[str]:
+def _cache_key() -> list[str]:
     """Return the cache key: the boot, the container, the user and the relevant settings."""
     return [
         _read("/proc/sys/kernel/random/boot_id"),

@@ -21,11 +21,11 @@ def plan_files(arguments: Sequence[str]) -> list[Path]:
             f"there is no folder `{DEFAULT}` here",
             "name plan files or folders, or start with `planc init`",
         )
-    found = [path for argument in arguments or [DEFAULT] for path in _below(argument)]
+    found = [path for argument in arguments or [DEFAULT] for path in _plans_under(argument)]
     return list(dict.fromkeys(found))
 
 
-def _below(argument: str) -> Iterator[Path]:
+def _plans_under(argument: str) -> Iterator[Path]:
     path = Path(argument)
     if path.is_dir():
         files = sorted(_walk(path))
@@ -37,22 +37,22 @@ def _below(argument: str) -> Iterator[Path]:
     elif path.exists():
         raise UsageError(f"`{argument}` is not a plan", "plans are files named *.plan")
     else:
-        raise UsageError(f"there is no `{argument}`", _nearest(argument))
+        raise UsageError(f"there is no `{argument}`", _suggest_path(argument))
 
 
 def _walk(folder: Path) -> Iterator[Path]:
     return map(Path, plans_below(folder))
 
 
-def _nearest(argument: str) -> str:
+def _suggest_path(argument: str) -> str:
     known: set[str] = set()
     for count, path in enumerate(_walk(Path("."))):
         if count >= MAX_CANDIDATES:
             break
         known |= {path.as_posix(), path.parent.as_posix()}
-    meant = suggestion(argument.rstrip("/"), known)
-    if meant:
-        return meant
+    hint = suggestion(argument.rstrip("/"), known)
+    if hint:
+        return hint
     by_name = {Path(name).name: name for name in sorted(known)}
     from planc.diagnostics.spelling import nearest
 

@@ -201,14 +201,14 @@ def _plan(result: Result, plan: PlanResult) -> CompiledPlan:
 
 
 def _system(services: Mapping[str, Sequence[str]]) -> str:
-    named = []
+    labels = []
     for name, programs in sorted(services.items()):
         others = ", ".join(program for program in programs if program != name)
-        named.append(f"{name} ({others})" if others else name)
-    return ", ".join(named)
+        labels.append(f"{name} ({others})" if others else name)
+    return ", ".join(labels)
 
 
 def key_of(path: str) -> str:
     """Return a plan's key, which is its path without the first folder and the suffix."""
-    inside = path.partition("/")[2] or path
-    return inside.removesuffix(".plan")
+    relative_path = path.partition("/")[2] or path
+    return relative_path.removesuffix(".plan")

@@ -35,17 +35,17 @@ def rows_with_scenarios(
     plans: Iterable[CompiledPlan], rows: Mapping[str, str] | None
 ) -> list[CatalogueRow]:
     """Return the rows of the catalogue, or without one the rows that scenarios name."""
-    found: dict[str, list[CoveringScenario]] = {row: [] for row in rows or ()}
+    entries: dict[str, list[CoveringScenario]] = {row: [] for row in rows or ()}
     for plan in plans:
         for each in plan.scenarios:
             for row in each.covers:
-                if rows is None or row in found:
+                if rows is None or row in entries:
                     covering = CoveringScenario(
                         plan.source, each.line, each.title, each.catches, each.system
                     )
-                    found.setdefault(row, []).append(covering)
+                    entries.setdefault(row, []).append(covering)
     descriptions = rows or {}
-    return [CatalogueRow(row, descriptions.get(row, ""), tuple(by)) for row, by in found.items()]
+    return [CatalogueRow(row, descriptions.get(row, ""), tuple(by)) for row, by in entries.items()]
 
 
 def markdown(rows: Iterable[CatalogueRow]) -> Iterator[str]:
@@ -53,14 +53,14 @@ def markdown(rows: Iterable[CatalogueRow]) -> Iterator[str]:
     yield "| row | what | plans | system | planted bugs that they catch |"
     yield "| --- | --- | --- | --- | --- |"
     for row in rows:
-        says = row.says
+        description = row.says
         for system in dict.fromkeys(by.system for by in row.covered_by) or [""]:
-            on_it = [by for by in row.covered_by if by.system == system]
-            plans = dict.fromkeys(f"`{by.plan}`" for by in on_it)
-            bugs = dict.fromkeys(f"`{bug}`" for by in on_it for bug in by.catches)
-            cells = (f"`{row.id}`", says, ", ".join(plans), system, ", ".join(bugs))
+            system_scenarios = [by for by in row.covered_by if by.system == system]
+            plans = dict.fromkeys(f"`{by.plan}`" for by in system_scenarios)
+            bugs = dict.fromkeys(f"`{bug}`" for by in system_scenarios for bug in by.catches)
+            cells = (f"`{row.id}`", description, ", ".join(plans), system, ", ".join(bugs))
             yield f"| {' | '.join(cell.replace('|', chr(92) + '|') for cell in cells)} |"
-            says = ""
+            description = ""
 
 
 def read_catalogue(project: Project) -> dict[str, str] | None:
@@ -86,11 +86,11 @@ def parse_catalogue(text: str, name: str) -> dict[str, str]:
     from planc.config import coverage_catalogue_reader
 
     try:
-        found = coverage_catalogue_reader.rows_in(text)
+        entries = coverage_catalogue_reader.rows_in(text)
     except yaml.YAMLError as error:
         raise UsageError(f"{name} is not YAML: {getattr(error, 'problem', error)}") from error
-    if not found:
+    if not entries:
         raise UsageError(
             f"{name} lists no row", "write a list of ids, or ids with a sentence each below `rows:`"
         )
-    return found
+    return entries

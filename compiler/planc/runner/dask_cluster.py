@@ -80,14 +80,14 @@ class DaskCluster:
                 "the scheduler has no workers", "start some with `dask worker ADDRESS`"
             ) from error
         # These calls use only the standard library, because a worker may not have planc.
-        pythons = self._client.run(sysconfig.get_python_version)
-        plancs = self._client.run(version, "planc", on_error="return")
+        python_versions = self._client.run(sysconfig.get_python_version)
+        planc_versions = self._client.run(version, "planc", on_error="return")
         here = _describe_versions(version("planc"), sysconfig.get_python_version())
-        for worker, python in pythons.items():
-            there = _describe_versions(plancs[worker], python)
-            if there != here:
+        for worker, python in python_versions.items():
+            worker_versions = _describe_versions(planc_versions[worker], python)
+            if worker_versions != here:
                 raise UsageError(
-                    f"the worker {worker} has {there}, but this host has {here}",
+                    f"the worker {worker} has {worker_versions}, but this host has {here}",
                     "install the same versions on all hosts",
                 )
 

@@ -35,22 +35,22 @@ class DaskExecutor:
 
     def run(self, request: RunRequest, observer: RunObserver | None = None) -> RunResult:
         """Run every plan and disconnect. Results that have arrived are kept even after an error."""
-        began, parts = time.monotonic(), list[RunResult]()
+        start_time, parts = time.monotonic(), list[RunResult]()
         with closing(self._cluster), scratch_dir(request.reports, "dask-") as folder:
             try:
-                interrupted, lost = self._collect(
+                interrupted, lost_module = self._collect(
                     request, observer or SilentObserver(), folder, parts
                 )
             finally:
                 with as_usage_error():
                     replace_run(request.reports, [_part(folder, n) for n in range(len(parts))])
         result = combine(parts) if parts else RunResult(0, RunProgress(), 0.0, True)
-        if lost:
+        if lost_module:
             result.progress.record_error(
-                f"no result arrived for `{lost}`: several workers or their scheduler died",
+                f"no result arrived for `{lost_module}`: several workers or their scheduler died",
                 "see the logs of Dask; the report has the results that did arrive",
             )
-        return replace(result, wall=time.monotonic() - began, interrupted=interrupted)
+        return replace(result, wall=time.monotonic() - start_time, interrupted=interrupted)
 
     def _collect(
         self, request: RunRequest, observer: RunObserver, folder: Path, parts: list[RunResult]

@@ -41,8 +41,8 @@ class Terminal:
 
     def _set_foreground(self, group: int) -> None:
         # A background process receives SIGTTOU for this call, which would stop it.
-        before = signal.signal(signal.SIGTTOU, signal.SIG_IGN)
+        previous_handler = signal.signal(signal.SIGTTOU, signal.SIG_IGN)
         # The process group or the terminal may no longer exist.
         with suppress(OSError):
             os.tcsetpgrp(self._descriptor, group)
-        signal.signal(signal.SIGTTOU, before)
+        signal.signal(signal.SIGTTOU, previous_handler)

@@ -54,48 +54,52 @@ def differences(
             yield Difference(outcome, lines)
 
 
-def _compare_traces(one: Path, other: Path) -> tuple[str, ...]:
-    last: dict[str, str] = {}
-    for first, second in _pairs(one, other):
+def _compare_traces(first_path: Path, second_path: Path) -> tuple[str, ...]:
+    last_by_process: dict[str, str] = {}
+    for first, second in _pairs(first_path, second_path):
         if first != second:
             break
-        last[first.split("\t")[1]] = first
+        last_by_process[first.split("\t")[1]] = first
     else:
         return ()
-    before = last.get((first or second).split("\t")[1], "")
+    before = last_by_process.get((first or second).split("\t")[1], "")
     return (
-        f"the runs diverge at {_second(first or second):.6f} s",
-        f"first run:   {_callback(first)}",
-        f"second run:  {_callback(second)}",
-        *([f"before that: {_callback(before)}"] if before else []),
+        f"the runs diverge at {_timestamp(first or second):.6f} s",
+        f"first run:   {_describe_callback(first)}",
+        f"second run:  {_describe_callback(second)}",
+        *([f"before that: {_describe_callback(before)}"] if before else []),
     )
 
 
-def _callback(line: str) -> str:
+def _describe_callback(line: str) -> str:
     if not line:
         return "nothing more"
     _, process, name, origin = line.rstrip("\n").split("\t")
     where = f", scheduled at {os.path.relpath(origin)}" if origin else ""
-    return f"{process} runs {name} at {_second(line):.6f} s{where}"
+    return f"{process} runs {name} at {_timestamp(line):.6f} s{where}"
 
 
-def _second(line: str) -> float:
+def _timestamp(line: str) -> float:
     return float(line.partition("\t")[0])
 
 
-def _compare_files(one: Path, other: Path) -> tuple[str, ...]:
-    for first, second in _pairs(one, other):
+def _compare_files(first_path: Path, second_path: Path) -> tuple[str, ...]:
+    for first, second in _pairs(first_path, second_path):
         if first != second:
             shown = [
                 line.rstrip("\n")[:MAX_LINE_WIDTH] or "nothing more" for line in (first, second)
             ]
-            return f"{other.name} differs", f"first run:  {shown[0]}", f"second run: {shown[1]}"
+            return (
+                f"{second_path.name} differs",
+                f"first run:  {shown[0]}",
+                f"second run: {shown[1]}",
+            )
     return ()
 
 
-def _pairs(one: Path, other: Path) -> Iterator[tuple[str, str]]:
+def _pairs(first_path: Path, second_path: Path) -> Iterator[tuple[str, str]]:
     """Yield the lines of two files in pairs. Missing lines are empty strings."""
-    return itertools.zip_longest(_lines(one), _lines(other), fillvalue="")
+    return itertools.zip_longest(_lines(first_path), _lines(second_path), fillvalue="")
 
 
 def _lines(path: Path) -> Iterator[str]:

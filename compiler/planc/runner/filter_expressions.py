@@ -15,8 +15,8 @@ def matches_any(
 
     def matches(each: UnaffectedScenario) -> bool:
         marks = {*each.plan.tags, *each.scenario.tags}
-        called = (each.scenario.title, each.scenario.test, each.plan.module.name)
-        words = " ".join((*called, *marks)).lower()
+        identifiers = (each.scenario.title, each.scenario.test, each.plan.module.name)
+        words = " ".join((*identifiers, *marks)).lower()
         return _evaluate(tags, marks.__contains__) and _evaluate(
             names, lambda w: w.lower() in words
         )
@@ -24,7 +24,7 @@ def matches_any(
     return any(map(matches, scenarios))
 
 
-def _evaluate(expression: str | None, fits: Callable[[str], bool]) -> bool:
+def _evaluate(expression: str | None, matches_term: Callable[[str], bool]) -> bool:
     """Evaluate an expression that pytest has already accepted."""
     words = re.findall(r"[()]|[^\s()]+", expression or "")[::-1]
 
@@ -44,6 +44,6 @@ def _evaluate(expression: str | None, fits: Callable[[str], bool]) -> bool:
             found = either()
             del words[-1:]
             return found
-        return not one() if word == "not" else fits(word)
+        return not one() if word == "not" else matches_term(word)
 
     return not words or either()

@@ -84,16 +84,18 @@ class ForkServer:
 
         The `descriptors` have the same numbers in the new process.
         """
-        reading, writing = os.pipe()
+        read_fd, write_fd = os.pipe()
         message = ForkRequest(arguments, environment, descriptors).encode()
-        status_pipe = open(reading, "rb", buffering=0)  # noqa: SIM115
+        status_pipe = open(read_fd, "rb", buffering=0)  # noqa: SIM115
         try:
             with self._lock:
-                socket.send_fds(self._requests, [message], [output.fileno(), writing, *descriptors])
+                socket.send_fds(
+                    self._requests, [message], [output.fileno(), write_fd, *descriptors]
+                )
         except OSError:
             # The server has died, or the environment does not fit into one packet.
             status_pipe.close()
             return None
         finally:
-            os.close(writing)
+            os.close(write_fd)
         return ForkedProcess(status_pipe)

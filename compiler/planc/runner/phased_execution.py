@@ -22,7 +22,7 @@ from planc_runtime.results.manifest import DID_NOT_RUN, PhaseSummary, read_manif
 
 _CONTINUING = frozenset({"passed", "skipped", "inconclusive"})
 """The verdicts after which the next phase starts."""
-_REST = "all others"
+_LAST_PHASE = "all others"
 """The name of the last phase. It is not a valid expression, so no other phase can have it."""
 _EMPTY = "empty"
 _TAG = re.compile(r"[\w-]+")
@@ -38,24 +38,24 @@ def check_phases(phases: Sequence[str], compiled: Compiled, project: Project) ->
         known.update(_tags_of(project))
     for tag in named:
         if tag not in known:
-            there = f"the tags are: {', '.join(sorted(known)) or 'none'}"
+            tag_list = f"the tags are: {', '.join(sorted(known)) or 'none'}"
             raise UsageError(
                 f"a phase names the tag `{tag}`, which no plan has",
-                suggestion(tag, sorted(known), there),
+                suggestion(tag, sorted(known), tag_list),
             )
 
 
 def _tags_in(phase: str) -> list[str]:
-    tags, depth, whole = [], 0, False
-    for word in re.findall(r"[()]|[^\s()]+", phase):
-        if whole != (word in ("and", "or", ")")) or depth < 0:
+    tags, depth, after_operand = [], 0, False
+    for token in re.findall(r"[()]|[^\s()]+", phase):
+        if after_operand != (token in ("and", "or", ")")) or depth < 0:
             break
-        depth += (word == "(") - (word == ")")
-        whole = word not in ("and", "or", "not", "(")
-        if whole and word != ")":
-            tags.append(word)
+        depth += (token == "(") - (token == ")")
+        after_operand = token not in ("and", "or", "not", "(")
+        if after_operand and token != ")":
+            tags.append(token)
     else:
-        if whole and not depth and all(map(_TAG.fullmatch, tags)):
+        if after_operand and not depth and all(map(_TAG.fullmatch, tags)):
             return tags
     raise UsageError(
         f"the phase `{phase}` is not an expression over tags",
@@ -83,11 +83,11 @@ def _tags_of(project: Project) -> Iterator[str]:
 
 def expressions(phases: Sequence[str]) -> Iterator[str]:
     """Yield the tag expression of each phase, and finally that of the remaining scenarios."""
-    before: list[str] = []
+    exclusions: list[str] = []
     for phase in phases:
-        yield " and ".join((*before, f"({phase})"))
-        before.append(f"not ({phase})")
-    yield " and ".join(before)
+        yield " and ".join((*exclusions, f"({phase})"))
+        exclusions.append(f"not ({phase})")
+    yield " and ".join(exclusions)
 
 
 def run_phases(
@@ -100,30 +100,32 @@ def run_phases(
     results: list[RunResult] = []
     summaries: list[PhaseSummary] = []
     logs, stop_reason = [], ""
-    for name, tags in zip((*phases, _REST), expressions(phases), strict=True):
-        begun = sum(each.progress.expected is not None for each in results)
-        if begun and not _remaining(request) and not _ended_abruptly(results[-1]):
-            summaries += [PhaseSummary(name=name, verdict=_EMPTY)] if name != _REST else []
+    for name, tags in zip((*phases, _LAST_PHASE), expressions(phases), strict=True):
+        started_count = sum(each.progress.expected is not None for each in results)
+        if started_count and not _remaining(request) and not _ended_abruptly(results[-1]):
+            summaries += [PhaseSummary(name=name, verdict=_EMPTY)] if name != _LAST_PHASE else []
         elif stop_reason:
             summaries.append(PhaseSummary(name=name, verdict=DID_NOT_RUN))
         else:
-            label = "the last phase" if name == _REST else f"the phase `{name}`"
+            label = "the last phase" if name == _LAST_PHASE else f"the phase `{name}`"
             log(f"phase: {name}")
-            results.append(last := run(replace(request, phase=begun + 1, phase_tags=tags)))
+            results.append(last := run(replace(request, phase=started_count + 1, phase_tags=tags)))
             with suppress(OSError):
                 logs.append((request.reports / LOG).read_bytes())
             verdict, counts = _verdict(last), Counter(each.verdict for each in last.outcomes)
             summaries.append(PhaseSummary(name=name, verdict=verdict, counts=counts))
             if verdict == _EMPTY:
                 log("  it has no scenario to run")
-            elif why := _why_stop(verdict, last, request):
-                stop_reason = f"{label} {why}"
+            elif reason := _stop_reason(verdict, last, request):
+                stop_reason = f"{label} {reason}"
     with suppress(OSError):
         (request.reports / LOG).write_bytes(b"".join(logs))
     result = combine(results)
     if result.progress.expected is not None:
-        if stop_reason and (left := _remaining(request)):
-            log(f"{stop_reason}: {left} scenario{' does' if left == 1 else 's do'} not run")
+        if stop_reason and (remaining_count := _remaining(request)):
+            log(
+                f"{stop_reason}: {remaining_count} scenario{' does' if remaining_count == 1 else 's do'} not run"
+            )
         with record_errors(result), as_usage_error():
             record_phases(request.reports, summaries, stop_reason)
     return result
@@ -153,7 +155,7 @@ def _verdict(phase: RunResult) -> str:
     return "error"
 
 
-def _why_stop(verdict: str, phase: RunResult, request: RunRequest) -> str:
+def _stop_reason(verdict: str, phase: RunResult, request: RunRequest) -> str:
     """Return the reason for stopping after a phase, or an empty string to continue."""
     if verdict not in _CONTINUING:
         return {"failed": "failed", "interrupted": "was interrupted"}.get(

@@ -70,28 +70,28 @@ class PytestSession:
 
     def run(self) -> RunResult:
         """Run until the process has exited. Raises UsageError if the reports are not writable."""
-        began = time.monotonic()
+        start_time = time.monotonic()
         progress = RunProgress()
         with contextlib.ExitStack() as stack:
-            reading, writing = _pipe(stack)
+            read_end, write_end = _pipe(stack)
             # The writing end closes when this process exits for any reason. The child watches that.
             watchdog, _ = _pipe(stack)
-            self._process = process = self._start(stack, writing.fileno(), watchdog.fileno())
+            self._process = process = self._start(stack, write_end.fileno(), watchdog.fileno())
             stack.callback(_ensure_exit, process)
-            writing.close()
+            write_end.close()
             if self.stops:
                 process.send_signal(signal.SIGINT)
             terminal = self._terminal
             if terminal is not None:
                 stack.callback(terminal.take_back)
-            for _ in _read_progress(process, reading.fileno(), progress, self.observer):
+            for _ in _read_progress(process, read_end.fileno(), progress, self.observer):
                 if terminal is not None and progress.wants_terminal and not terminal.handed_over:
                     self.observer.leave()
                     terminal.hand_over(process.pid)
         status = process.wait()
         if not self.stops and _stopped_at_first_failure(status, progress):
             status = 1
-        return RunResult(status, progress, time.monotonic() - began, self.stops > 0)
+        return RunResult(status, progress, time.monotonic() - start_time, self.stops > 0)
 
     def stop(self) -> None:
         """Interrupt the process. The third call kills it."""
@@ -126,12 +126,12 @@ class PytestSession:
 @contextlib.contextmanager
 def on_stop_signal(stop: Callable[[], None]) -> Iterator[None]:
     """Call `stop` on SIGINT, SIGTERM and SIGHUP instead of exiting."""
-    numbers = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
-    before = {number: signal.signal(number, lambda *_: stop()) for number in numbers}
+    signals = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+    previous_handlers = {number: signal.signal(number, lambda *_: stop()) for number in signals}
     try:
         yield
     finally:
-        for number, handler in before.items():
+        for number, handler in previous_handlers.items():
             signal.signal(number, handler)
 
 
@@ -143,34 +143,34 @@ def _stopped_at_first_failure(status: int, progress: RunProgress) -> bool:
 
 def _pipe(stack: contextlib.ExitStack) -> tuple[IO[bytes], IO[bytes]]:
     """Return the reading and the writing end of a pipe that closes with the stack."""
-    reading, writing = os.pipe()
+    read_end, write_end = os.pipe()
     return (
-        stack.enter_context(open(reading, "rb", buffering=0)),
-        stack.enter_context(open(writing, "wb", buffering=0)),
+        stack.enter_context(open(read_end, "rb", buffering=0)),
+        stack.enter_context(open(write_end, "wb", buffering=0)),
     )
 
 
 def _read_progress(
-    process: Process, reading: int, progress: RunProgress, observer: RunObserver
+    process: Process, read_end: int, progress: RunProgress, observer: RunObserver
 ) -> Iterator[None]:
     """Apply progress lines until the process has exited, and yield after each batch or tick.
 
     The end of the pipe is not enough, because an orphaned child may keep the pipe open.
     """
-    rest = b""
+    partial_line = b""
     with selectors.DefaultSelector() as selector:
-        selector.register(reading, selectors.EVENT_READ)
+        selector.register(read_end, selectors.EVENT_READ)
         while True:
             exited = process.poll() is not None
             if selector.select(0 if exited else TICK):
-                data = os.read(reading, 65536)
-                *lines, rest = (rest + data).split(b"\n")
+                data = os.read(read_end, 65536)
+                *lines, partial_line = (partial_line + data).split(b"\n")
                 for line in lines:
                     outcome = progress.apply(line.decode("utf-8", "replace"), time.monotonic())
                     if outcome is not None:
                         observer.ended(outcome)
                 if not data:
-                    selector.unregister(reading)
+                    selector.unregister(read_end)
                     process.wait()
                     return
             elif exited:

@@ -28,13 +28,13 @@ class RunRequest(SessionRequest):
     """Disables other pytest plug-ins, which take longer to load than a short scenario runs."""
 
     def environment(self) -> dict[str, str]:
-        own = {"PYTHONHASHSEED": str(self.hash_seed), "PYTHONUNBUFFERED": "1"}
-        own |= {"PLANC_TRACE": "1"} if self.trace else {}
-        own |= {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"} if self.isolated else {}
+        overrides = {"PYTHONHASHSEED": str(self.hash_seed), "PYTHONUNBUFFERED": "1"}
+        overrides |= {"PLANC_TRACE": "1"} if self.trace else {}
+        overrides |= {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"} if self.isolated else {}
         if self.python_path:
             inherited = os.environ.get("PYTHONPATH", "")
-            own["PYTHONPATH"] = os.pathsep.join(filter(None, (*self.python_path, inherited)))
-        return {**os.environ, **own}
+            overrides["PYTHONPATH"] = os.pathsep.join(filter(None, (*self.python_path, inherited)))
+        return {**os.environ, **overrides}
 
     def arguments(self, request_file: Path) -> list[str]:
         """Return the command line of pytest, given the file that this request was written to."""

@@ -42,15 +42,17 @@ class Selection:
         for plan in self.compiled.plans:
             named = [test for test in self.only if test.startswith(plan.source + MARK)]
             chosen = {test.partition(MARK)[2].partition("[")[0] for test in named}
-            there = [each for each in plan.scenarios if not named or each.test in chosen]
-            left = [each.test for each in there if wanted(plan, each)]
-            if not left:
+            candidates = [each for each in plan.scenarios if not named or each.test in chosen]
+            matching_tests = [each.test for each in candidates if wanted(plan, each)]
+            if not matching_tests:
                 continue
             plans.append(plan)
             if named:
-                only += [e for e in named if e.partition(MARK)[2].partition("[")[0] in left]
-            elif len(left) < len(there):
-                only += [f"{plan.source}{MARK}{test}" for test in left]
+                only += [
+                    e for e in named if e.partition(MARK)[2].partition("[")[0] in matching_tests
+                ]
+            elif len(matching_tests) < len(candidates):
+                only += [f"{plan.source}{MARK}{test}" for test in matching_tests]
         return replace(self, compiled=Compiled(tuple(plans)), only=tuple(only))
 
     def affected_by(self, impact: Impact) -> Selection:
@@ -74,5 +76,5 @@ class Selection:
 
 
 def at_least(severity: str) -> ScenarioFilter:
-    least = SEVERITIES.index(severity)
-    return lambda plan, scenario: SEVERITIES.index(scenario.severity) >= least
+    minimum_rank = SEVERITIES.index(severity)
+    return lambda plan, scenario: SEVERITIES.index(scenario.severity) >= minimum_rank

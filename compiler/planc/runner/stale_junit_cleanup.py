@@ -16,12 +16,12 @@ def remove_stale_junit(reports: Path, root: Path) -> None:
 
     The plan's other results stay readable, and the index marks them as an earlier run's.
     """
-    for here, folders, files in os.walk(reports):
+    for directory, folders, files in os.walk(reports):
         if _SCENARIOS not in folders:
             continue
         folders.remove(_SCENARIOS)
-        if JUNIT in files and _is_deleted(Path(here), root):
-            Path(here, JUNIT).unlink(missing_ok=True)
+        if JUNIT in files and _is_deleted(Path(directory), root):
+            Path(directory, JUNIT).unlink(missing_ok=True)
 
 
 def _is_deleted(folder: Path, root: Path) -> bool:

@@ -28,7 +28,7 @@ _SECTIONS = (("load", "load"), ("fault", "faults"), ("check", "expectations"), (
 _DAY = 86_400
 _FIRST_DAY = datetime(2001, 1, 1)
 """Mermaid uses the reader's time zone, and January has no daylight saving transition."""
-_STEPS = (
+_TICK_INTERVALS = (
     *((n / 1000, f"{n}millisecond") for n in (10, 50, 100, 200, 500)),
     *((n, f"{n}second") for n in (1, 2, 5, 10, 20, 30)),
     *((n * 60, f"{n}minute") for n in (1, 2, 5, 10, 20, 30)),
@@ -39,11 +39,11 @@ _STEPS = (
 unit would produce a tick at each of those units.
 """
 _PADDING = 75
-_CHART = 884 - 2 * _PADDING
+_CHART_WIDTH = 884 - 2 * _PADDING
 """The widths in pixels of Mermaid's margins and of the chart in a GitHub comment."""
-_MOMENT = 20
+_MILESTONE_WIDTH = 20
 """The width of a milestone marker in pixels."""
-_LETTER = 6.3
+_CHARACTER_WIDTH = 6.3
 """An upper estimate of the width of a character in pixels."""
 _TAGS = {"load": "active", "fault": "crit", "check": "done", "step": "active"}
 
@@ -113,7 +113,7 @@ def gantt(timeline: Timeline) -> list[str]:
     and some zones have a half-hour offset. A scenario that is longer than a day starts on January
     1.
     """
-    days = _takes_days(timeline.length)
+    days = _spans_days(timeline.length)
     dates = "YYYY-MM-DD HH:mm:ss.SSS" if days else "HH:mm:ss.SSS"
     lines = ["gantt", f"  title {label(timeline.title)}", f"  dateFormat {dates}"]
     lines += [*axis(timeline.length), "  todayMarker off"]
@@ -128,18 +128,20 @@ def gantt(timeline: Timeline) -> list[str]:
     return lines
 
 
-def _takes_days(seconds: float) -> bool:
+def _spans_days(seconds: float) -> bool:
     """Return whether a scenario's end, which is also drawn, falls on a later day than its start."""
     return seconds >= _DAY
 
 
 def axis(seconds: float) -> list[str]:
     """Return the axis settings for five to ten round ticks."""
-    step, every = next((each for each in _STEPS if seconds <= each[0] * 10), _STEPS[-1])
+    step, interval = next(
+        (each for each in _TICK_INTERVALS if seconds <= each[0] * 10), _TICK_INTERVALS[-1]
+    )
     shown = "%S.%L" if step < 1 else "%M:%S" if seconds < 3600 else "%H:%M:%S"
-    if _takes_days(seconds):
+    if _spans_days(seconds):
         shown = "day %-j" if step >= _DAY else "day %-j, %H:%M"
-    return [f"  axisFormat {shown}", f"  tickInterval {every}"]
+    return [f"  axisFormat {shown}", f"  tickInterval {interval}"]
 
 
 def moment(milliseconds: int, *, days: bool = False) -> str:
@@ -168,10 +170,16 @@ def _fit_label(text: str, bar: Bar, among: Sequence[Bar]) -> str:
     checking that it fits. The plan and `planc explain` show the full text.
     """
     first, last = min(each.start for each in among), max(each.end for each in among)
-    start, end = (_CHART * (each - first) / ((last - first) or 1) for each in (bar.start, bar.end))
-    rooms = (end - start, _CHART - _PADDING / 2 - end, start + _PADDING - _MOMENT)
-    most = int(max(rooms) / _LETTER)
-    return text if len(text) <= most else f"{text[: most - 1].rstrip()}…"
+    start, end = (
+        _CHART_WIDTH * (each - first) / ((last - first) or 1) for each in (bar.start, bar.end)
+    )
+    available_widths = (
+        end - start,
+        _CHART_WIDTH - _PADDING / 2 - end,
+        start + _PADDING - _MILESTONE_WIDTH,
+    )
+    max_characters = int(max(available_widths) / _CHARACTER_WIDTH)
+    return text if len(text) <= max_characters else f"{text[: max_characters - 1].rstrip()}…"
 
 
 # --- state machines ---

@@ -25,14 +25,14 @@ def explain_operations(plan: m.Plan) -> Iterator[str]:
 def _operation(client: m.Client, operation: m.Operation) -> str:
     meaning = parse_meaning(operation.means)
     verb = VERBS.get(meaning.verb)
-    does = f"{meaning.verb}: {verb.meaning}" if verb else "unknown to the checkers"
+    effect = f"{meaning.verb}: {verb.meaning}" if verb else "unknown to the checkers"
     pairs = zip(operation.parameters, meaning.roles, strict=True)
-    parts = [f"`{name}` is {_noun(role)}" for name, role in pairs]
-    called = f"{client.name}.{operation.name}({', '.join(operation.parameters)})"
-    return f"- `{called}`: {does}{'; ' if parts else ''}{join_words(parts)}"
+    parts = [f"`{name}` is {_describe_role(role)}" for name, role in pairs]
+    signature = f"{client.name}.{operation.name}({', '.join(operation.parameters)})"
+    return f"- `{signature}`: {effect}{'; ' if parts else ''}{join_words(parts)}"
 
 
-def _noun(role: str) -> str:
+def _describe_role(role: str) -> str:
     return {
         "part": "the rest of the address",
         "client": "the calling client",

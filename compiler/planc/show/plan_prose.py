@@ -67,8 +67,10 @@ class _PlanDescriber(StatementDescriber):
         for each in self.plan.declarations:
             if isinstance(each, m.FaultDeclaration):
                 name = each.name.replace("_", " ")
-                of = f" of {join_words(list(each.parameters))}" if each.parameters else ""
-                description.append(f"- *{name}*{of}: {self.block(each.body)}")
+                parameter_clause = (
+                    f" of {join_words(list(each.parameters))}" if each.parameters else ""
+                )
+                description.append(f"- *{name}*{parameter_clause}: {self.block(each.body)}")
         return description
 
     def cluster(self, cluster: m.Cluster) -> str:
@@ -98,7 +100,7 @@ class _PlanDescriber(StatementDescriber):
     def workload(self, load: m.Workload) -> str:
         clients = self.text(load.clients) if load.clients else "one"
         noun = "client" if clients in ("1", "one") else "clients"
-        who = f"`{load.name}` runs {clients} {noun} against `{load.cluster.name}`"
+        subject = f"`{load.name}` runs {clients} {noun} against `{load.cluster.name}`"
         if load.rate is None:
             pace = "each waiting for a response before it sends the next request"
         elif load.rate.end is None:
@@ -107,7 +109,7 @@ class _PlanDescriber(StatementDescriber):
             pace = (f"sending requests at {self.text(load.rate.start)}, rising to "
             f"{self.text(load.rate.end)}, regardless of responses")  # fmt: skip
         mix = [f"{share * 100:.6g}% {name}" for name, share in load.mix]
-        description = f"{who}, {pace}{': ' + join_words(mix) if mix else ''}."
+        description = f"{subject}, {pace}{': ' + join_words(mix) if mix else ''}."
         if load.values is None or load.values.described is None:
             return description
         return f"{description} It writes {self.generated(load.values.form, load.values.described)}."

@@ -60,12 +60,14 @@ class StatementDescriber:
 
     def run(self, part: m.Run) -> str:
         loads = join_words([f"`{each.name}`" for each in part.workloads])
-        lasting = f" for {self.text(part.duration)}" if part.duration else " until it is done"
+        duration_clause = (
+            f" for {self.text(part.duration)}" if part.duration else " until it is done"
+        )
         if part.until is not None:
             within = self.text(part.duration) if part.duration else ""
-            lasting = f" until {self.code(part.until)}, which must hold within {within}"
+            duration_clause = f" until {self.code(part.until)}, which must hold within {within}"
         rate = f" at {self.text(part.rate)}" if part.rate else ""
-        return f"run {loads}{lasting}{rate}{self.meanwhile(part.body)}"
+        return f"run {loads}{duration_clause}{rate}{self.meanwhile(part.body)}"
 
     def over(self, part: m.Over) -> str:
         return f"without any load, for {self.text(part.duration)}{self.meanwhile(part.body)}"
@@ -91,22 +93,22 @@ class StatementDescriber:
 
     def pick(self, part: m.Pick) -> str:
         count = self.text(part.count) if part.count else "one"
-        chances = [f"{self.block(each.body)} (weight {self.text(each.weight)})"
+        choices = [f"{self.block(each.body)} (weight {self.text(each.weight)})"
                    for each in part.choices]  # fmt: skip
-        return f"randomly pick {count} of: {'; '.join(chances)}"
+        return f"randomly pick {count} of: {'; '.join(choices)}"
 
     def generated(self, form: str, described: m.Expression) -> str:
-        what = "that {} describes" if form == "python" else f"{form} {{}}"
-        return f"generated values {what.format(self.text(described))}"
+        template = "that {} describes" if form == "python" else f"{form} {{}}"
+        return f"generated values {template.format(self.text(described))}"
 
     def loop(self, part: m.For) -> str:
         if part.generated:
-            count, done = self.text(part.generated.count), self.block(part.body)
+            count, body_text = self.text(part.generated.count), self.block(part.body)
             values = self.generated(part.generated.form, part.values)
-            return f"for each `{part.name}` of {count} {values} {done}"
+            return f"for each `{part.name}` of {count} {values} {body_text}"
         if part.largest:
-            values, done = self.text(part.values), self.block(part.body)
-            return f"find the largest `{part.name}` of {values} for which this holds: {done}"
+            values, body_text = self.text(part.values), self.block(part.body)
+            return f"find the largest `{part.name}` of {values} for which this holds: {body_text}"
         return f"for each `{part.name}` of {self.text(part.values)} {self.block(part.body)}"
 
     def when(self, part: m.When) -> str:
@@ -148,8 +150,8 @@ class StatementDescriber:
             case m.ClientCall():
                 values = f" of {join_words([self.text(e) for e in call.arguments])}" if (
                     call.arguments) else ""  # fmt: skip
-                place = f" on {self.text(call.on)}" if call.on else ""
-                return f"`{call.client.name}.{call.operation}`{values}{place}{self.origin(call)}"
+                target_clause = f" on {self.text(call.on)}" if call.on else ""
+                return f"`{call.client.name}.{call.operation}`{values}{target_clause}{self.origin(call)}"
             case m.HttpCall():
                 method = call.method
                 verb = "request"
@@ -159,8 +161,8 @@ class StatementDescriber:
                     verb = f"`{method.name}`"
                 return f"an HTTP {verb} of {self.text(call.url)}{self.origin(call)}"
             case m.ExecCall():
-                place = f" on {self.text(call.on)}" if call.on else ""
-                return f"the command {self.text(call.command)}{place}"
+                target_clause = f" on {self.text(call.on)}" if call.on else ""
+                return f"the command {self.text(call.command)}{target_clause}"
             case m.PythonCall():
                 return f"the Python function `{call.reference}`"
 
@@ -233,10 +235,10 @@ class StatementDescriber:
             return f"the {measure}{window} is within {amount} of {value}"
         if part.form == "baseline":
             return f"the {measure}{window} is not slower than the baseline by {amount}"
-        return f"the {measure}{window} {_COMPARED[part.form]} {value}"
+        return f"the {measure}{window} {_COMPARISON_PHRASES[part.form]} {value}"
 
 
-_COMPARED = {
+_COMPARISON_PHRASES = {
     "<": "stays below",
     "<=": "is at most",
     ">": "is above",

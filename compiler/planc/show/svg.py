@@ -12,10 +12,10 @@ from planc.show.text_formatting import seconds
 from planc.show.timeline_builder import Bar, Timeline, span_text
 
 _LEFT, _RIGHT = 24.0, WIDTH - 24.0
-_ROW = 22.0
-_NODE = (92.0, 40.0)
-_STATE = (112.0, 34.0)
-_LABELS = 430.0
+_ROW_HEIGHT = 22.0
+_NODE_SIZE = (92.0, 40.0)
+_STATE_SIZE = (112.0, 34.0)
+_SCALE_START = 430.0
 """The x coordinate at which a timeline's scale starts. Labels are to the left of it."""
 
 
@@ -68,19 +68,19 @@ def topology(canvas: Canvas, cluster: Topology) -> None:
 
 def _nodes(canvas: Canvas, nodes: list[Node], zone: str, left: float, top: float) -> float:
     """Draw nodes in rows, and return the y coordinate of the bottom edge."""
-    width, height = _NODE
-    room = int((_RIGHT - left - 12) // (width + 8))
-    rows = -(-len(nodes) // room)
+    width, height = _NODE_SIZE
+    nodes_per_row = int((_RIGHT - left - 12) // (width + 8))
+    rows = -(-len(nodes) // nodes_per_row)
     inset = 16 if zone else 0
     for index, node in enumerate(nodes):
-        x = left + 6 + (index % room) * (width + 8)
-        y = top + inset + (index // room) * (height + 8)
+        x = left + 6 + (index % nodes_per_row) * (width + 8)
+        y = top + inset + (index // nodes_per_row) * (height + 8)
         canvas.box(x, y, width, height, "spare" if node.spare else "node")
         canvas.text(x + width / 2, y + 17, truncate(node.name, width - 8), "s", "middle")
         canvas.text(x + width / 2, y + 31, truncate(node.service, width - 8, 6.2), "q m", "middle")
     bottom = top + inset + rows * (height + 8)
     if zone:
-        across = min(len(nodes), room) * (width + 8) + 6
+        across = min(len(nodes), nodes_per_row) * (width + 8) + 6
         canvas.box(left, top - 2, across, bottom - top + 4, "zone")
         canvas.text(left + 8, top + 10, f"zone {zone}", "q m")
     return bottom
@@ -98,7 +98,7 @@ def scenario(canvas: Canvas, timeline: Timeline) -> None:
         canvas.y += 30
         return
     bars = sorted(timeline.bars, key=lambda bar: (bar.start, bar.end))
-    bottom = canvas.y + 18 + _ROW * len(bars)
+    bottom = canvas.y + 18 + _ROW_HEIGHT * len(bars)
     takes_time = any(not bar.is_moment for bar in bars)
     for tick in ticks(timeline.length) if takes_time else ():
         x = place(tick, timeline.length)
@@ -114,7 +114,7 @@ def _row(canvas: Canvas, bar: Bar, length: float) -> None:
     y = canvas.y
     left, right = place(bar.start, length), place(bar.end, length)
     text = bar.label if bar.certain else f"{bar.label} (until done)"
-    canvas.text(_LEFT, y + 15, truncate(text, _LABELS - _LEFT - 12, 6.7), "m")
+    canvas.text(_LEFT, y + 15, truncate(text, _SCALE_START - _LEFT - 12, 6.7), "m")
     tip = f"{span_text(bar.start, bar.end)}: {text} (line {bar.line})"
     if bar.is_moment:
         x = left
@@ -122,11 +122,11 @@ def _row(canvas: Canvas, bar: Bar, length: float) -> None:
                     f"L{x:.1f} {y + 17} Z", bar.kind)  # fmt: skip
     else:
         canvas.box(left, y + 4, max(right - left, 3), 14, bar.kind, tip)
-    canvas.y += _ROW
+    canvas.y += _ROW_HEIGHT
 
 
 def place(at: float, length: float) -> float:
-    return _LABELS + (at / length) * (_RIGHT - _LABELS - 14)
+    return _SCALE_START + (at / length) * (_RIGHT - _SCALE_START - 14)
 
 
 def ticks(length: float) -> list[float]:
@@ -147,7 +147,7 @@ def ticks(length: float) -> list[float]:
 def states(canvas: Canvas, machine: StateMachine) -> None:
     """Draw the states in a row, with forward transitions above and backward transitions below."""
     names = machine.states
-    width, height = _STATE
+    width, height = _STATE_SIZE
     gap = max((_RIGHT - _LEFT - width * len(names)) / max(len(names), 1), 24.0)
     across = {name: _LEFT + 20 + index * (width + gap) for index, name in enumerate(names)}
     depth = 26.0 + 22.0 * max(len(names) - 1, 1)
@@ -168,7 +168,7 @@ def states(canvas: Canvas, machine: StateMachine) -> None:
 
 
 def _edge(canvas: Canvas, source: float, target: float, top: float, label: str) -> None:
-    width, height = _STATE
+    width, height = _STATE_SIZE
     forward = target >= source
     steps = max(round(abs(target - source) / (width + 24)), 1)
     rise = 18.0 + 20.0 * min(steps, 5)

@@ -33,8 +33,8 @@ def text_width(text: str, size: float = 6.6) -> float:
 
 def truncate(text: str, width: float, size: float = 6.6) -> str:
     """Shorten a string to fit a width."""
-    room = max(int(width / size), 1)
-    return text if len(text) <= room else text[: max(room - 1, 1)] + "…"
+    max_characters = max(int(width / size), 1)
+    return text if len(text) <= max_characters else text[: max(max_characters - 1, 1)] + "…"
 
 
 class Canvas:
@@ -46,15 +46,15 @@ class Canvas:
 
     def text(self, x: float, y: float, text: str, style: str = "", anchor: str = "start") -> None:
         kind = f' class="{style}"' if style else ""
-        place = f'x="{x:.1f}" y="{y:.1f}" text-anchor="{anchor}"'
-        self.elements.append(f"<text {place}{kind}>{escape(text)}</text>")
+        attributes = f'x="{x:.1f}" y="{y:.1f}" text-anchor="{anchor}"'
+        self.elements.append(f"<text {attributes}{kind}>{escape(text)}</text>")
 
     def box(
         self, x: float, y: float, width: float, height: float, style: str, tip: str = ""
     ) -> None:
-        place = f'x="{x:.1f}" y="{y:.1f}" width="{width:.1f}" height="{height:.1f}" rx="4"'
+        attributes = f'x="{x:.1f}" y="{y:.1f}" width="{width:.1f}" height="{height:.1f}" rx="4"'
         title = f"<title>{escape(tip)}</title>" if tip else ""
-        self.elements.append(f'<rect {place} class="{style}">{title}</rect>')
+        self.elements.append(f'<rect {attributes} class="{style}">{title}</rect>')
 
     def path(self, path: str, style: str = "line", *, arrow: bool = False) -> None:
         end = ' marker-end="url(#arrow)"' if arrow else ""

@@ -8,7 +8,7 @@ from planc.show.timeline_builder import Bar, Timeline, span_text
 
 _WIDTH = 44
 """The width of the scale in columns."""
-_SIGNS = {"load": "=", "fault": "#", "check": "-", "step": "."}
+_BAR_CHARACTERS = {"load": "=", "fault": "#", "check": "-", "step": "."}
 
 
 def render(diagrams: Diagrams) -> str:
@@ -54,7 +54,7 @@ def timeline(result: Timeline) -> list[str]:
 def scale(bar: Bar, length: float) -> str:
     first = min(round(bar.start / length * _WIDTH), _WIDTH - 1)
     last = min(max(round(bar.end / length * _WIDTH), first + 1), _WIDTH)
-    inner = "|" if bar.is_moment else _SIGNS[bar.kind] * (last - first)
+    inner = "|" if bar.is_moment else _BAR_CHARACTERS[bar.kind] * (last - first)
     return (" " * first + inner).ljust(_WIDTH)
 
 

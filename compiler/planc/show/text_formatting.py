@@ -34,8 +34,8 @@ def seconds(value: float) -> str:
     for unit, size in (("h", 3600.0), ("min", 60.0), ("s", 1.0), ("ms", 1e-3), ("us", 1e-6)):
         if value >= size:
             amount = value / size
-            whole = unit in ("h", "min") and amount != int(amount)
-            if not whole:
+            is_fractional = unit in ("h", "min") and amount != int(amount)
+            if not is_fractional:
                 return f"{amount:.6g}{unit}"
     return "0s"
 

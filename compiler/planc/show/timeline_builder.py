@@ -17,7 +17,7 @@ from planc.show.text_formatting import SourceText, seconds
 Kind = Literal["load", "fault", "check", "step"]
 UNKNOWN = 2.0
 """The seconds that are drawn for an unknown duration."""
-_HEALING = ("start", "resume")
+_RECOVERY_STATEMENTS = ("start", "resume")
 
 
 @dataclass(frozen=True)
@@ -193,7 +193,7 @@ class _TimelineBuilder:
     # --- faults ---------------------------------------------------------------------------------
 
     def fault_statement(self, part: m.FaultInjection, now: float, until: float | None) -> float:
-        if part.name in _HEALING:
+        if part.name in _RECOVERY_STATEMENTS:
             return self.moment("step", part, now)
         length = self.number(part.duration)
         if length is not None:

@@ -109,7 +109,7 @@ def _find_hidden_characters(text: str) -> list[Problem]:
     found = []
     for match in _HIDDEN.finditer(text):
         character = match.group()
-        if character in _JOINERS and _joins(text, match.start()):
+        if character in _JOINERS and _is_legitimate_joiner(text, match.start()):
             continue
         name = f"U+{ord(character):04X}"
         bidi = character in _BIDI
@@ -128,19 +128,19 @@ def _find_hidden_characters(text: str) -> list[Problem]:
     return found
 
 
-def _joins(text: str, place: int) -> bool:
+def _is_legitimate_joiner(text: str, offset: int) -> bool:
     """Return whether a zero-width joiner or non-joiner legitimately shapes an emoji or letters.
 
     Between Arabic letters and after a virama it is part of the spelling (RFC 5892, A.1).
     """
     before, after = (
-        text[max(0, place - 4) : place].rstrip(_MODIFIERS)[-1:],
-        text[place + 1 : place + 2],
+        text[max(0, offset - 4) : offset].rstrip(_MODIFIERS)[-1:],
+        text[offset + 1 : offset + 2],
     )
     if not before or not after:
         return False
     if unicodedata.category(before) == unicodedata.category(after) == "So":
-        return text[place] == "\u200d"
+        return text[offset] == "\u200d"
     arabic = unicodedata.bidirectional(before) == unicodedata.bidirectional(after) == "AL"
     return arabic or unicodedata.combining(before) == _VIRAMA
 

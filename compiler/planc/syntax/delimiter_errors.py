@@ -25,8 +25,8 @@ def unclosed(context: ErrorContext) -> Diagnostic | None:
     if context.kind != UNCLOSED:
         return None
     kind, position = _likely_unclosed(context)
-    sign = _OPENING[kind]
-    closing = _CLOSING[sign]
+    opening = _OPENING[kind]
+    closing = _CLOSING[opening]
     end_of_file = context.start >= context.lexer.limit
     if end_of_file:
         where = "the file ends"
@@ -36,16 +36,17 @@ def unclosed(context: ErrorContext) -> Diagnostic | None:
         place = context.source.span(context.lexer.position, context.lexer.position + 1)
         related = (Related(place, "the next declaration begins here"),)
     return Diagnostic(
-        "PLC0103" if sign == "{" else "PLC0105",
-        f"this `{sign}` is not closed before {where}",
+        "PLC0103" if opening == "{" else "PLC0105",
+        f"this `{opening}` is not closed before {where}",
         context.source.span(position, position + 1),
         label=f"no matching `{closing}`",
-        help=f"add a `{closing}`" + (_where(context, position) if sign == "{" else ""),
+        help=f"add a `{closing}`"
+        + (_describe_brace_position(context, position) if opening == "{" else ""),
         related=related,
     )
 
 
-def _where(context: ErrorContext, brace: int) -> str:
+def _describe_brace_position(context: ErrorContext, brace: int) -> str:
     """Describe where the `}` belongs, based on the indentation."""
     line = line_at(context.source, brace)
     end = context.source.text.find("\n", line.end) + len(indented_below(line))
@@ -119,16 +120,16 @@ def missing_brace(context: ErrorContext) -> Diagnostic | None:
 def _line_without_brace(context: ErrorContext) -> Line | None:
     """Return the line above an unmatched `}` that probably lacks its `{`, based on indentation."""
     source = context.source
-    top = max(
+    declaration_start = max(
         (found.start() for found in DECLARATION_START.finditer(source.text, 0, context.start)),
         default=0,
     )
     for start in reversed(source.line_starts):
-        if top <= start < context.start:
+        if declaration_start <= start < context.start:
             line = line_at(source, start)
             inside = block_kind_at(source, line.start)
-            known = source.text.find("\n", line.end) in context.lexer.unopened
-            opens = not known and not line.text.endswith("{") and indented_below(line)
+            already_inserted = source.text.find("\n", line.end) in context.lexer.unopened
+            opens = not already_inserted and not line.text.endswith("{") and indented_below(line)
             if line.text and opens and is_valid_in(f"{line.text} {{", inside):
                 return line
     return None
@@ -152,12 +153,12 @@ def unclosed_bracket(context: ErrorContext) -> Diagnostic | None:
     new_line = "\n" in context.source.text[context.lexer.previous_end : context.start]
     if not brackets or brackets[-1][0] == "LBRACE" or not (new_line or context.kind == "RBRACE"):
         return None
-    sign = _OPENING[brackets[-1][0]]
-    closing = _CLOSING[sign]
+    opening = _OPENING[brackets[-1][0]]
+    closing = _CLOSING[opening]
     position = brackets[-1][1]
     return Diagnostic(
         "PLC0105",
-        f"this `{sign}` is not closed",
+        f"this `{opening}` is not closed",
         context.source.span(position, position + 1),
         label=f"no matching `{closing}`",
         help=f"add a `{closing}`",

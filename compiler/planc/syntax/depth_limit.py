@@ -19,13 +19,13 @@ def check_depth(items: list[Node], builder: BuilderBase) -> list[Node]:
     """Report each declaration that is too deep, and return the list with those as `Broken`."""
     checked: list[Node] = []
     for item in items:
-        deep = _too_deep(item)
-        if deep is None:
+        too_deep_node = _too_deep(item)
+        if too_deep_node is None:
             checked.append(item)
             continue
         builder.report(
             "PLC0153",
-            deep.span,
+            too_deep_node.span,
             "this expression is nested too deeply",
             label=f"more than {_MAX_DEPTH} levels",
             help="extract a part of it with `let`",

@@ -104,5 +104,5 @@ class ErrorContext:
 def _statement(before: str) -> str:
     """Return the text before an error with single spaces and without a timeline prefix."""
     line = _BLANKS.sub(" ", before)
-    moment = _TIMELINE_PREFIX.match(line)
-    return line[moment.end() :] if moment else line
+    prefix = _TIMELINE_PREFIX.match(line)
+    return line[prefix.end() :] if prefix else line

@@ -46,10 +46,10 @@ def explain(source: SourceFile, parser: LalrParser, kind: str) -> tuple[Diagnost
 def known_error(context: ErrorContext) -> Diagnostic | None:
     """Look the error up in the error table and the rewrite rules. A rewrite supplies the fix."""
     known = _in_table(context, vague=False)
-    offer = suggest_rewrite(context.line, context.facts.inside)
-    if known and offer:
-        return replace(known, help=offer.help, fix=offer.fix)
-    return known or offer or _foreign_keyword(context) or _in_table(context, vague=True)
+    rewrite = suggest_rewrite(context.line, context.facts.inside)
+    if known and rewrite:
+        return replace(known, help=rewrite.help, fix=rewrite.fix)
+    return known or rewrite or _foreign_keyword(context) or _in_table(context, vague=True)
 
 
 def _foreign_keyword(context: ErrorContext) -> Diagnostic | None:
@@ -83,7 +83,7 @@ def _in_table(context: ErrorContext, *, vague: bool) -> Diagnostic | None:
 
 def _from_table_entry(context: ErrorContext, entry: ErrorExample) -> Diagnostic:
     place = context.word_before if entry.at == "before" else context.place
-    words = {
+    substitutions = {
         "{found}": context.lexer.value,
         "{before}": context.source.text[context.word_before.start : context.word_before.end],
         "{inside}": context.facts.inside or "the file",
@@ -91,7 +91,7 @@ def _from_table_entry(context: ErrorContext, entry: ErrorExample) -> Diagnostic:
     }
 
     def filled(text: str) -> str:
-        return re.sub(r"\{\w+\}", lambda part: words.get(part[0], part[0]), text)
+        return re.sub(r"\{\w+\}", lambda part: substitutions.get(part[0], part[0]), text)
 
     fix = () if entry.fix is None else (Edit(place, filled(entry.fix)),)
     return Diagnostic(
@@ -110,8 +110,8 @@ def misspelt(context: ErrorContext) -> Diagnostic | None:
     word = context.source.text[place.start : place.end]
     if not word.isidentifier() or len(context.parser.states) < 2:
         return None
-    below = context.parser.expected(before_last=True)
-    suggestion = nearest(word, keywords(below))
+    alternatives = context.parser.expected(before_last=True)
+    suggestion = nearest(word, keywords(alternatives))
     if suggestion is None or suggestion == word or not line.start <= place.start < line.end:
         return None
     start, end = place.start - line.start, place.end - line.start
@@ -129,12 +129,12 @@ def misspelt(context: ErrorContext) -> Diagnostic | None:
 
 def unexpected(context: ErrorContext) -> Diagnostic:
     """Report the unexpected token and the expected ones."""
-    wanted = describe(context.expected)
+    expected_text = describe(context.expected)
     before = context.source.text[context.word_before.start : context.word_before.end]
-    alike = " or ".join(f"`{each}`" for each in examples(context.line.text))
-    write = f"for example, {alike}" if alike else ""
-    if before and wanted and not alike and " or " not in wanted:
-        write = f"write {wanted} after `{before}`"
+    similar_examples = " or ".join(f"`{each}`" for each in examples(context.line.text))
+    help_text = f"for example, {similar_examples}" if similar_examples else ""
+    if before and expected_text and not similar_examples and " or " not in expected_text:
+        help_text = f"write {expected_text} after `{before}`"
     known = keywords(context.expected)
     suggestion = nearest(context.lexer.value, known) if context.kind == "NAME" else None
     if suggestion is None and (repaired_line := repair_line(context)):
@@ -143,21 +143,21 @@ def unexpected(context: ErrorContext) -> Diagnostic:
             "PLC0101",
             f"{context.shown} is not expected here",
             context.place,
-            label=f"expected {wanted}" if wanted else "not allowed here",
+            label=f"expected {expected_text}" if expected_text else "not allowed here",
             help=f"write `{repaired_line}`",
             fix=(Edit(line.source.span(line.start, line.end), repaired_line),),
         )
     if context.line_ends:
-        message = f"{context.shown} where {wanted or 'more'} was expected"
+        message = f"{context.shown} where {expected_text or 'more'} was expected"
         return Diagnostic(
-            "PLC0126", message, context.place, label="incomplete statement", help=write
+            "PLC0126", message, context.place, label="incomplete statement", help=help_text
         )
     return Diagnostic(
         "PLC0101",
         f"{context.shown} is not expected here",
         context.place,
-        label=f"expected {wanted}" if wanted else "not allowed here",
-        help=f"did you mean `{suggestion}`?" if suggestion else write,
+        label=f"expected {expected_text}" if expected_text else "not allowed here",
+        help=f"did you mean `{suggestion}`?" if suggestion else help_text,
         fix=(Edit(context.place, suggestion),) if suggestion else (),
     )
 

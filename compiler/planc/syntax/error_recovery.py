@@ -22,7 +22,7 @@ from planc.syntax.string_scanner import scan_string
 
 _WORD = re.compile(r'[ \t]*(?:(?P<comment>\#[^\n]*)|(?P<text>")|(?P<sign>[{}\n]))|[^"#{}\n]+|.')
 _ROW = re.compile(r"[ \t]*\|")
-_FILLERS = (("TEXT", '""'), ("QUANTITY", "0s"), ("NUMBER", "0"))
+_PLACEHOLDER_TOKENS = (("TEXT", '""'), ("QUANTITY", "0s"), ("NUMBER", "0"))
 """Placeholders for a missing token before a block. A name would cause a follow-on lookup error."""
 
 
@@ -39,7 +39,7 @@ class Recovery:
         if kind == UNCLOSED:
             return self.close_braces(parser)
         lexer = parser.lexer
-        again = lexer.start <= self.latest
+        is_repeated = lexer.start <= self.latest
         self.latest = max(lexer.start, self.latest)
         in_bracket = bool(lexer.brackets) and lexer.brackets[-1][0] != "LBRACE"
         lexer.position = lexer.start
@@ -47,7 +47,7 @@ class Recovery:
             # The input before an unmatched brace is complete, so only the brace is marked as
             # broken.
             parser.feed("_NL", "", lexer.start, lexer.start)
-        if again or (kind == "RBRACE" and not parser.open_blocks):
+        if is_repeated or (kind == "RBRACE" and not parser.open_blocks):
             lexer.position = max(lexer.end, lexer.start + 1)
         elif in_bracket and self.first_in_line(lexer):
             lexer.position = lexer.text.rfind("\n", 0, lexer.start)
@@ -68,7 +68,7 @@ class Recovery:
         if position is None:
             return False
         if not parser.accepts("LBRACE"):
-            for kind, value in _FILLERS:
+            for kind, value in _PLACEHOLDER_TOKENS:
                 if parser.accepts(kind, "LBRACE"):
                     parser.feed(kind, value, lexer.previous_end, lexer.previous_end)
                     break
@@ -110,14 +110,14 @@ class Recovery:
             match = _WORD.match(lexer.text, position, lexer.limit)
             if match is None:
                 break
-            sign = match["sign"]
-            if sign == "{":
+            delimiter = match["sign"]
+            if delimiter == "{":
                 braces += 1
-            elif sign == "}":
+            elif delimiter == "}":
                 if braces == 0:
                     break
                 braces -= 1
-            elif sign == "\n" and braces <= 0:
+            elif delimiter == "\n" and braces <= 0:
                 if in_table and _ROW.match(lexer.text, match.end(), lexer.limit):
                     position = match.end()  # Later rows would have no table to belong to.
                     continue

@@ -26,12 +26,12 @@ _NAMES = {
     "_ROW": "a table row",
     "_RECORD": "a record",
 }
-_WORDS = {kind: word for word, kind in LITERALS.items()}
+_LITERAL_TEXT = {kind: word for word, kind in LITERALS.items()}
 
 _MAX_LISTED = 3
 _BRACKETS = kinds("LBRACE RBRACE _RECORD LPAR RPAR LSQB RSQB SEMICOLON DOT NOT AND OR")
 
-_HEADS: dict[str, str] = {
+_BLOCK_OPENERS: dict[str, str] = {
     "": "",
     "plan": "PLAN TEXT LBRACE",
     "service": "SERVICE NAME LBRACE",
@@ -51,29 +51,33 @@ _HEADS: dict[str, str] = {
 def line_keywords(place: str) -> frozenset[str]:
     """Return the keywords that can start a line in a kind of block. "" is the top level."""
     found = expected_after(head_of(place))
-    return frozenset(_WORDS[kind] for kind in found if _WORDS.get(kind, "-")[0].isalpha())
+    return frozenset(
+        _LITERAL_TEXT[kind] for kind in found if _LITERAL_TEXT.get(kind, "-")[0].isalpha()
+    )
 
 
 def head_of(place: str) -> list[str]:
     """Return the terminals that open a kind of block."""
-    return _HEADS.get(place, _HEADS["fault"]).split()
+    return _BLOCK_OPENERS.get(place, _BLOCK_OPENERS["fault"]).split()
 
 
 def blocks_allowing(word: str) -> list[str]:
     """Return the kinds of block in which a line can start with `word`."""
-    return [place for place in _HEADS if word in line_keywords(place)]
+    return [place for place in _BLOCK_OPENERS if word in line_keywords(place)]
 
 
 def keywords(terminals: Iterable[str]) -> list[str]:
     """Return the text of the keywords among `terminals`."""
     return sorted(
-        word for kind in terminals if (word := _WORDS.get(kind, "")) and word[0].isalpha()
+        word for kind in terminals if (word := _LITERAL_TEXT.get(kind, "")) and word[0].isalpha()
     )
 
 
 def insertable_tokens(terminals: Iterable[str]) -> list[str]:
     """Return the text of the keywords and symbols among `terminals` that a repair may insert."""
-    return sorted(_WORDS[kind] for kind in terminals if kind in _WORDS and kind not in _BRACKETS)
+    return sorted(
+        _LITERAL_TEXT[kind] for kind in terminals if kind in _LITERAL_TEXT and kind not in _BRACKETS
+    )
 
 
 def describe(terminals: frozenset[str]) -> str:
@@ -86,14 +90,26 @@ def describe(terminals: frozenset[str]) -> str:
     if "PLAN" in terminals:
         return "a declaration"
     parts = []
-    left = set(terminals)
+    remaining = set(terminals)
     if terminals >= _VALUE:
         parts.append("a value")
-        left -= _VALUE | {"NAME", "_RECORD", "FALSE", "NONE", "OTHERS", "IF", "ANY", "EACH", "ALL"}
-        left -= {"ZONE"} | SOFT_NAMES
-    if len(left - _OPERATORS) or not parts:
-        strong = left - _OPERATORS or left - {"BROKEN", "_NL"} or left
-        parts += [_NAMES.get(kind) or f"`{_WORDS.get(kind, kind)}`" for kind in sorted(strong)]
+        remaining -= _VALUE | {
+            "NAME",
+            "_RECORD",
+            "FALSE",
+            "NONE",
+            "OTHERS",
+            "IF",
+            "ANY",
+            "EACH",
+            "ALL",
+        }
+        remaining -= {"ZONE"} | SOFT_NAMES
+    if len(remaining - _OPERATORS) or not parts:
+        significant = remaining - _OPERATORS or remaining - {"BROKEN", "_NL"} or remaining
+        parts += [
+            _NAMES.get(kind) or f"`{_LITERAL_TEXT.get(kind, kind)}`" for kind in sorted(significant)
+        ]
     if "_NL" in terminals and len(parts) < 6 and not terminals >= _VALUE:
         parts.append("the end of the line")
     if not parts:

@@ -18,7 +18,7 @@ from planc_grammar.foreign_syntax import RewriteRule, load_rewrite_rules
 
 _TEXT = re.compile(r'"((?:[^"\\\n]|\\.)*)"')
 _COMMENT = re.compile(r'((?:"(?:[^"\\\n]|\\.)*"|[^"#\n])*)(?:#.*)?')
-_NAMES = {
+_PLACEHOLDER_PATTERNS = {
     "CLUSTER": re.compile(r"^[ \t]*cluster[ \t]+(\w+)", re.MULTILINE),
     "REPLY": re.compile(r"^[ \t]*let[ \t]+(\w+)[ \t]*=[ \t]*http\b", re.MULTILINE),
     "SERVICE": re.compile(r"^[ \t]*(?:service[ \t]+|nodes[ \t].*\bof[ \t]+)(\w+)", re.MULTILINE),
@@ -26,11 +26,11 @@ _NAMES = {
 """Placeholders in rewrite rules, each with the pattern that finds a matching name in the file."""
 _BODY = re.compile(r"(?:json|body|data):? *'(\{[^'\n]*\})'")
 _OTHER_QUOTES = re.compile(r"'[^'\n]*'|`[^`\n]*`|[“”„«»‘’][^“”„«»‘’\n]*[“”„«»‘’]")
-_OPEN = re.compile(r"[\d:]+|n\d+")
+_UNMASKED_STRING = re.compile(r"[\d:]+|n\d+")
 """Strings that are not masked, because rules match them: `ports "8000:8000"`, `crash "n1"`."""
 _BRACES = re.compile(r'"""(?s:.*?)"""|"(?:[^"\\\n]|\\.)*"|#[^\n]*|[{}]')
 _INDENTED = re.compile(r"\n([ \t]*)([^\n]*)")
-_FIRST = re.compile(r"[A-Za-z]+")
+_FIRST_WORD = re.compile(r"[A-Za-z]+")
 _Reason = tuple[str, str, str]
 """A message, its diagnostic code and the text that it refers to."""
 _MASK_BASE = 0xF0000
@@ -91,7 +91,7 @@ def block_kind_at(source: SourceFile, place: int) -> str:
             opened.append(found.start())
         elif found[0] == "}" and opened:
             opened.pop()
-    head = _FIRST.match(line_at(source, opened[-1]).text) if opened else None
+    head = _FIRST_WORD.match(line_at(source, opened[-1]).text) if opened else None
     return head[0] if head else ""
 
 
@@ -122,9 +122,9 @@ def find_rewrite(line: str, inside: str, file: str) -> Rewrite | None:
         return None
     current, first = _normalize_quotes(_collapse_spaces(line))
     texts = _TEXT.findall(current)
-    current, small = _lowercase_keyword(_mask_strings(current), inside)
-    if small and is_valid_in(_unmask_strings(current, texts), inside):
-        first = first or small
+    current, case_reason = _lowercase_keyword(_mask_strings(current), inside)
+    if case_reason and is_valid_in(_unmask_strings(current, texts), inside):
+        first = first or case_reason
     steps = [current] if first else []
     for rule in load_rewrite_rules():
         if rule.fits(current, inside):
@@ -133,11 +133,11 @@ def find_rewrite(line: str, inside: str, file: str) -> Rewrite | None:
                 first = first or reason
                 steps.append(current)
     for step in reversed(steps):
-        tidy = "\n".join(" ".join(each.split()) for each in step.split("\n"))
-        sentence = _fill_placeholders(_unmask_strings(tidy, texts), file)
+        normalized = "\n".join(" ".join(each.split()) for each in step.split("\n"))
+        sentence = _fill_placeholders(_unmask_strings(normalized, texts), file)
         if first and "REPLY" not in sentence and is_valid_in(sentence, inside):
             message, code, matched = first
-            start, end = _place(_unmask_strings(matched, texts), line)
+            start, end = _phrase_range(_unmask_strings(matched, texts), line)
             return Rewrite(
                 sentence,
                 _fill_placeholders(_unmask_strings(message, texts), file),
@@ -159,11 +159,11 @@ def is_valid_in(text: str, inside: str) -> bool:
 
 def _collapse_spaces(line: str) -> str:
     """Collapse alignment whitespace outside strings."""
-    hidden = _mask_strings(line)
-    return _unmask_strings(re.sub(r"\s+", " ", hidden), _TEXT.findall(line))
+    masked = _mask_strings(line)
+    return _unmask_strings(re.sub(r"\s+", " ", masked), _TEXT.findall(line))
 
 
-def _place(matched: str, line: str) -> tuple[int, int]:
+def _phrase_range(matched: str, line: str) -> tuple[int, int]:
     """Return the range of a phrase in a line, ignoring differences in whitespace."""
     found = re.search(r"\s+".join(map(re.escape, matched.split())), line)
     return found.span() if found else (0, len(line))
@@ -191,7 +191,7 @@ def _normalize_quotes(line: str) -> tuple[str, _Reason | None]:
 
 def _lowercase_keyword(line: str, inside: str) -> tuple[str, _Reason | None]:
     """Convert the first keyword of a line to lowercase."""
-    found = _FIRST.match(line)
+    found = _FIRST_WORD.match(line)
     word = found[0].lower() if found else ""
     if found is None or word == found[0] or word not in line_keywords(inside):
         return line, None
@@ -208,15 +208,15 @@ def _lowercase_keyword(line: str, inside: str) -> tuple[str, _Reason | None]:
 def _apply_rule(rule: RewriteRule, current: str) -> tuple[str, _Reason | None]:
     """Apply a rewrite rule. Return the new line, and the reason if the line changed."""
     reason = None
-    for pattern, written in rule.pairs:
+    for pattern, replacement in rule.pairs:
         found = pattern.search(current)
-        changed = pattern.sub(written, current)
+        changed = pattern.sub(replacement, current)
         if found is None or changed.split() == current.split():
             continue
         if reason is None:
             matched = found[0].strip()
             message = rule.message.replace("{found}", matched)
-            message = message.replace("{replacement}", found.expand(written).strip())
+            message = message.replace("{replacement}", found.expand(replacement).strip())
             reason = (message, rule.code, matched)
         current = changed
     return current, reason
@@ -227,8 +227,10 @@ def _mask_strings(line: str) -> str:
     count = iter(range(len(line)))
 
     def mask(text: re.Match[str]) -> str:
-        sign = chr(_MASK_BASE + next(count))
-        return text[0] if _OPEN.fullmatch(text[1]) else f'"{sign * len(text[1])}"'
+        mask_character = chr(_MASK_BASE + next(count))
+        return (
+            text[0] if _UNMASKED_STRING.fullmatch(text[1]) else f'"{mask_character * len(text[1])}"'
+        )
 
     return _TEXT.sub(mask, line)
 
@@ -241,7 +243,7 @@ def _unmask_strings(line: str, texts: list[str]) -> str:
 
 
 def _fill_placeholders(line: str, file: str) -> str:
-    for word, pattern in _NAMES.items():
+    for word, pattern in _PLACEHOLDER_PATTERNS.items():
         if word in line and (found := pattern.search(file)):
             line = re.sub(rf"\b{word}\b", found[1], line)
     return line

@@ -50,23 +50,23 @@ _MAX_DEPTH = 32
 _LONG = 150
 """A statement with fewer characters cannot exceed the tree depth limit."""
 
-_BAD_SIGNS = r"&&|\|\||===|!==|=>|:=|//|/\*|\+\+|--|\*\*"
-_OTHER_SIGNS = r"[^\x00-\x7f“”„«»‘’]\w*|'[^'\n]*'?|`[^`\n]*`?|."
+_FOREIGN_OPERATORS = r"&&|\|\||===|!==|=>|:=|//|/\*|\+\+|--|\*\*"
+_OTHER_SYMBOLS = r"[^\x00-\x7f“”„«»‘’]\w*|'[^'\n]*'?|`[^`\n]*`?|."
 
 
 def _master_pattern() -> re.Pattern[str]:
-    signs = [sign for sign in LITERALS if not sign[0].isalpha()]
-    signs.sort(key=len, reverse=True)
+    symbols = [symbol for symbol in LITERALS if not symbol[0].isalpha()]
+    symbols.sort(key=len, reverse=True)
     parts = [
         r"(?P<NEWLINE>\n)",
         *(f"(?P<{name}>{_PATTERNS[name]})" for name in ("QUANTITY", "NUMBER")),
         *(f"(?P<{name}>{_PATTERNS[name]})" for name in ("PERCENTILE", "NAME")),
         r'(?P<TEXT>")',
         r"(?P<COMMENT>\#[^\n]*)",
-        f"(?P<BAD>{_BAD_SIGNS})",
+        f"(?P<BAD>{_FOREIGN_OPERATORS})",
         f"(?P<COMPARE>{_PATTERNS['COMPARE']})",
-        f"(?P<SIGN>{'|'.join(map(re.escape, signs))})",
-        f"(?P<OTHER>{_OTHER_SIGNS})",
+        f"(?P<SIGN>{'|'.join(map(re.escape, symbols))})",
+        f"(?P<OTHER>{_OTHER_SYMBOLS})",
     ]
     return re.compile(r"[ \t]*(?:" + "|".join(parts) + ")")
 
@@ -179,8 +179,8 @@ class Lexer:
             kind, end = "NAME", start + len(match.group("PERCENTILE").partition(".")[0])
         return self._take(kind, start, end)
 
-    def _sign(self, sign: str, start: int, row: Row) -> str:
-        kind = LITERALS[sign]
+    def _sign(self, symbol: str, start: int, row: Row) -> str:
+        kind = LITERALS[symbol]
         if kind == "LBRACE" and kind not in row:
             kind = "_RECORD"
         if kind in ("LBRACE", "_RECORD", "LPAR", "LSQB"):

@@ -18,15 +18,19 @@ class NodeType(type):
     """Metaclass that derives slots, `__match_args__` and defaults from the annotations."""
 
     def __new__(mcs, name: str, bases: tuple[type, ...], namespace: dict[str, Any]) -> NodeType:
-        own = tuple(
-            word
-            for word, kind in namespace.get("__annotations__", {}).items()
+        own_fields = tuple(
+            field_name
+            for field_name, kind in namespace.get("__annotations__", {}).items()
             if not str(kind).startswith("ClassVar")
         )
-        defaults = {word: namespace.pop(word) for word in own if word in namespace}
-        namespace["__slots__"] = own
+        defaults = {
+            field_name: namespace.pop(field_name)
+            for field_name in own_fields
+            if field_name in namespace
+        }
+        namespace["__slots__"] = own_fields
         inherited = bases[0] if bases else None
-        namespace["__match_args__"] = (*getattr(inherited, "__match_args__", ()), *own)
+        namespace["__match_args__"] = (*getattr(inherited, "__match_args__", ()), *own_fields)
         namespace["_defaults"] = {**getattr(inherited, "_defaults", {}), **defaults}
         return super().__new__(mcs, name, bases, namespace)
 
@@ -52,7 +56,9 @@ class Node(metaclass=NodeType):
 
     def _content(self) -> tuple[Any, ...]:
         return tuple(
-            getattr(self, word) for word in self.__match_args__ if word not in self._not_compared
+            getattr(self, field_name)
+            for field_name in self.__match_args__
+            if field_name not in self._not_compared
         )
 
     def __eq__(self, other: object) -> bool:
@@ -64,9 +70,13 @@ class Node(metaclass=NodeType):
         return hash((type(self), self._content()))
 
     def __repr__(self) -> str:
-        words = [word for word in self.__match_args__ if word not in self._not_compared]
-        inside = ", ".join(f"{word}={getattr(self, word)!r}" for word in words)
-        return f"{type(self).__name__}({inside})"
+        field_names = [
+            field_name for field_name in self.__match_args__ if field_name not in self._not_compared
+        ]
+        arguments_text = ", ".join(
+            f"{field_name}={getattr(self, field_name)!r}" for field_name in field_names
+        )
+        return f"{type(self).__name__}({arguments_text})"
 
     def __setattr__(self, name: str, value: Any) -> None:
         raise AttributeError(f"syntax nodes are immutable: {name}")
@@ -75,7 +85,7 @@ class Node(metaclass=NodeType):
         raise AttributeError(f"syntax nodes are immutable: {name}")
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return type(self), tuple(getattr(self, word) for word in self.__match_args__)
+        return type(self), tuple(getattr(self, field_name) for field_name in self.__match_args__)
 
 
 def _initializer(kind: type[Node]) -> Callable[..., None]:
@@ -83,14 +93,14 @@ def _initializer(kind: type[Node]) -> Callable[..., None]:
     scope: dict[str, Any] = {}
     parameters = ["self"]
     lines = []
-    for word in kind.__match_args__:
-        scope[f"_set_{word}"] = getattr(kind, word).__set__
-        lines.append(f"    _set_{word}(self, {word})")
-        if word in kind._defaults:
-            scope[f"_default_{word}"] = kind._defaults[word]
-            parameters.append(f"{word}=_default_{word}")
+    for field_name in kind.__match_args__:
+        scope[f"_set_{field_name}"] = getattr(kind, field_name).__set__
+        lines.append(f"    _set_{field_name}(self, {field_name})")
+        if field_name in kind._defaults:
+            scope[f"_default_{field_name}"] = kind._defaults[field_name]
+            parameters.append(f"{field_name}=_default_{field_name}")
         else:
-            parameters.append(word)
+            parameters.append(field_name)
     exec(f"def __init__({', '.join(parameters)}):\n" + "\n".join(lines), scope)
     initializer: Callable[..., None] = scope["__init__"]
     return initializer

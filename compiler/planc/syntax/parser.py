@@ -157,8 +157,8 @@ class TreeBuilder(Declarations):
         parser = LalrParser(lexer, self, "interpolation")
         try:
             return cast(Expr, parser.run(self._on_interpolation_error))
-        except _InterpolationError as wrong:
-            self.found.append(wrong.diagnostic)
+        except _InterpolationError as error:
+            self.found.append(error.diagnostic)
             return None
 
     def _on_interpolation_error(self, parser: LalrParser, kind: str) -> str:

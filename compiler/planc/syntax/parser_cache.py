@@ -121,7 +121,7 @@ def _serialize(parser: Lark) -> str:
     rows = []
     for _, row in sorted(parse_table(parser).items()):
         columns = [symbols.setdefault(symbol, len(symbols)) for symbol in row]
-        actions = [to if action is Shift else ~rules[to] for action, to in row.values()]
+        actions = [target if action is Shift else ~rules[target] for action, target in row.values()]
         rows.append([columns, actions])
     saved = {"data": data, "memo": memo, "symbols": list(symbols), "rows": rows}
     return json.dumps(saved, separators=(",", ":"))
@@ -129,7 +129,7 @@ def _serialize(parser: Lark) -> str:
 
 def _deserialize(text: str) -> Lark:
     # Loading allocates many objects and frees none, so garbage collection would only add time.
-    collecting = gc.isenabled()
+    gc_was_enabled = gc.isenabled()
     gc.disable()
     try:
         saved = json.loads(text)
@@ -145,5 +145,5 @@ def _deserialize(text: str) -> Lark:
             table[state] = dict(zip(map(symbol, columns), map(action, cells), strict=True))
         return parser
     finally:
-        if collecting:
+        if gc_was_enabled:
             gc.enable()

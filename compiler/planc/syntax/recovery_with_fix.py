@@ -47,8 +47,10 @@ def _parse_statement(
     parser: LalrParser, base: int, line: Line, statement: str, builder_of: BuilderOf
 ) -> bool:
     """Parse one statement in place of `line`, starting from stack position `base`."""
-    whole = line.source.text
-    source = SourceFile(line.source.path, whole[: line.start] + statement + whole[line.end :])
+    file_text = line.source.text
+    source = SourceFile(
+        line.source.path, file_text[: line.start] + statement + file_text[line.end :]
+    )
     lexer = Lexer(source, line.start, line.start + len(statement))
     reader = LalrParser(lexer, builder_of(source), "file")
     reader.states[:] = parser.states[: base + 1]
@@ -107,10 +109,10 @@ def _adopt_stacks(parser: LalrParser, reader: LalrParser, base: int, line: Line)
 
 def _leave_unclosed(parser: LalrParser, line: Line) -> None:
     """Skip a block that is marked only by indentation, so that no missing `}` is reported."""
-    inside = indented_below(line)
+    indented_block = indented_below(line)
     lexer, text = parser.lexer, line.source.text
-    end = text.find("\n", line.end) + len(inside)
-    if not inside or text[end:].lstrip().startswith("}"):
+    end = text.find("\n", line.end) + len(indented_block)
+    if not indented_block or text[end:].lstrip().startswith("}"):
         return
     if not parser.accepts("BROKEN", "RBRACE"):
         return

@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 
 _HOST = re.compile(r"(?:\w+:)?//[^/]*|(?:localhost|[\w.-]+:\d+)(?=/|$)|\$\w+(?=/)")
-_PLACE = re.compile(
+_FOREIGN_PARAMETER = re.compile(
     r"(?<=[/=]):(?P<colon>[A-Za-z_]\w*)"
     r"|[$#%]\{(?P<shell>\w+)\}"
     r"|\{\{ *(?P<double>\w+) *\}\}"
@@ -43,12 +43,12 @@ def _brace_parameters(path: str, parameters: Sequence[str]) -> str:
     if not parameters:
         return path
 
-    def braced(place: re.Match[str]) -> str:
-        name = place[place.lastgroup or 0]
+    def braced(match: re.Match[str]) -> str:
+        name = match[match.lastgroup or 0]
         if name not in parameters:
-            if place.lastgroup == "double":
-                return place[0]
+            if match.lastgroup == "double":
+                return match[0]
             name = parameters[0]
         return f"{{{name}}}"
 
-    return _PLACE.sub(braced, path)
+    return _FOREIGN_PARAMETER.sub(braced, path)

@@ -16,15 +16,15 @@ _MAX_EXAMPLES = 2
 def examples(line: str) -> list[str]:
     """Return examples that start with the same keyword as `line`, most similar first."""
     words = _WORD.findall(_TIMELINE_PREFIX.sub("", line))
-    known = _by_first_word().get(words[0], ()) if words else ()
+    candidates = _by_first_word().get(words[0], ()) if words else ()
 
     def similarity(example: str) -> tuple[int, int, int]:
         others = _WORD.findall(example)
         pairs = takewhile(lambda pair: pair[0] == pair[1], zip(words, others, strict=False))
-        begins = len(list(pairs))
-        return -begins, -len({*words} & {*others}), len(example)
+        common_prefix_length = len(list(pairs))
+        return -common_prefix_length, -len({*words} & {*others}), len(example)
 
-    return sorted(known, key=similarity)[:_MAX_EXAMPLES]
+    return sorted(candidates, key=similarity)[:_MAX_EXAMPLES]
 
 
 @cache

@@ -23,18 +23,18 @@ def repair_line(context: ErrorContext) -> str | None:
     if context.line_ends or not 0 <= start < end <= len(line.text):
         return None
     before, word, after = line.text[:start], line.text[start:end], line.text[end:]
-    words = [
+    insertable = [
         each for each in insertable_tokens(context.expected) if each != "-"
     ]  # A minus is valid almost anywhere.
     is_argument = re.search(rf"\([^()]*\b{re.escape(word)}\b[^()]*\)", before)
     strategies = (
         [f'{before}"{{{word}}}"{after}'] if is_argument and "TEXT" in context.expected else [],
-        [f"{before.rstrip()} {each} {after.lstrip()}" for each in words],
+        [f"{before.rstrip()} {each} {after.lstrip()}" for each in insertable],
         [f"{before.rstrip()} {after.lstrip()}"] if word in _REMOVABLE else [],
-        [f"{before.rstrip()} {each} {word}{after}" for each in words],
+        [f"{before.rstrip()} {each} {word}{after}" for each in insertable],
     )
-    for tried in strategies:
-        found = [each for each in tried if is_valid_in(each, context.facts.inside)]
+    for candidates in strategies:
+        found = [each for each in candidates if is_valid_in(each, context.facts.inside)]
         if found:
             return found[0] if len(found) == 1 else None
     return None

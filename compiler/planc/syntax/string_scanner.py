@@ -60,28 +60,28 @@ def scan_string(text: str, start: int, limit: int, depth: int = 0) -> StringShap
     shape = StringShape(start, limit, triple)
     position = start + (3 if triple else 1)
     while found := _SPECIAL.search(text, position, limit):
-        sign = found.group()
+        delimiter = found.group()
         position = found.end()
-        if sign == "\\":
+        if delimiter == "\\":
             position += 1
-        elif sign == "{" and _DATA.match(text, position, limit):
+        elif delimiter == "{" and _DATA.match(text, position, limit):
             shape.data = found.start() if shape.data is None else shape.data
             position = _end_of_data(text, position, limit, triple)
-        elif sign == "{":
+        elif delimiter == "{":
             end = _interpolation_end(text, position, limit, triple, depth)
             if end is None:
                 return _end_at_next_quote(text, shape, position, limit)
             shape.interpolations.append((position, end))
             position = end + 1
-        elif sign == "}":
+        elif delimiter == "}":
             shape.stray.append(found.start())
-        elif sign == '"' and not triple:
+        elif delimiter == '"' and not triple:
             shape.end = position
             return shape
-        elif sign == '"' and text.startswith('"""', found.start()):
+        elif delimiter == '"' and text.startswith('"""', found.start()):
             shape.end = found.start() + 3
             return shape
-        elif sign == "\n" and not triple:
+        elif delimiter == "\n" and not triple:
             return _unclosed(text, shape, found.start())
     return _unclosed(text, shape, limit)
 
@@ -90,13 +90,13 @@ def _end_of_data(text: str, position: int, limit: int, triple: bool) -> int:
     """Return the offset after the `}` that closes embedded data. Quotes in the data are skipped."""
     line_end = limit if triple else text.find("\n", position, limit)
     limit = limit if line_end < 0 else line_end
-    begun, depth = position, 1
+    data_start, depth = position, 1
     while depth and (found := _BRACE.search(text, position, limit)):
         if found.group() == '"""':
             return found.start()
         depth += 1 if found.group() == "{" else -1
         position = found.end()
-    return begun if depth else position
+    return data_start if depth else position
 
 
 def _interpolation_end(
@@ -107,17 +107,17 @@ def _interpolation_end(
         return None
     open_braces = 0
     while found := _INTERPOLATION_SPECIAL.search(text, position, limit):
-        sign = found.group()
+        delimiter = found.group()
         position = found.end()
-        if sign == "\n":
+        if delimiter == "\n":
             if not triple:
                 return None
-        elif sign == '"':
+        elif delimiter == '"':
             inner = scan_string(text, found.start(), limit, depth + 1)
             if not inner.closed or inner.unclosed_interpolation is not None:
                 return None
             position = inner.end
-        elif sign == "{":
+        elif delimiter == "{":
             open_braces += 1
         elif open_braces:
             open_braces -= 1

@@ -18,9 +18,9 @@ def unknown_word(here: ErrorContext) -> Diagnostic | None:
     before = here.word_before
     word = here.source.text[before.start : before.end]
     if word.isidentifier() and here.parser.states[1:] and _is_first(here, before.start):
-        below = here.parser.expected(before_last=True) - {"BROKEN"}
-        if "NAME" in below and len(keywords(below)) > 3:
-            return _wrong_first_word(here, before, word, below)
+        alternatives = here.parser.expected(before_last=True) - {"BROKEN"}
+        if "NAME" in alternatives and len(keywords(alternatives)) > 3:
+            return _wrong_first_word(here, before, word, alternatives)
     return None
 
 
@@ -40,12 +40,12 @@ def _is_first(here: ErrorContext, start: int) -> bool:
 def _wrong_first_word(
     context: ErrorContext, span: Span, word: str, kinds: frozenset[str]
 ) -> Diagnostic | None:
-    known = keywords(kinds)
+    valid_keywords = keywords(kinds)
     inside = context.facts.inside
     here = f"in a `{inside}` block" if inside else "at the top level of a file"
-    if word in known:
+    if word in valid_keywords:
         return None
-    if word.lower() in known:
+    if word.lower() in valid_keywords:
         return Diagnostic(
             "PLC0146",
             f"keywords are lowercase: `{word.lower()}`",
@@ -54,40 +54,40 @@ def _wrong_first_word(
             help=f"write `{word.lower()}`",
             fix=(Edit(span, word.lower()),),
         )
-    if places := blocks_allowing(word):
-        return _misplaced(span, word, places, here)
-    suggestion = nearest(word, known)
+    if allowed_blocks := blocks_allowing(word):
+        return _misplaced(span, word, allowed_blocks, here)
+    suggestion = nearest(word, valid_keywords)
     return Diagnostic(
         "PLC0102",
         f"no line {here} can start with `{word}`",
         span,
         label="unknown keyword",
-        help=did_you_mean(word, known) or _list_valid_keywords(known),
+        help=did_you_mean(word, valid_keywords) or _list_valid_keywords(valid_keywords),
         fix=(Edit(span, suggestion),) if suggestion else (),
     )
 
 
-def _list_valid_keywords(known: list[str]) -> str:
-    if "expect" not in known:
-        return f"a line here starts with one of: {', '.join(known)}"
+def _list_valid_keywords(valid_keywords: list[str]) -> str:
+    if "expect" not in valid_keywords:
+        return f"a line here starts with one of: {', '.join(valid_keywords)}"
     return (
         "a line here is a fault (`crash n1`), `run WORKLOAD for 30s`, `wait` or `expect`; call a "
         "declared fault with parentheses: `name(store)`"
     )
 
 
-def _misplaced(span: Span, word: str, places: list[str], here: str) -> Diagnostic:
-    if "" in places:
-        code, belongs = "PLC0135", "at the top level of a file"
-    elif "fault" in places:
-        code, belongs = "PLC0137", "in a scenario"
+def _misplaced(span: Span, word: str, allowed_blocks: list[str], here: str) -> Diagnostic:
+    if "" in allowed_blocks:
+        code, allowed_location = "PLC0135", "at the top level of a file"
+    elif "fault" in allowed_blocks:
+        code, allowed_location = "PLC0137", "in a scenario"
     else:
         code = "PLC0136"
-        belongs = "in " + " or ".join(f"a `{place}`" for place in places)
+        allowed_location = "in " + " or ".join(f"a `{place}`" for place in allowed_blocks)
     return Diagnostic(
         code,
         f"`{word}` is not allowed {here}",
         span,
         label="wrong block",
-        help=f"`{word}` belongs {belongs}",
+        help=f"`{word}` belongs {allowed_location}",
     )

@@ -34,8 +34,8 @@ def _function(
     needs: str = "",
     by: bool = False,
 ) -> FunctionDefinition:
-    words = cast(tuple[TypeName, ...], tuple(parameters.split()))
-    return FunctionDefinition(name, words, returns, variadic, needs, by)
+    parameter_types = cast(tuple[TypeName, ...], tuple(parameters.split()))
+    return FunctionDefinition(name, parameter_types, returns, variadic, needs, by)
 
 
 SCHEMA_FILE = "schema_file"

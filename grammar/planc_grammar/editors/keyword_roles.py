@@ -32,21 +32,21 @@ def words() -> dict[str, list[str]]:
     Declarations start a top-level line, settings start a line in a block, and faults and statements
     start a line in a scenario. Words such as `within` and `of` are connectives.
     """
-    taken = {*CONSTANTS, *OPERATORS}
-    declarations = first_words("item") - taken
-    taken |= declarations
-    faults = first_words("fault_words") - taken
-    taken |= faults
-    statements = first_words("statement") - taken
-    taken |= statements
-    settings = frozenset().union(*map(first_words, _blocks())) - taken
-    taken |= settings
+    assigned = {*CONSTANTS, *OPERATORS}
+    declarations = first_words("item") - assigned
+    assigned |= declarations
+    faults = first_words("fault_words") - assigned
+    assigned |= faults
+    statements = first_words("statement") - assigned
+    assigned |= statements
+    settings = frozenset().union(*map(first_words, _blocks())) - assigned
+    assigned |= settings
     return {
         "declarations": sorted(declarations),
         "settings": sorted(settings),
         "statements": sorted(statements),
         "faults": sorted(faults),
-        "connectives": sorted(all_words() - taken),
+        "connectives": sorted(all_words() - assigned),
         "operators": sorted(OPERATORS),
         "constants": sorted(CONSTANTS),
     }
@@ -77,27 +77,27 @@ def all_words() -> frozenset[str]:
 @cache
 def inner_words() -> frozenset[str]:
     """Return the keywords that can appear in the middle of a line."""
-    begin = _beginning_lines()
+    line_rules = _line_start_rules()
     found: set[str] = set()
     for rule in read_rules().values():
         for part in rule.alternatives:
             texts = [text for text in literals(part) if text.isalpha()]
-            is_first = rule.name in begin and isinstance(parts_of(part)[0], Literal)
+            is_first = rule.name in line_rules and isinstance(parts_of(part)[0], Literal)
             found.update(texts[1:] if is_first else texts)
     return frozenset(found)
 
 
-def _beginning_lines() -> set[str]:
+def _line_start_rules() -> set[str]:
     """Return the rules whose alternatives are all entries of a block or of the file."""
     found: set[str] = set()
-    left = {*_blocks(), "item"}
-    while left:
-        name = left.pop()
+    pending = {*_blocks(), "item"}
+    while pending:
+        name = pending.pop()
         found.add(name)
         direct = [
             each.rule for each in read_rules()[name].alternatives if isinstance(each, Reference)
         ]
-        left.update(set(direct) - found)
+        pending.update(set(direct) - found)
     # Faults and calls start a line too, but through a wrapper rule.
     return found | {"fault_words", "call"}
 

@@ -16,9 +16,9 @@ from planc_vocabulary.measures import PERCENTILE_LOOKAHEAD
 _NAMED = "service cluster client workload fault mock machine schedule"
 """Declaration keywords that are followed by the declared name."""
 _IDS = "covers catches tags"
-_NOT_INSIDE = r"(?<![\w.-])"
+_WORD_START = r"(?<![\w.-])"
 """A keyword cannot be part of a name, a dotted path or an ID."""
-_NO_NAME = r"(?![\w(-])(?!\s*(?:=(?!=)|[:,).\]}]))"
+_NOT_A_NAME = r"(?![\w(-])(?!\s*(?:=(?!=)|[:,).\]}]))"
 """Punctuation after a word in the middle of a line indicates a name."""
 
 
@@ -131,15 +131,15 @@ def _value() -> Iterable[dict[str, Any]]:
     yield _match(
         r"\b(on)\s+(?!links\b|port\b)([A-Za-z_]\w*)(?![\w(])", "keyword.other", "variable.other"
     )
-    yield _simple("constant.language", _anywhere(kinds["constants"]))
-    yield _simple("keyword.operator.word", _anywhere(kinds["operators"]))
+    yield _simple("constant.language", _keyword_pattern(kinds["constants"]))
+    yield _simple("keyword.operator.word", _keyword_pattern(kinds["operators"]))
     yield _simple("support.constant.method", r"\b(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)\b")
     yield _simple("support.constant.signal", r"\bSIG[A-Z]+\d*\b")
-    yield _simple("keyword.other.fault", _between(kinds["faults"]))
-    yield _simple("keyword.control", _between(kinds["statements"]))
+    yield _simple("keyword.other.fault", _mid_line_pattern(kinds["faults"]))
+    yield _simple("keyword.control", _mid_line_pattern(kinds["statements"]))
     inner = inner_words() | set(kinds["connectives"])
     inner -= {word for role in ("faults", "statements", "operators") for word in kinds[role]}
-    yield _simple("keyword.other", _between(sorted(inner), compared=True))
+    yield _simple("keyword.other", _mid_line_pattern(sorted(inner), compared=True))
     yield _simple("entity.name.function", r"[A-Za-z_]\w*(?=\()")
     yield _simple("variable.other.property", r"(?<=\.)[A-Za-z_]\w*")
     yield _simple("variable.other", r"[A-Za-z_]\w*")
@@ -148,22 +148,22 @@ def _value() -> Iterable[dict[str, Any]]:
     yield _simple("punctuation.separator", r"[,;:.]")
 
 
-def _anywhere(listed: Iterable[str]) -> str:
-    return rf"{_NOT_INSIDE}(?:{'|'.join(listed)})(?![\w-])"
+def _keyword_pattern(keywords: Iterable[str]) -> str:
+    return rf"{_WORD_START}(?:{'|'.join(keywords)})(?![\w-])"
 
 
-def _between(listed: Iterable[str], *, compared: bool = False) -> str:
+def _mid_line_pattern(keywords: Iterable[str], *, compared: bool = False) -> str:
     """Match keywords in the middle of a line. Few keywords can end a line, but names often do.
 
     With `compared`, a comparison can follow, as in `error rate == 0%`. Otherwise it indicates a
     name.
     """
-    last = [word for word in listed if word in last_words()]
-    others = [word for word in listed if word not in last_words()]
-    either = [rf"(?:{'|'.join(others)})(?!\s*(?:#|$))"]
-    either += [f"(?:{'|'.join(last)})"] if last else []
+    last = [word for word in keywords if word in last_words()]
+    others = [word for word in keywords if word not in last_words()]
+    alternatives = [rf"(?:{'|'.join(others)})(?!\s*(?:#|$))"]
+    alternatives += [f"(?:{'|'.join(last)})"] if last else []
     is_name = "" if compared else r"(?!\s*[=!<>])"
-    return rf"{_NOT_INSIDE}(?:{'|'.join(either)}){_NO_NAME}{is_name}"
+    return rf"{_WORD_START}(?:{'|'.join(alternatives)}){_NOT_A_NAME}{is_name}"
 
 
 def _comment() -> dict[str, Any]:

@@ -135,7 +135,7 @@ class _Printer:
                     self.bodies.setdefault(each.name, {}).setdefault(each.part, rule.name)
 
     def lines(self) -> Iterable[str]:
-        shown: set[str] = set()
+        emitted: set[str] = set()
         for rule in self.rules.values():
             if rule.name in _HANDWRITTEN:
                 continue
@@ -143,9 +143,9 @@ class _Printer:
                 yield f"    {self.rule_name(rule.name)}: $ => {self.body(rule)},\n"
             for each in rule.alternatives:
                 name = self.name_of(each, rule) if isinstance(each, Named) else ""
-                if name and name not in shown and name not in _HANDWRITTEN:
-                    shown.add(name)
-                    yield f"    {name}: $ => {self.text(_plain(each))},\n"
+                if name and name not in emitted and name not in _HANDWRITTEN:
+                    emitted.add(name)
+                    yield f"    {name}: $ => {self.text(_without_alias(each))},\n"
 
     def is_only_named(self, rule: Rule) -> bool:
         """Return whether a rule has one alternative, aliased to its own name (`fault`)."""
@@ -189,7 +189,7 @@ class _Printer:
 
     def resolved(self, part: Part) -> Part:
         """Return the body of an aliased alternative of `interpolation`."""
-        return _plain(part)
+        return _without_alias(part)
 
     def text(self, part: Part) -> str:
         match part:
@@ -230,7 +230,7 @@ class _Printer:
         return keyword_terminals()[terminal]
 
 
-def _plain(part: Part) -> Part:
+def _without_alias(part: Part) -> Part:
     return part.part if isinstance(part, Named) else part
 
 
@@ -286,9 +286,9 @@ def _nodes_of_one_word() -> dict[str, str]:
     """
     parts = [each for rule in read_rules().values() for each in rule.alternatives]
     used = Counter(text for part in parts for text in literals(part))
-    alone = Counter(
+    sole_uses = Counter(
         (each.part.text, each.name)
         for each in parts
         if isinstance(each, Named) and isinstance(each.part, Literal)
     )
-    return {word: f"({name})" for (word, name), times in alone.items() if used[word] == times}
+    return {word: f"({name})" for (word, name), times in sole_uses.items() if used[word] == times}

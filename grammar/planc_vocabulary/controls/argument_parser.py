@@ -61,7 +61,9 @@ class ControlSettings:
 
     def merged(self, other: ControlSettings) -> ControlSettings:
         """Return the settings for one run that is strong enough for both expectations."""
-        both = None if self.lines is None or other.lines is None else self.lines | other.lines
+        merged_lines = (
+            None if self.lines is None or other.lines is None else self.lines | other.lines
+        )
         return replace(
             self,
             delay=max(self.delay, other.delay),
@@ -69,7 +71,7 @@ class ControlSettings:
             fault=max(self.fault, other.fault),
             onset=max(self.onset, other.onset, key=ONSETS.index),
             load=self.load or other.load,
-            lines=both,
+            lines=merged_lines,
         )
 
 

@@ -7,34 +7,40 @@ example, allows writes to be lost, so `dropped-writes` is not listed for it.
 
 from __future__ import annotations
 
-_OBJECTS = ("stale-reads", "dropped-writes", "duplicated-deliveries", "double-grants", "lost-data")
-_ISOLATED = ("false-failures", "split-transactions")
-_DELIVERED = ("dropped-writes", "missed-deliveries", "lost-data")
-_DELIVERED_ONCE = (*_DELIVERED, "duplicated-requests", "duplicated-deliveries")
+_LINEARIZABILITY_CONTROLS = (
+    "stale-reads",
+    "dropped-writes",
+    "duplicated-deliveries",
+    "double-grants",
+    "lost-data",
+)
+_ISOLATION_CONTROLS = ("false-failures", "split-transactions")
+_AT_LEAST_ONCE_CONTROLS = ("dropped-writes", "missed-deliveries", "lost-data")
+_EXACTLY_ONCE_CONTROLS = (*_AT_LEAST_ONCE_CONTROLS, "duplicated-requests", "duplicated-deliveries")
 
 PROPERTY_CONTROLS: dict[str, tuple[str, ...]] = {
-    "linearizable": _OBJECTS,
+    "linearizable": _LINEARIZABILITY_CONTROLS,
     "sequential": ("stale-reads", "dropped-writes"),
     "read-uncommitted": ("split-transactions",),
     "read-committed": ("false-failures",),
-    "read-atomic": _ISOLATED,
-    "snapshot-isolated": _ISOLATED,
-    "strong-snapshot-isolated": (*_ISOLATED, "dropped-writes"),
-    "repeatable-read": _ISOLATED,
-    "serializable": _ISOLATED,
-    "session-serializable": (*_ISOLATED, "dropped-writes"),
-    "strict-serializable": (*_ISOLATED, "dropped-writes"),
+    "read-atomic": _ISOLATION_CONTROLS,
+    "snapshot-isolated": _ISOLATION_CONTROLS,
+    "strong-snapshot-isolated": (*_ISOLATION_CONTROLS, "dropped-writes"),
+    "repeatable-read": _ISOLATION_CONTROLS,
+    "serializable": _ISOLATION_CONTROLS,
+    "session-serializable": (*_ISOLATION_CONTROLS, "dropped-writes"),
+    "strict-serializable": (*_ISOLATION_CONTROLS, "dropped-writes"),
     "read-your-writes": ("stale-reads", "dropped-writes"),
     "monotonic-reads": ("stale-reads",),
     "monotonic-writes": ("stale-reads",),
     "writes-follow-reads": ("stale-reads",),
-    "at-least-once": _DELIVERED,
-    "exactly-once": _DELIVERED_ONCE,
+    "at-least-once": _AT_LEAST_ONCE_CONTROLS,
+    "exactly-once": _EXACTLY_ONCE_CONTROLS,
     "ordered-per-sender": ("reordered-writes",),
     "unique-ids": ("repeated-ids",),
     "set-total": ("dropped-writes", "lost-data"),
     "counter-total": ("dropped-writes", "duplicated-requests", "lost-data"),
-    "queue-total": _DELIVERED_ONCE,
+    "queue-total": _EXACTLY_ONCE_CONTROLS,
     "bank-total": ("torn-reads", "split-transactions"),
     "mutually-exclusive": ("double-grants",),
     "fenced": ("repeated-ids", "ignored-fencing"),

@@ -47,11 +47,11 @@ KEYWORDS = (
     | words("dependencies dependentRequired discriminator")
     | {*REFERENCES, ONLY_IN, FLOAT32}
 )  # fmt: skip
-_USUAL_NAMES = (ANNOTATIONS | words("dependencies discriminator contains")) - {"$defs"}
+_AMBIGUOUS_KEYWORDS = (ANNOTATIONS | words("dependencies discriminator contains")) - {"$defs"}
 """Keywords that are equally likely to be property names in a record."""
-_TAKE_TYPES = words("type items additionalProperties enum const title description")
+_TYPE_VALUED_KEYWORDS = words("type items additionalProperties enum const title description")
 """Keywords whose value may be a type name. Any other name with such a value is a property."""
-_TAKE_RECORDS = (_TAKE_TYPES | ONE | BY_NAME) | words(
+_RECORD_VALUED_KEYWORDS = (_TYPE_VALUED_KEYWORDS | ONE | BY_NAME) | words(
     "default example examples externalDocs xml contentSchema $defs definitions components"
     " dependencies dependentRequired discriminator"
 )
@@ -73,10 +73,11 @@ def is_record(schema: Shape) -> bool:
     if not all(isinstance(each, Mapping) or each in TYPES for each in schema.values()):
         return False
     misused = any(
-        name not in (_TAKE_TYPES if isinstance(schema[name], str) else _TAKE_RECORDS)
+        name
+        not in (_TYPE_VALUED_KEYWORDS if isinstance(schema[name], str) else _RECORD_VALUED_KEYWORDS)
         for name in names
     )
-    return misused or names <= _USUAL_NAMES
+    return misused or names <= _AMBIGUOUS_KEYWORDS
 
 
 def modernize(keywords: dict[str, Any]) -> dict[str, Any]:
@@ -84,11 +85,11 @@ def modernize(keywords: dict[str, Any]) -> dict[str, Any]:
     for bound, word in (("minimum", "exclusiveMinimum"), ("maximum", "exclusiveMaximum")):
         if isinstance(keywords.get(word), bool) and keywords.pop(word) and bound in keywords:
             keywords[word] = keywords.pop(bound)
-    further = keywords.pop("additionalItems", None)
+    additional_items = keywords.pop("additionalItems", None)
     if isinstance(keywords.get("items"), list):
         keywords["prefixItems"] = keywords.pop("items")
-        if further is not None:
-            keywords["items"] = further
+        if additional_items is not None:
+            keywords["items"] = additional_items
     if keywords.get("type") == "file":  # Swagger 2.0
         keywords["type"] = "string"
     for name, needs in _items(keywords.pop("dependencies", None)):
@@ -116,9 +117,9 @@ def settle_format(shape: dict[str, Any]) -> str | None:
 
 def check_keyword(word: str, value: Any) -> Any:
     """Return the normalized value of a keyword. Raises BadSchema if the value is invalid."""
-    fits, wanted = _takes(word)
-    if not fits(value):
-        raise BadSchema(f"`{word}` in a schema must be {wanted}, not {value!r}")
+    is_valid, expected = _validator_for(word)
+    if not is_valid(value):
+        raise BadSchema(f"`{word}` in a schema must be {expected}, not {value!r}")
     for pattern in [value] if word == "pattern" else value if "pattern" in word else ():
         matcher(str(pattern))
     if word == "discriminator":
@@ -128,7 +129,7 @@ def check_keyword(word: str, value: Any) -> Any:
     return int(value) if word in _COUNTS else value
 
 
-def _takes(word: str) -> tuple[Callable[[Any], bool], str]:
+def _validator_for(word: str) -> tuple[Callable[[Any], bool], str]:
     """Return a predicate for the valid values of a keyword, and a description of them."""
     if word in _COUNTS:
         return lambda value: is_number(value) and value >= 0 and not value % 1, "a whole number"
@@ -138,14 +139,14 @@ def _takes(word: str) -> tuple[Callable[[Any], bool], str]:
         return lambda value: isinstance(value, list | tuple), "a list"
     if word in BY_NAME:
         return lambda value: isinstance(value, Mapping), "a record"
-    return _TAKES.get(word, (lambda value: True, ""))
+    return _VALIDATORS.get(word, (lambda value: True, ""))
 
 
 def _are_names(value: Any) -> bool:
     return isinstance(value, list | tuple) and all(isinstance(each, str) for each in value)
 
 
-_TAKES: dict[str, tuple[Callable[[Any], bool], str]] = {
+_VALIDATORS: dict[str, tuple[Callable[[Any], bool], str]] = {
     "type": (
         lambda value: all(each in TYPES for each in as_type_list(value)),
         f"one of {', '.join(TYPES)}",

@@ -49,15 +49,15 @@ class BadSchema(ValueError):
 
 def map_subschemas(shape: Shape, change: Callable[[str, Any], Shape]) -> dict[str, Any]:
     """Return a schema in which each direct subschema is replaced by `change(keyword, it)`."""
-    found = dict(shape)
-    for word, value in shape.items():
-        if word in ONE:
-            found[word] = change(word, value)
-        elif word in SEVERAL:
-            found[word] = [change(word, each) for each in value]
-        elif word in BY_NAME or word == "$defs":
-            found[word] = {str(name): change(word, each) for name, each in value.items()}
-    return found
+    mapped = dict(shape)
+    for keyword, value in shape.items():
+        if keyword in ONE:
+            mapped[keyword] = change(keyword, value)
+        elif keyword in SEVERAL:
+            mapped[keyword] = [change(keyword, each) for each in value]
+        elif keyword in BY_NAME or keyword == "$defs":
+            mapped[keyword] = {str(name): change(keyword, each) for name, each in value.items()}
+    return mapped
 
 
 def as_type_list(types: Any) -> list[str]:

@@ -110,9 +110,9 @@ class _Bundle:
     def whole(self, target: Target, dialect: _Dialect) -> Shape:
         try:
             found = self._read(target, dialect, in_record=True)
-            finite: set[str] = set()
+            acyclic: set[str] = set()
             for name in self.defined:
-                self._refuse_cycle({"$ref": DEFINED + name}, (), finite)
+                self._reject_cycle({"$ref": DEFINED + name}, (), acyclic)
         except RecursionError:
             raise BadSchema("the schema is nested too deeply") from None
         return {**found, "$defs": dict(sorted(self.defined.items()))} if self.defined else found
@@ -139,7 +139,10 @@ class _Bundle:
         keywords = self._keywords(schema, dialect)
         nullable = keywords.pop("nullable", False)
         found = map_subschemas(
-            {word: check_keyword(word, value) for word, value in modernize(keywords).items()},
+            {
+                keyword: check_keyword(keyword, value)
+                for keyword, value in modernize(keywords).items()
+            },
             lambda _, each: self._read(target.entered(each, dialect.draft), dialect),
         )
         self._resolve(found, target, dialect)
@@ -162,13 +165,15 @@ class _Bundle:
                 f"the schema uses unknown keywords: {', '.join(unknown)}",
                 "prefix a keyword with `x-` if it does not constrain values",
             )
-        self.ignored.update({f"the keyword `{word}`": None for word in unknown if word != "id"})
+        self.ignored.update(
+            {f"the keyword `{keyword}`": None for keyword in unknown if keyword != "id"}
+        )
         keywords = {
             w: value for w, value in schema.items() if w in KEYWORDS and w not in ANNOTATIONS
         }
         if dialect.openapi:
-            for word, direction in (("readOnly", "response"), ("writeOnly", "request")):
-                if schema.get(word) is True:
+            for keyword, direction in (("readOnly", "response"), ("writeOnly", "request")):
+                if schema.get(keyword) is True:
                     keywords[ONLY_IN] = direction
             if schema.get("x-nullable") is True:
                 keywords["nullable"] = True
@@ -176,15 +181,15 @@ class _Bundle:
 
     def _resolve(self, shape: dict[str, Any], target: Target, dialect: _Dialect) -> None:
         """Replace each kind of reference with a `$ref` to a definition."""
-        for word in REFERENCES:
-            if word not in shape:
+        for keyword in REFERENCES:
+            if keyword not in shape:
                 continue
-            name = self._define(target.follow(word, shape[word]), shape[word], dialect)
-            if word != "$ref":
-                del shape[word]
+            name = self._define(target.follow(keyword, shape[keyword]), shape[keyword], dialect)
+            if keyword != "$ref":
+                del shape[keyword]
                 shape["allOf"] = [*shape.get("allOf", ()), {"$ref": DEFINED + name}]
             else:
-                shape[word] = DEFINED + name
+                shape[keyword] = DEFINED + name
 
     def _define(self, target: Target, reference: str, dialect: _Dialect) -> str:
         key = target.identity()
@@ -200,15 +205,19 @@ class _Bundle:
             self.defined[name] = self._read(target, dialect)
         return self.names[key]
 
-    def _refuse_cycle(self, shape: Shape, ancestors: tuple[str, ...], finite: set[str]) -> Shape:
+    def _reject_cycle(self, shape: Shape, ancestors: tuple[str, ...], acyclic: set[str]) -> Shape:
         """Raise BadSchema if validating a value would recurse forever."""
         name = shape.get("$ref", "").removeprefix(DEFINED)
         if name in ancestors:
             raise BadSchema(f"the schema {name} is defined in terms of itself")
-        if name and name not in finite:
-            self._refuse_cycle(self.defined[name], (*ancestors, name), finite)
-            finite.add(name)
+        if name and name not in acyclic:
+            self._reject_cycle(self.defined[name], (*ancestors, name), acyclic)
+            acyclic.add(name)
         return map_subschemas(
             shape,
-            lambda word, it: self._refuse_cycle(it, ancestors, finite) if word in IN_PLACE else it,
+            lambda keyword, subschema: (
+                self._reject_cycle(subschema, ancestors, acyclic)
+                if keyword in IN_PLACE
+                else subschema
+            ),
         )

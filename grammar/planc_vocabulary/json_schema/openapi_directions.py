@@ -46,19 +46,22 @@ def for_direction(top: Shape, direction: Direction) -> Shape:
             target = definitions[shape["$ref"].removeprefix(DEFINED)]
             if names - foreign(target):
                 # Other schemas share the definition and do not exempt these names.
-                rest = {word: value for word, value in shape.items() if word != "$ref"}
+                rest = {keyword: value for keyword, value in shape.items() if keyword != "$ref"}
                 shape = {**rest, "allOf": [*shape.get("allOf", ()), target]}
-        passed_on = IN_PLACE - {"not", "if"}
-        found = map_subschemas(
-            shape, lambda word, it: convert(it, names if word in passed_on else set())
+        inheriting_keywords = IN_PLACE - {"not", "if"}
+        converted = map_subschemas(
+            shape,
+            lambda keyword, subschema: convert(
+                subschema, names if keyword in inheriting_keywords else set()
+            ),
         )
-        if found.get(ONLY_IN) == direction:
-            del found[ONLY_IN]  # The choice is final, even if the result is read as a response.
-        if "required" in found:
-            found["required"] = [name for name in found["required"] if name not in names]
+        if converted.get(ONLY_IN) == direction:
+            del converted[ONLY_IN]  # The choice is final, even if the result is read as a response.
+        if "required" in converted:
+            converted["required"] = [name for name in converted["required"] if name not in names]
         if direction == "request":
-            for name in names & found.get("properties", {}).keys():
-                found["properties"][name] = {ONLY_IN: "response"}
-        return found
+            for name in names & converted.get("properties", {}).keys():
+                converted["properties"][name] = {ONLY_IN: "response"}
+        return converted
 
     return convert(top, set()) if ONLY_IN in repr(top) else top

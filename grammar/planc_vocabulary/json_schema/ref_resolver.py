@@ -55,7 +55,7 @@ class Target:
             if self.outermost is not self.resolver and reference.startswith("#"):
                 # Many generators give each definition an `$id`, and still point from the top.
                 return replace(self, resolver=self.outermost).follow(keyword, reference)
-            raise _nothing_at(error.resource.contents, reference) from None
+            raise _unresolved_pointer_error(error.resource.contents, reference) from None
         except (exceptions.Unresolvable, ValueError, TypeError, AttributeError) as error:
             cause: BaseException | None = error
             while cause is not None and not isinstance(cause, BadSchema):
@@ -141,17 +141,17 @@ def _is_dynamic(uri: str, registry: Registry[Any]) -> bool:
     return "$dynamicAnchor" in text or "$recursiveAnchor" in text
 
 
-def _nothing_at(document: Any, reference: str) -> BadSchema:
+def _unresolved_pointer_error(document: Any, reference: str) -> BadSchema:
     found, name = document, ""
-    there: dict[str, Any] = {}
+    children: dict[str, Any] = {}
     for step in unquote(urlsplit(reference).fragment).split("/")[1:]:
         name = step.replace("~1", "/").replace("~0", "~")
         items = found.items() if isinstance(found, Mapping) else ()
-        there = {str(k): v for k, v in (enumerate(found) if isinstance(found, list) else items)}
-        if name not in there:
+        children = {str(k): v for k, v in (enumerate(found) if isinstance(found, list) else items)}
+        if name not in children:
             break
-        found = there[name]
+        found = children[name]
     return BadSchema(
         f"the schema's document has nothing at {reference}",
-        f"`{name}` was not found; the available names are: {', '.join(there) or 'none'}",
+        f"`{name}` was not found; the available names are: {', '.join(children) or 'none'}",
     )

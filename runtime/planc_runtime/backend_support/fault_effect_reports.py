@@ -46,29 +46,31 @@ def link_effect(rule: LinkRule, where: str, counts: Mapping[str, int]) -> Effect
 
     `counts` uses the counter names above, and `sent` is the total number of packets.
     """
-    faults = [words for name, words in _LINK_COUNTERS.items() if getattr(rule, name)]
+    faults = [counter for name, counter in _LINK_COUNTERS.items() if getattr(rule, name)]
     if not faults:
         return None
-    sent, unmet = counts.get("sent", 0), faults[0][2]
-    if unmet in (_NOT_HIT, _NOT_QUEUED) and not sent:
-        unmet = _NO_TRAFFIC
-    met = {f"{what} {name}": counts.get(name, 0) for what, name, _ in faults}
-    return Effect(met, unmet.format(where=where, sent=sent))
+    sent, no_effect_message = counts.get("sent", 0), faults[0][2]
+    if no_effect_message in (_NOT_HIT, _NOT_QUEUED) and not sent:
+        no_effect_message = _NO_TRAFFIC
+    effect_counts = {f"{label} {name}": counts.get(name, 0) for label, name, _ in faults}
+    return Effect(effect_counts, no_effect_message.format(where=where, sent=sent))
 
 
 def clock_effect(node: str, reads: int) -> Effect:
-    unmet = f"{node} never read its wall clock during the fault, so the wrong time cannot affect it"
-    return Effect({"reads of the wrong time": reads}, unmet)
+    no_effect_message = (
+        f"{node} never read its wall clock during the fault, so the wrong time cannot affect it"
+    )
+    return Effect({"reads of the wrong time": reads}, no_effect_message)
 
 
 def name_effect(node: str, unresolved: int) -> Effect:
-    unmet = f"{node} looked up no name during the fault; make it open new connections"
-    return Effect({"failed name lookups": unresolved}, unmet)
+    no_effect_message = f"{node} looked up no name during the fault; make it open new connections"
+    return Effect({"failed name lookups": unresolved}, no_effect_message)
 
 
 def power_cut_effect(node: str, seen: int) -> Effect:
-    unmet = f"{node} had written nothing; add a load that writes before the power cut"
-    return Effect({"earlier file changes and syncs": seen}, unmet)
+    no_effect_message = f"{node} had written nothing; add a load that writes before the power cut"
+    return Effect({"earlier file changes and syncs": seen}, no_effect_message)
 
 
 def disk_effect(rule: DiskRule, node: str, counts: Mapping[str, int]) -> Effect:
@@ -76,16 +78,19 @@ def disk_effect(rule: DiskRule, node: str, counts: Mapping[str, int]) -> Effect:
     `failed`.
     """
     if rule.full:
-        met = {
+        effect_counts = {
             "writes refused": counts.get("refused", 0),
             "queries that found no free space": counts.get("asked", 0),
         }
         return Effect(
-            met, f"{node} wrote nothing that needs space during the fault; add a load that writes"
+            effect_counts,
+            f"{node} wrote nothing that needs space during the fault; add a load that writes",
         )
-    what, name = ("syncs failed", "failed") if rule.fail_sync else ("syncs delayed", "delayed")
-    unmet = f"{node} synced nothing during the fault; add a load whose writes it makes durable"
-    return Effect({what: counts.get(name, 0)}, unmet)
+    label, name = ("syncs failed", "failed") if rule.fail_sync else ("syncs delayed", "delayed")
+    no_effect_message = (
+        f"{node} synced nothing during the fault; add a load whose writes it makes durable"
+    )
+    return Effect({label: counts.get(name, 0)}, no_effect_message)
 
 
 def limit_effect(rule: ResourceRule, node: str, counts: Mapping[str, int]) -> Effect | None:
@@ -102,8 +107,14 @@ def limit_effect(rule: ResourceRule, node: str, counts: Mapping[str, int]) -> Ef
         (rule.cpu is not None, "stopped", "times throttled",
          f"{node} never needed more than its CPU share; increase the load or lower the share"),
     ]  # fmt: skip
-    found = [(counts.get(name), what, unmet) for asked, name, what, unmet in limits if asked]
-    met = {what: count for count, what, _ in found if count is not None}
-    if not met or (len(met) < len(found) and not any(met.values())):
+    active_limits = [
+        (counts.get(name), label, no_effect_message)
+        for requested, name, label, no_effect_message in limits
+        if requested
+    ]
+    effect_counts = {label: count for count, label, _ in active_limits if count is not None}
+    if not effect_counts or (
+        len(effect_counts) < len(active_limits) and not any(effect_counts.values())
+    ):
         return None
-    return Effect(met, found[0][2])
+    return Effect(effect_counts, active_limits[0][2])

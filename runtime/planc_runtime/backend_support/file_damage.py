@@ -25,8 +25,8 @@ class SizeChange(NamedTuple):
     """The remaining size in bytes, or None if the file was deleted."""
 
     def __str__(self) -> str:
-        left = "gone" if self.after is None else f"{self.after} bytes left"
-        return f"{self.file}, {left} of {self.before}"
+        remaining = "gone" if self.after is None else f"{self.after} bytes left"
+        return f"{self.file}, {remaining} of {self.before}"
 
 
 def matching_files(data: Path, pattern: str) -> dict[str, int]:
@@ -38,8 +38,8 @@ def matching_files(data: Path, pattern: str) -> dict[str, int]:
         name = path.relative_to(data).as_posix()
         # The node is still running and may have removed the file.
         with suppress(FileNotFoundError):
-            if fnmatch.fnmatch(name, pattern) and stat.S_ISREG((found := path.lstat()).st_mode):
-                sizes[name] = found.st_size
+            if fnmatch.fnmatch(name, pattern) and stat.S_ISREG((result := path.lstat()).st_mode):
+                sizes[name] = result.st_size
     return sizes
 
 
@@ -61,18 +61,18 @@ def open_writable(path: Path) -> Iterator[int]:
 
 def damage(data: Path, pattern: str, what: Damage, draw: Random) -> list[SizeChange]:
     """Damage every file in `data` whose relative path matches, and return the sizes read back."""
-    found = []
+    result = []
     for name, before in matching_files(data, pattern).items():
-        left = what(before, draw)
+        remaining = what(before, draw)
         with suppress(FileNotFoundError):
-            if left is None:
+            if remaining is None:
                 (data / name).unlink()
             else:
                 with open_writable(data / name) as handle:
-                    os.ftruncate(handle, left)
-                    left = os.fstat(handle).st_size
-            found.append(SizeChange(name, before, left))
-    return found
+                    os.ftruncate(handle, remaining)
+                    remaining = os.fstat(handle).st_size
+            result.append(SizeChange(name, before, remaining))
+    return result
 
 
 def damage_evidence(node: str, pattern: str, changes: list[SizeChange]) -> Evidence:

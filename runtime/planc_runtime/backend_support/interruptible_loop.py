@@ -41,9 +41,9 @@ def _woken_by_signals() -> Iterator[None]:
         receiver.setblocking(False)
         sender.setblocking(False)
         loop.add_reader(receiver, receiver.recv, 4096)
-        before = signal.set_wakeup_fd(sender.fileno(), warn_on_full_buffer=False)
+        previous_fd = signal.set_wakeup_fd(sender.fileno(), warn_on_full_buffer=False)
         try:
             yield
         finally:
-            signal.set_wakeup_fd(before)
+            signal.set_wakeup_fd(previous_fd)
             loop.remove_reader(receiver)

@@ -51,13 +51,13 @@ class PauseHandle:
     async def heal(self) -> Evidence:
         """Resume the node, unless another pause is active or the incarnation has exited."""
         name = self._node.placement.name
-        ended = skipped(f"{name} exited while it was paused")
+        exited_evidence = skipped(f"{name} exited while it was paused")
         if not self._open:
             return skipped(f"{name} is not held by this pause")
         self._open = False
         if self._incarnation is None or self._incarnation is not self._node.incarnation:
-            return ended
+            return exited_evidence
         self._node.pauses -= 1
         if self._node.pauses:
             return skipped(f"{name} is still held by another pause")
-        return await self._resume() or ended
+        return await self._resume() or exited_evidence

@@ -46,13 +46,18 @@ def run_controls(
         stack.enter_context(on_stop_signal(runner.stop))
         results = run_campaign(runner.run, backends, base.reports)
     remove_run_junit(base.reports)
-    share = project.config.gates.unavailable_rate
-    return replace(results, missed_gate=_missed_gate(list(runner.healthy.values()), share))
+    max_unavailable_rate = project.config.gates.unavailable_rate
+    return replace(
+        results, missed_gate=_missed_gate(list(runner.healthy.values()), max_unavailable_rate)
+    )
 
 
-def _missed_gate(healthy: Sequence[ScenarioResult], share: float | None) -> str:
+def _missed_gate(healthy: Sequence[ScenarioResult], max_unavailable_rate: float | None) -> str:
     """Return the finding if the healthy runs miss the gate `unavailable-rate`."""
-    if share is None or (gate := unavailable(healthy, share)).verdict is not GateVerdict.FAILED:
+    if (
+        max_unavailable_rate is None
+        or (gate := unavailable(healthy, max_unavailable_rate)).verdict is not GateVerdict.FAILED
+    ):
         return ""
     return (
         f"the gate `unavailable-rate` was missed: {gate.measured}, wanted {gate.wanted}; "

@@ -38,14 +38,16 @@ def run_campaign(run: Runner, backends: Sequence[str], root: Path) -> Results:
         folder = root / f"on-{backend}" if position else root
         [folders] = run(backend, [Batch(SURVEY, folder / "healthy", skipped)])
         healthy = sorted(map(ScenarioRun.read, folders), key=_plan_order)
-        wanted: dict[str, dict[str, str]] = {}
+        tests_by_control: dict[str, dict[str, str]] = {}
         for each in healthy:
             for control, argument in wanted_runs(each).items():
-                wanted.setdefault(control, {})[each.test] = argument
-        batches = [Batch(control, folder / control, tests) for control, tests in wanted.items()]
+                tests_by_control.setdefault(control, {})[each.test] = argument
+        batches = [
+            Batch(control, folder / control, tests) for control, tests in tests_by_control.items()
+        ]
         controlled: dict[str, dict[str, ScenarioRun]] = {each.test: {} for each in healthy}
-        for batch, ran in zip(batches, run(backend, batches), strict=True):
-            for each in map(ScenarioRun.read, ran):
+        for batch, run_folders in zip(batches, run(backend, batches), strict=True):
+            for each in map(ScenarioRun.read, run_folders):
                 controlled.setdefault(each.test, {})[batch.control] = each
         results |= {each.test: evaluate(each, controlled[each.test], root) for each in healthy}
     return Results(tuple(results.values()))

@@ -17,10 +17,10 @@ _CHECKED = ("passed", "failed", "inconclusive")
 
 def wanted_runs(healthy: ScenarioRun) -> dict[str, str]:
     """Return the argument of `--control` for each control that is worth a run."""
-    return {} if healthy.record is None or _unproven(healthy) else healthy.record.runs
+    return {} if healthy.record is None or _is_inconclusive(healthy) else healthy.record.runs
 
 
-def _unproven(healthy: ScenarioRun) -> bool:
+def _is_inconclusive(healthy: ScenarioRun) -> bool:
     """Return whether the whole run is inconclusive, as when a fault was not applied."""
     results = {check.result for check in healthy.checks.values()}
     return healthy.verdict not in _CHECKED or (
@@ -36,22 +36,22 @@ def evaluate(
     return ScenarioControls(
         plan=healthy.summary.plan,
         line=healthy.summary.line,
-        title=healthy.summary.title + _case(healthy),
+        title=healthy.summary.title + _case_suffix(healthy),
         backend=healthy.summary.backend,
         healthy=healthy.verdict,
         because=healthy.because,
         replay=healthy.summary.replay,
-        report=_page(healthy, root),
+        report=_report_link(healthy, root),
         pairs=pairs,
     )
 
 
-def _case(run: ScenarioRun) -> str:
+def _case_suffix(run: ScenarioRun) -> str:
     _, bracket, case = run.summary.test.partition("[")
     return f" [{case}" if bracket else ""
 
 
-def _page(run: ScenarioRun, root: Path) -> str:
+def _report_link(run: ScenarioRun, root: Path) -> str:
     page = run.folder.parent.parent.relative_to(root) / "index.html"
     return f"{quote(page.as_posix())}#{quote(run.folder.name)}"
 
@@ -73,14 +73,16 @@ def _pairs(
                 yield Pair(line, check.text, control, result, reason)
             else:
                 result, detail = _outcome(line, healthy, run, shared=terms.shared)
-                replay, page = run.summary.replay, _page(run, root)
+                replay, page = run.summary.replay, _report_link(run, root)
                 yield Pair(line, check.text, control, result, detail, replay, page)
 
 
 def _health_problem(check: CheckResult, healthy: ScenarioRun) -> str:
     if check.result != "passed":
         return f"the expectation does not pass on the healthy system: {check.result}"
-    return f"the healthy run is inconclusive: {healthy.because}" if _unproven(healthy) else ""
+    return (
+        f"the healthy run is inconclusive: {healthy.because}" if _is_inconclusive(healthy) else ""
+    )
 
 
 def _outcome(
@@ -108,6 +110,6 @@ def _outcome(
 
 def _new_failure(healthy: ScenarioRun, run: ScenarioRun) -> CheckResult | None:
     """Return an expectation or a step that fails only under the control."""
-    before = {line for line, check in healthy.checks.items() if check.result != "passed"}
+    already_failing = {line for line, check in healthy.checks.items() if check.result != "passed"}
     failed = (each for each in run.checks.values() if each.result == "failed")
-    return next((each for each in failed if each.line not in before), None)
+    return next((each for each in failed if each.line not in already_failing), None)

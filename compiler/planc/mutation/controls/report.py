@@ -103,8 +103,8 @@ def _cases(scenario: ScenarioControls) -> list[TestCase]:
     elif not scenario.pairs:
         add_case("controls").add_skipped_info(scenario.note)
     for pair in scenario.pairs:
-        under = f"detects {pair.control}" if pair.control else "has no control"
-        case = add_case(f"{pair.line} {pair.expectation} {under}")
+        control_label = f"detects {pair.control}" if pair.control else "has no control"
+        case = add_case(f"{pair.line} {pair.expectation} {control_label}")
         if pair.is_finding:
             case.add_failure_info(pair.finding, "\n".join(_explanation(pair)), pair.result.value)
         elif pair.result in (Result.NOT_APPLIED, Result.NO_CONTROL):

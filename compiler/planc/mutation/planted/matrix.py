@@ -45,19 +45,19 @@ class Row:
     @property
     def proven(self) -> list[str]:
         """The bugs that the scenario caught, provided that it passes without them."""
-        green = self.healthy_verdict == "passed"
-        return [bug for bug in self.claims if green and self.cell(bug) is Cell.CAUGHT]
+        passes_when_healthy = self.healthy_verdict == "passed"
+        return [bug for bug in self.claims if passes_when_healthy and self.cell(bug) is Cell.CAUGHT]
 
     def cell(self, bug: str) -> Cell:
         """Return the result for one bug. It is caught if any case of the scenario catches it."""
         if bug not in self.claims:
             return Cell.NOT_CLAIMED
-        seen = {outcome.verdict for outcome in self.planted.get(bug, [])}
-        if "failed" in seen:
+        verdicts = {outcome.verdict for outcome in self.planted.get(bug, [])}
+        if "failed" in verdicts:
             return Cell.CAUGHT
-        if seen and seen <= {"skipped"}:
+        if verdicts and verdicts <= {"skipped"}:
             return Cell.SKIPPED
-        if "passed" in seen and seen <= {"passed", "skipped"}:
+        if "passed" in verdicts and verdicts <= {"passed", "skipped"}:
             return Cell.MISSED
         return Cell.UNPROVEN
 
@@ -73,8 +73,8 @@ class Row:
     def healthy_verdict(self) -> str:
         """The worst verdict of the healthy run, or "not run"."""
         order = ("failed", "error", "interrupted", "inconclusive", "passed", "skipped")
-        seen = {outcome.verdict for outcome in self.healthy}
-        return next((verdict for verdict in order if verdict in seen), "not run")
+        verdicts = {outcome.verdict for outcome in self.healthy}
+        return next((verdict for verdict in order if verdict in verdicts), "not run")
 
     @property
     def skipped(self) -> bool:
@@ -89,11 +89,11 @@ class Matrix:
     @property
     def covered(self) -> dict[str, list[Row]]:
         """The scenarios by the catalogue rows that they cover."""
-        found: dict[str, list[Row]] = {}
+        rows_by_requirement: dict[str, list[Row]] = {}
         for row in self.rows:
             for name in row.covers:
-                found.setdefault(name, []).append(row)
-        return dict(sorted(found.items()))
+                rows_by_requirement.setdefault(name, []).append(row)
+        return dict(sorted(rows_by_requirement.items()))
 
     @property
     def untried(self) -> list[str]:
@@ -115,8 +115,8 @@ class Matrix:
         name bugs that no safety property catches, since nothing shows that a plan would detect
         their damage.
         """
-        silent = [f"{row.place} catches nothing" for row in self.rows if not row.claims]
-        return silent + [words for bug in self.bugs if (words := self._incidental_catch(bug))]
+        without_claims = [f"{row.place} catches nothing" for row in self.rows if not row.claims]
+        return without_claims + [note for bug in self.bugs if (note := self._incidental_catch(bug))]
 
     def _incidental_catch(self, bug: str) -> str:
         """Return a note if a bug was caught, but not by a safety property."""
@@ -141,7 +141,7 @@ class Matrix:
                 case Cell.MISSED:
                     yield f"{where} passes although `{bug}` is planted"
                 case Cell.UNPROVEN:
-                    yield f"{where} is inconclusive for `{bug}`: {_why(row, bug)}"
+                    yield f"{where} is inconclusive for `{bug}`: {_inconclusive_reason(row, bug)}"
 
 
 def proven_by(rows: Iterable[Row]) -> list[str]:
@@ -180,7 +180,7 @@ def build(
     return Matrix([bug for bug in runs if bug != HEALTHY], list(rows.values()))
 
 
-def _why(row: Row, bug: str) -> str:
+def _inconclusive_reason(row: Row, bug: str) -> str:
     reasons = [
         o.because for o in row.planted.get(bug, []) if o.verdict not in ("passed", "skipped")
     ]

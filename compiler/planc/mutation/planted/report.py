@@ -52,7 +52,7 @@ def junit_suites(matrix: Matrix) -> list[TestSuite]:
     cases: dict[str, list[TestCase]] = {}
     for row in matrix.rows:
         cases.setdefault(row.plan, []).extend(_case(row, bug) for bug in (HEALTHY, *row.claims))
-    return [TestSuite(f"mutate {plan}", of_plan) for plan, of_plan in cases.items()]
+    return [TestSuite(f"mutate {plan}", plan_cases) for plan, plan_cases in cases.items()]
 
 
 def _case(row: Row, bug: str) -> TestCase:
@@ -80,16 +80,19 @@ def as_markdown(matrix: Matrix) -> str:
             lines.append(f"| {where} | {name} | {result} | {_caught_by(row, bug)} |")
     if covered := matrix.covered:
         lines += ["", "## Rows", "| row | bugs that its scenarios caught |", "| --- | --- |"]
-        lines += [f"| {markdown_text(name)} | {_proof(rows)} |" for name, rows in covered.items()]
+        lines += [
+            f"| {markdown_text(name)} | {_caught_bugs_cell(rows)} |"
+            for name, rows in covered.items()
+        ]
     lines += findings_and_notes(
         map(markdown_text, matrix.findings), map(markdown_text, matrix.remarks)
     )
     return "\n".join([*lines, ""])
 
 
-def _proof(rows: list[Row]) -> str:
-    nothing = "*skipped*" if all(row.skipped for row in rows) else "*none*"
-    return ", ".join(f"`{bug}`" for bug in proven_by(rows)) or nothing
+def _caught_bugs_cell(rows: list[Row]) -> str:
+    placeholder = "*skipped*" if all(row.skipped for row in rows) else "*none*"
+    return ", ".join(f"`{bug}`" for bug in proven_by(rows)) or placeholder
 
 
 def _caught_by(row: Row, bug: str) -> str:

@@ -22,17 +22,17 @@ CoveredLines = Mapping[str, Mapping[str, set[int]]]
 
 def read_covered_lines(compiled: Compiled, request: RunRequest) -> CoveredLines:
     """Return the lines of project code that a run with coverage executed."""
-    found: dict[str, dict[str, set[int]]] = {}
+    covered: dict[str, dict[str, set[int]]] = {}
     root = request.root.resolve()
     for plan in compiled.plans:
-        found[plan.key] = {}
+        covered[plan.key] = {}
         for name, lines in read_line_coverage(
             [request.reports / plan.key / "coverage.xml"]
         ).files.items():
             path, hit = (root / name).resolve(), {line for line in lines if lines[line]}
             if hit and path.is_relative_to(root) and not _is_test_code(path):
-                found[plan.key][str(path.relative_to(root))] = hit
-    return found
+                covered[plan.key][str(path.relative_to(root))] = hit
+    return covered
 
 
 def _is_test_code(path: Path) -> bool:
@@ -58,6 +58,6 @@ def helper_files(compiled: Compiled, root: Path) -> set[str]:
             if isinstance(item, m.Service):
                 services.update(files)
             else:
-                own = f"/{reference.name.replace('.', '/')}{SUFFIX}"
-                others.update(path for path in files if f"/{path}".endswith(own))
+                module_suffix = f"/{reference.name.replace('.', '/')}{SUFFIX}"
+                others.update(path for path in files if f"/{path}".endswith(module_suffix))
     return others - services

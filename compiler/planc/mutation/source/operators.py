@@ -69,11 +69,13 @@ def generate_mutants(path: str, source: bytes, ran: Container[int]) -> list[Muta
         return []
     found = []
     for statement, node in _mutable_nodes(tree, 0):
-        for line, first, last, by in _replacements(node, lines) if statement in ran else ():
+        for line, first, last, new_text in _replacements(node, lines) if statement in ran else ():
             text = lines[line - 1]
-            after = text[:first] + by.encode() + text[last:]
-            before, now = (each.decode("utf-8", "replace").strip() for each in (text, after))
-            found.append(Mutant(path, line, before, now, first, last, by, statement))
+            after = text[:first] + new_text.encode() + text[last:]
+            before, mutated_line = (
+                each.decode("utf-8", "replace").strip() for each in (text, after)
+            )
+            found.append(Mutant(path, line, before, mutated_line, first, last, new_text, statement))
     return found
 
 
@@ -120,12 +122,12 @@ Replacement = tuple[int, int, int, str]
 def _replacements(node: ast.AST, lines: list[bytes]) -> Iterator[Replacement]:
     match node:
         case ast.Compare(left=left, ops=ops, comparators=others):
-            sides = [left, *others]
-            for operator, one, other in zip(ops, sides, others, strict=False):
-                yield from _replace_operator(operator, one, other, lines)
+            operands = [left, *others]
+            for operator, left_operand, right_operand in zip(ops, operands, others, strict=False):
+                yield from _replace_operator(operator, left_operand, right_operand, lines)
         case ast.BoolOp(op=operator, values=values):
-            for one, other in pairwise(values):
-                yield from _replace_operator(operator, one, other, lines)
+            for left_operand, right_operand in pairwise(values):
+                yield from _replace_operator(operator, left_operand, right_operand, lines)
         case ast.BinOp(op=ast.Add() | ast.Sub() as operator, left=left, right=right):
             if not _is_string(left) and not _is_string(right):
                 yield from _replace_operator(operator, left, right, lines)
@@ -143,27 +145,33 @@ def _replacements(node: ast.AST, lines: list[bytes]) -> Iterator[Replacement]:
 
 
 def _replace_operator(
-    operator: ast.AST, one: ast.expr, other: ast.expr, lines: list[bytes]
+    operator: ast.AST, left_operand: ast.expr, right_operand: ast.expr, lines: list[bytes]
 ) -> Iterator[Replacement]:
-    words = _OPERATORS.get(type(operator))
-    if words is None or one.end_lineno != other.lineno or one.end_col_offset is None:
+    substitution = _OPERATORS.get(type(operator))
+    if (
+        substitution is None
+        or left_operand.end_lineno != right_operand.lineno
+        or left_operand.end_col_offset is None
+    ):
         return
-    old, new = words
-    text = lines[other.lineno - 1][one.end_col_offset : other.col_offset]
+    old, new = substitution
+    text = lines[right_operand.lineno - 1][left_operand.end_col_offset : right_operand.col_offset]
     if found := re.search(rb"\s+".join(map(re.escape, old.encode().split())), text):
         yield (
-            other.lineno,
-            one.end_col_offset + found.start(),
-            one.end_col_offset + found.end(),
+            right_operand.lineno,
+            left_operand.end_col_offset + found.start(),
+            left_operand.end_col_offset + found.end(),
             new,
         )
 
 
-def _replace_node(node: ast.expr | ast.stmt, by: str, lines: list[bytes]) -> Iterator[Replacement]:
+def _replace_node(
+    node: ast.expr | ast.stmt, new_text: str, lines: list[bytes]
+) -> Iterator[Replacement]:
     if node.end_lineno == node.lineno and node.end_col_offset is not None:
         # `if(x):` and `return[x]` have no space after the keyword.
-        joined = lines[node.lineno - 1][: node.col_offset][-1:].isalpha()
-        yield node.lineno, node.col_offset, node.end_col_offset, " " * joined + by
+        needs_space = lines[node.lineno - 1][: node.col_offset][-1:].isalpha()
+        yield node.lineno, node.col_offset, node.end_col_offset, " " * needs_space + new_text
 
 
 def _is_logging(called: ast.expr) -> bool:

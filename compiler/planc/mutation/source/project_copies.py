@@ -63,14 +63,18 @@ class ProjectCopies:
         Otherwise Python imports a package that is installed in editable mode from the original
         project.
         """
-        known = (Path(each).resolve() for each in sys.path[1:] if each)
-        inside = [each.relative_to(self._root) for each in known if each.is_relative_to(self._root)]
-        found = [copy / each for each in inside if is_inside_copy(copy / each, copy)]
+        search_path = (Path(each).resolve() for each in sys.path[1:] if each)
+        inside = [
+            each.relative_to(self._root) for each in search_path if each.is_relative_to(self._root)
+        ]
+        import_roots = [copy / each for each in inside if is_inside_copy(copy / each, copy)]
         for file in (copy / each for each in files):
             in_package = file.with_name("__init__.py").exists()
-            if in_package and not any(file.is_relative_to(each) for each in found if each != copy):
-                found.append(_package_root(file))
-        return list(dict.fromkeys(map(str, found)))
+            if in_package and not any(
+                file.is_relative_to(each) for each in import_roots if each != copy
+            ):
+                import_roots.append(_package_root(file))
+        return list(dict.fromkeys(map(str, import_roots)))
 
     def _write(self, path: Path, source: bytes) -> None:
         mode = path.stat().st_mode
@@ -78,13 +82,13 @@ class ProjectCopies:
         path.write_bytes(source)
         path.chmod(mode)
         # Python reuses cached bytecode while a file's size and mtime, in seconds, are unchanged.
-        second = next(self._seconds)
-        os.utime(path, (second, second))
+        mtime = next(self._seconds)
+        os.utime(path, (mtime, mtime))
 
-    def _copy(self, folder: Path, to: Path) -> None:
-        to.mkdir()
+    def _copy(self, folder: Path, destination: Path) -> None:
+        destination.mkdir()
         for path in folder.iterdir():
-            new = to / path.name
+            new = destination / path.name
             unwanted = folder.name == _STATE_DIR and path.name != "baselines"
             if unwanted or path.name in _EXCLUDED or path in self._excluded:
                 continue
@@ -109,8 +113,8 @@ def is_inside_copy(path: Path, copy: Path) -> bool:
 
 def _is_installed(folder: Path) -> bool:
     """Return whether a folder holds third-party packages, which are linked instead of copied."""
-    marks = (folder / "pyvenv.cfg", folder / "conda-meta")
-    return folder.name == "node_modules" or any(map(os.path.exists, marks))
+    markers = (folder / "pyvenv.cfg", folder / "conda-meta")
+    return folder.name == "node_modules" or any(map(os.path.exists, markers))
 
 
 def _package_root(file: Path) -> Path:

@@ -221,8 +221,10 @@ class Declarations(Statements):
         return n.TcpLine(span, children[0])
 
     def sql_query(self, span: Span, children: Children) -> n.SqlQuery:
-        [given] = children
-        return n.SqlQuery(span, given.items if isinstance(given, n.ListLiteral) else (given,))
+        [query_value] = children
+        return n.SqlQuery(
+            span, query_value.items if isinstance(query_value, n.ListLiteral) else (query_value,)
+        )
 
     def sql_transaction(self, span: Span, children: Children) -> n.SqlTransaction:
         return n.SqlTransaction(span, tuple(children))
@@ -317,10 +319,10 @@ class Declarations(Statements):
 
     def cases(self, span: Span, children: Children) -> n.Cases:
         columns, *rows = children
-        kept = []
+        valid_rows = []
         for row in rows:
             if len(row) == len(columns):
-                kept.append(row)
+                valid_rows.append(row)
                 continue
             place = row[0].span.to(row[-1].span)
             self.report(
@@ -330,7 +332,7 @@ class Declarations(Statements):
                 label=f"expected {len(columns)} cells",
                 help="write one value for each column",
             )
-        return n.Cases(span, columns, tuple(kept))
+        return n.Cases(span, columns, tuple(valid_rows))
 
     def case_columns(self, span: Span, children: Children) -> tuple[n.Name, ...]:
         return tuple(children)

@@ -31,7 +31,7 @@ class Expressions(BuilderBase):
         return n.Name(span, ".".join(children))
 
     def dotted(self, span: Span, children: Children) -> n.Name | n.Attribute:
-        value: n.Name | n.Attribute = n.Name(self._upto(span, len(children[0])), children[0])
+        value: n.Name | n.Attribute = n.Name(self._prefix_span(span, len(children[0])), children[0])
         if len(children) == 1:
             return value
         for word in children[1:]:
@@ -39,7 +39,7 @@ class Expressions(BuilderBase):
             value = n.Attribute(self.span(span.start, end), value, word)
         return value
 
-    def _upto(self, span: Span, length: int) -> Span:
+    def _prefix_span(self, span: Span, length: int) -> Span:
         return self.span(span.start, span.start + length)
 
     def number(self, span: Span, children: Children) -> n.Number:
@@ -121,12 +121,14 @@ class Expressions(BuilderBase):
     ) -> list[str | n.Expr]:
         parts: list[str | n.Expr] = []
         position = start
-        for hole_start, hole_end in interpolations:
-            if plain := self._unescaped(position, hole_start - 1):
+        for interpolation_start, interpolation_end in interpolations:
+            if plain := self._unescaped(position, interpolation_start - 1):
                 parts.append(plain)
-            if (value := self._interpolation_part(hole_start, hole_end)) is not None:
+            if (
+                value := self._interpolation_part(interpolation_start, interpolation_end)
+            ) is not None:
                 parts.append(value)
-            position = hole_end + 1
+            position = interpolation_end + 1
         if plain := self._unescaped(position, end):
             parts.append(plain)
         return parts
@@ -148,8 +150,8 @@ class Expressions(BuilderBase):
         """Report an unescaped JSON brace. All occurrences in a file share one diagnostic."""
         for place, known in enumerate(self.found):
             if known.code == "PLC0155":
-                again = Related(self.span(position, position + 1), "another one is here")
-                self.found[place] = replace(known, related=(*known.related, again))
+                occurrence = Related(self.span(position, position + 1), "another one is here")
+                self.found[place] = replace(known, related=(*known.related, occurrence))
                 return
         self.report(
             "PLC0155",
@@ -227,10 +229,10 @@ class Expressions(BuilderBase):
         return n.Name(value.span, "")
 
     def any_call(self, span: Span, children: Children) -> n.Call:
-        return n.Call(span, n.Name(self._upto(span, 3), "any"), children[0] or ())
+        return n.Call(span, n.Name(self._prefix_span(span, 3), "any"), children[0] or ())
 
     def all_call(self, span: Span, children: Children) -> n.Call:
-        return n.Call(span, n.Name(self._upto(span, 3), "all"), children[0] or ())
+        return n.Call(span, n.Name(self._prefix_span(span, 3), "all"), children[0] or ())
 
     def list(self, span: Span, children: Children) -> n.ListLiteral:
         return n.ListLiteral(span, tuple(children))

@@ -40,13 +40,13 @@ class Faults(Calls):
         return n.Links(span, "between", children[0], children[1])
 
 
-_PARTS = {"links": "links", "pattern": "pattern", "nodes": "target"}
+_FIELD_BY_SLOT = {"links": "links", "pattern": "pattern", "nodes": "target"}
 """The node field for each slot in a fault's syntax. All other slots map to `amount`."""
 
 
 def _fault(kind: str) -> Callable[..., n.Fault]:
     slots = FAULTS[kind].slots
-    names = tuple(_PARTS.get(slot, "amount") for slot in slots)
+    names = tuple(_FIELD_BY_SLOT.get(slot, "amount") for slot in slots)
 
     def build(self: Faults, span: Span, children: Children) -> n.Fault:
         if {*slots} == {"nodes"}:

@@ -26,7 +26,7 @@ class Statements(Expectations):
 
     def run_until(self, span: Span, children: Children) -> n.Run:
         *workloads, until, within, rate, body = children
-        return n.Run(span, tuple(workloads), within, rate, body or (), _observed(until))
+        return n.Run(span, tuple(workloads), within, rate, body or (), _wait_condition(until))
 
     def over(self, span: Span, children: Children) -> n.Over:
         return n.Over(span, children[0], children[1])
@@ -78,8 +78,8 @@ class Statements(Expectations):
         self, span: Span, children: Children, form: Literal["like", "unlike", "python"]
     ) -> n.For:
         name, count, described, body = children
-        made = n.Generated(count.span, count, form)
-        return n.For(span, name, described, body, generated=made)
+        generator = n.Generated(count.span, count, form)
+        return n.For(span, name, described, body, generated=generator)
 
     def when(self, span: Span, children: Children) -> n.When:
         return n.When(span, *children)
@@ -88,7 +88,7 @@ class Statements(Expectations):
         return n.Wait(span, children[0])
 
     def wait_until(self, span: Span, children: Children) -> n.WaitUntil:
-        return n.WaitUntil(span, _observed(children[0]), children[1])
+        return n.WaitUntil(span, _wait_condition(children[0]), children[1])
 
     def mark(self, span: Span, children: Children) -> n.Mark:
         return n.Mark(span, children[0])
@@ -97,7 +97,7 @@ class Statements(Expectations):
         return n.Together(span, children[0])
 
     def eventually(self, span: Span, children: Children) -> n.Eventually:
-        return n.Eventually(span, children[0], _observed(children[1]))
+        return n.Eventually(span, children[0], _wait_condition(children[1]))
 
     def always(self, span: Span, children: Children) -> n.Always:
         return n.Always(span, children[0])
@@ -118,6 +118,6 @@ class Statements(Expectations):
         return n.Heal(span, children[0] if children else None)
 
 
-def _observed(node: n.Expr | n.CallOutcome | n.PythonCall) -> n.Expr | n.CallOutcome:
+def _wait_condition(node: n.Expr | n.CallOutcome | n.PythonCall) -> n.Expr | n.CallOutcome:
     """Return the condition to wait for. A Python call must return a truthy value."""
     return n.CallOutcome(node.span, node) if isinstance(node, n.PythonCall) else node

@@ -19,9 +19,9 @@ Fidelity = Literal["exact", "approximate", "not possible"]
 CAPABILITIES = (
     "crash", "stop", "restart", "pause", "signal", "probe",
     *dict.fromkeys(
-        word.capability
-        for word in FAULTS.values()
-        if word.category != "node" and word.capability != HOOKS
+        fault.capability
+        for fault in FAULTS.values()
+        if fault.category != "node" and fault.capability != HOOKS
     ),
     "ipv6", "multicast", "retransmit",
 )  # fmt: skip

@@ -23,7 +23,7 @@ def self_evident(what: str) -> EffectCounter:
 
 
 _PACKETS = "packets that were {}"
-_ENDED = self_evident("the node has exited")
+_NODE_EXITED = self_evident("the node has exited")
 _CLOCK = EffectCounter(
     "reads of the wall clock",
     "only on sim; elsewhere, programs read the clock without a system call. A program that never "
@@ -31,8 +31,8 @@ _CLOCK = EffectCounter(
 )
 
 EFFECT_COUNTERS: Mapping[str, EffectCounter] = {
-    "crash": _ENDED,
-    "stop": _ENDED,
+    "crash": _NODE_EXITED,
+    "stop": _NODE_EXITED,
     "restart": self_evident("the node runs again"),
     "pause": self_evident("the node is frozen"),
     "signal": EffectCounter("", "the reaction to a signal is up to the node"),

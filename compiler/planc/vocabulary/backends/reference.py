@@ -57,8 +57,8 @@ def render() -> str:
     lines = [_HEAD, _row(["capability", "statements", *(title for title, _ in columns)])]
     lines.append(_row(["---"] * (len(columns) + 2)))
     for capability in CAPABILITIES:
-        fits = [_MARKS[mode.support[capability].fit] for _, mode in columns]
-        lines.append(_row([f"`{capability}`", _statements(capability), *fits]))
+        fidelities = [_MARKS[mode.support[capability].fit] for _, mode in columns]
+        lines.append(_row([f"`{capability}`", _statements(capability), *fidelities]))
     lines.append(_EFFECTS)
     lines += [
         _row([f"`{a}`", counter.counted or "-", counter.caveat])
@@ -70,7 +70,11 @@ def render() -> str:
             lines += ["| mode | mechanism | requirement |", "| --- | --- | --- |"]
             lines += [_row([f"`{r.name}`", r.title, r.needs]) for r in backend.modes]
             lines.append("")
-        lines += [line for capability in CAPABILITIES for line in _means(capability, backend.modes)]
+        lines += [
+            line
+            for capability in CAPABILITIES
+            for line in _support_lines(capability, backend.modes)
+        ]
     return "\n".join(lines) + "\n"
 
 
@@ -84,23 +88,25 @@ def _title(backend: str, mode: Mode) -> str:
 
 def _statements(capability: str) -> str:
     forms = [
-        word.form.replace("|", "\\|") for word in FAULTS.values() if word.capability == capability
+        fault.form.replace("|", "\\|")
+        for fault in FAULTS.values()
+        if fault.capability == capability
     ]
     return "; ".join(f"`{form}`" for form in forms) or OTHER_FEATURES[capability]
 
 
-def _means(capability: str, modes: tuple[Mode, ...]) -> list[str]:
+def _support_lines(capability: str, modes: tuple[Mode, ...]) -> list[str]:
     """Return one line for each group of adjacent modes that have the same support."""
     groups = [
-        (support, [*alike])
-        for support, alike in groupby(modes, lambda mode: mode.support[capability])
+        (support, [*grouped_modes])
+        for support, grouped_modes in groupby(modes, lambda mode: mode.support[capability])
     ]
     if len(groups) == 1:
         support = groups[0][0]
         return [f"- `{capability}`, {support.fit}: {support.means}"]
     return [
-        f"- `{capability}` in {', '.join(m.name for m in alike)}, {support.fit}: {support.means}"
-        for support, alike in groups
+        f"- `{capability}` in {', '.join(m.name for m in grouped_modes)}, {support.fit}: {support.means}"
+        for support, grouped_modes in groups
     ]
 
 

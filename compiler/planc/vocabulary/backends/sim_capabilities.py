@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from planc.vocabulary.backends.capability_types import Backend, Mode, approximate, exact, impossible
 
-_REPEATED = "datagrams are dropped; a lost TCP segment is delayed by its retransmission"
+_PACKET_LOSS = "datagrams are dropped; a lost TCP segment is delayed by its retransmission"
 
 SIM = Backend(
     "sim",
@@ -29,7 +29,7 @@ SIM = Backend(
                     "datagrams are dropped, and TCP segments wait for their retransmission"
                 ),
                 "slow": exact("packets are delayed in virtual time"),
-                "drop": exact(_REPEATED),
+                "drop": exact(_PACKET_LOSS),
                 "duplicate": exact("datagrams arrive twice; TCP discards duplicates"),
                 "reorder": exact("datagrams overtake each other; TCP restores the order"),
                 "corrupt": exact(

@@ -25,9 +25,9 @@ def find_binary(name: str, wheel: str | None = None, path: str | None = None) ->
     is not activated. A file in the wheel that lacks the execute bit is copied to the user's cache,
     which raises OSError if the cache is not writable.
     """
-    carried = in_wheel(name, wheel) if wheel else None
-    if carried is not None:
-        return carried
+    wheel_binary = in_wheel(name, wheel) if wheel else None
+    if wheel_binary is not None:
+        return wheel_binary
     return program_lookup.on_path(name, path)
 
 
@@ -55,9 +55,13 @@ def _executable_copy(program: Path, folder: str) -> Path:
 
 def hint(name: str, wheel: str | None, package: str | None) -> str:
     """Return one sentence with the commands that install a missing program."""
-    ways = []
+    install_commands = []
     if wheel:
-        ways.append(f"`{Path(sys.executable).name} -m pip install {wheel}`")
+        install_commands.append(f"`{Path(sys.executable).name} -m pip install {wheel}`")
     if package:
-        ways.append(f"`apt install {package}`")
-    return f"{name} comes with {' or '.join(ways)}" if ways else f"put {name} on the PATH"
+        install_commands.append(f"`apt install {package}`")
+    return (
+        f"{name} comes with {' or '.join(install_commands)}"
+        if install_commands
+        else f"put {name} on the PATH"
+    )

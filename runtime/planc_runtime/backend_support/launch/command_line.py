@@ -40,8 +40,8 @@ def environment(launch: Launch, directory: Path) -> dict[str, str]:
 
     Pytest's variables are removed, because many programs behave differently under test.
     """
-    ours = {name: text for name, text in os.environ.items() if not name.startswith("PYTEST_")}
-    env = {**ours, **launch.env}
+    parent_env = {name: text for name, text in os.environ.items() if not name.startswith("PYTEST_")}
+    env = {**parent_env, **launch.env}
     env.setdefault("PYTHONUNBUFFERED", "1")
     if launch.programs and "PATH" not in launch.env:
         env["PATH"] = os.pathsep.join([*map(str, launch.programs), env.get("PATH", os.defpath)])

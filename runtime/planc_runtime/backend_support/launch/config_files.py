@@ -47,8 +47,8 @@ def _chown_to_owner(file: Path, data: Path) -> None:
 
 def _write(path: str, text: str, mode: int | None) -> None:
     """Write a file. An explicit mode is set before any content is written."""
-    first = 0o666 if mode is None else mode
-    descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, first)
+    initial_mode = 0o666 if mode is None else mode
+    descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, initial_mode)
     # Binary content arrives as surrogates (PEP 383) and is written back unchanged.
     with open(descriptor, "w", encoding="utf-8", errors="surrogateescape") as file:
         if mode is not None:

@@ -68,6 +68,6 @@ def remove_partial_data(directory: Path) -> None:
     folder = directory / "coverage"
     for partial in folder.glob(".partial.*"):
         partial.unlink(missing_ok=True)
-    for listed in (folder / GO).glob("covmeta.*"):
-        if not any((folder / GO).glob(f"covcounters.{listed.suffix[1:]}.*")):
-            listed.unlink(missing_ok=True)
+    for metadata_file in (folder / GO).glob("covmeta.*"):
+        if not any((folder / GO).glob(f"covcounters.{metadata_file.suffix[1:]}.*")):
+            metadata_file.unlink(missing_ok=True)

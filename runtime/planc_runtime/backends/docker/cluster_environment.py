@@ -58,7 +58,7 @@ class DockerWorld:
         self._ports = itertools.count(_FIRST_PORT)
         self._faults = DockerHostFaults(self._send_state, settings.seed)
         self._watch = ExitWatcher(engine, self._run_labels, self._on_exit)
-        self._endings: set[asyncio.Task[None]] = set()
+        self._exit_tasks: set[asyncio.Task[None]] = set()
         self._network: ContainerNetwork | None = None
         self._loop = asyncio.get_running_loop()
         self._began = self._loop.time()
@@ -166,7 +166,7 @@ class DockerWorld:
 
     async def set_disk(self, node: str, rule: DiskRule) -> FaultHandle:
         wanted = {"fill_disk": rule.full, "slow_disk": rule.delay, "fail_fsync": rule.fail_sync}
-        self._require(node, *(name for name, asked in wanted.items() if asked))
+        self._require(node, *(name for name, requested in wanted.items() if requested))
         return await self._faults.set_disk(self._nodes[node], rule)
 
     async def lose_unsynced(self, node: str) -> Evidence:
@@ -222,9 +222,9 @@ class DockerWorld:
     def _on_exit(self, container: str, code: int) -> None:
         for node in self._nodes.values():
             if node.container is not None and node.container.id == container:
-                ending = asyncio.ensure_future(node.on_exit(code))
-                self._endings.add(ending)
-                ending.add_done_callback(self._endings.discard)
+                exit_task = asyncio.ensure_future(node.on_exit(code))
+                self._exit_tasks.add(exit_task)
+                exit_task.add_done_callback(self._exit_tasks.discard)
 
     async def close(self) -> None:
         """Terminate all nodes and remove all containers, in bounded time."""
@@ -246,13 +246,15 @@ class DockerWorld:
     async def _end_nodes(self) -> None:
         """Kill the nodes, or stop them gracefully if they must save coverage data."""
         running = [node for node in self._nodes.values() if node.incarnation is not None]
-        endings = [node.stop() if self._settings.coverage else node.kill() for node in running]
-        if endings:
-            _, late = await asyncio.wait(map(asyncio.ensure_future, endings), timeout=_STOP_TIMEOUT)
-            for task in late:
+        shutdowns = [node.stop() if self._settings.coverage else node.kill() for node in running]
+        if shutdowns:
+            _, unfinished = await asyncio.wait(
+                map(asyncio.ensure_future, shutdowns), timeout=_STOP_TIMEOUT
+            )
+            for task in unfinished:
                 task.cancel()
         with contextlib.suppress(asyncio.TimeoutError):
-            await asyncio.wait_for(asyncio.gather(*self._endings), _STOP_TIMEOUT)
+            await asyncio.wait_for(asyncio.gather(*self._exit_tasks), _STOP_TIMEOUT)
 
 
 def _make(folder: Path) -> None:

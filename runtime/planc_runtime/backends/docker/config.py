@@ -47,28 +47,28 @@ def _parse(file: Path) -> DockerConfig:
 
     try:
         content = yaml.safe_load(file.read_text(encoding="utf-8-sig")) or {}
-        found = (content.get("backends") or {}).get("docker") or {}
+        section = (content.get("backends") or {}).get("docker") or {}
     except (OSError, yaml.YAMLError, AttributeError) as error:
         raise CannotRun(f"{_FILE} cannot be read: {error}") from None
-    return _validate(found)
+    return _validate(section)
 
 
-def _validate(found: Any) -> DockerConfig:
-    if not isinstance(found, dict):
+def _validate(section: Any) -> DockerConfig:
+    if not isinstance(section, dict):
         raise CannotRun(f"{_FILE}: backends: `docker` must be a mapping of settings")
-    for name in found:
+    for name in section:
         if name not in _SETTINGS:
             raise _setting_error(
                 str(name), f"is not a setting; the settings are {', '.join(_SETTINGS)}"
             )
-    image, images = found.get("image"), found.get("images") or {}
+    image, images = section.get("image"), section.get("images") or {}
     if not isinstance(image, str | None):
         raise _setting_error("image", "must be the name of an image")
-    words = (*images, *images.values()) if isinstance(images, dict) else (None,)
-    if not all(isinstance(word, str) for word in words):
+    names = (*images, *images.values()) if isinstance(images, dict) else (None,)
+    if not all(isinstance(word, str) for word in names):
         raise _setting_error("images", "must map service names to image names")
     return DockerConfig(image, images)
 
 
-def _setting_error(name: str, what: str) -> CannotRun:
-    return CannotRun(f"{_FILE}: backends: docker: `{name}` {what}")
+def _setting_error(name: str, problem: str) -> CannotRun:
+    return CannotRun(f"{_FILE}: backends: docker: `{name}` {problem}")

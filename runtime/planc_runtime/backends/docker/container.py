@@ -168,11 +168,11 @@ def _create(engine: EngineClient, spec: ContainerSpec) -> Any:
 
 def _write(output: Any, log: Path) -> None:
     """Append the output of a container to its log, within the size limit."""
-    bounded, due = BoundedLog(str(log)), 0.0
+    bounded, next_check = BoundedLog(str(log)), 0.0
     with contextlib.suppress(Exception), log.open("ab", buffering=0) as file:
-        for words in output:
-            file.write(words)
-            if time.monotonic() >= due:
+        for chunk in output:
+            file.write(chunk)
+            if time.monotonic() >= next_check:
                 bounded.enforce()
-                due = time.monotonic() + bounded.timeout()
+                next_check = time.monotonic() + bounded.timeout()
     bounded.end()

@@ -43,7 +43,7 @@ class SpecBuilder:
         self._settings = settings
         self._options = options
         self._run_labels = run_labels
-        self._own_image = image
+        self._host_image = image
         self._names = names
 
     def make(self, launch: Launch, placement: Placement, holder: str) -> ContainerSpec:
@@ -54,14 +54,14 @@ class SpecBuilder:
             argv = command_line.command(launch, placement)
             program = Path(argv[0])
             if watched:
-                argv = [*self._watching(placement), *argv]
+                argv = [*self._interception_prefix(placement), *argv]
             env = command_line.environment(launch, self._settings.directory)
         else:
             argv, program = _command(launch, placement), None
             env = _environment(launch)
         return ContainerSpec(
             name=placement.name,
-            image=image or self._own_image,
+            image=image or self._host_image,
             argv=tuple(argv),
             env=env,
             folder=launch.cwd or placement.data,
@@ -75,37 +75,41 @@ class SpecBuilder:
         """Return the directory of a node's write journal."""
         return self._settings.directory.absolute() / _STORES / node
 
-    def _watching(self, placement: Placement) -> list[str]:
+    def _interception_prefix(self, placement: Placement) -> list[str]:
         """Return the command prefix that intercepts a program's system calls; see
         `seccomp_shim`.
         """
-        asked = self._settings.faults
-        store = str(self.store(placement.name)) if "lose_unsynced" in asked else None
+        declared_faults = self._settings.faults
+        store = str(self.store(placement.name)) if "lose_unsynced" in declared_faults else None
         if store is not None:
             # Create it here, so that the user can delete the files that the server writes as root.
             self.store(placement.name).mkdir(parents=True, exist_ok=True)
-        files = {"data": str(placement.data), "store": store} if asked & FILES else None
+        files = {"data": str(placement.data), "store": store} if declared_faults & FILES else None
         start = ["-I", "-S", "-c", _SHIM, str(host_image_builder.PACKAGES)]
         return [sys.executable, *start, str(self._names), json.dumps(files)]
 
     def _mounts(self, launch: Launch, placement: Placement, program: Path | None) -> list[Any]:
         """Return a node's mounts. `program` is a program of this host, or None for an image."""
-        own = program is not None
-        shown = [*launch.path, *([launch.cwd] if launch.cwd else [])]
+        uses_host_files = program is not None
+        mounted_paths = [*launch.path, *([launch.cwd] if launch.cwd else [])]
         if program is not None:
-            shown += [*_project(), *_program_directories(program), *launch.programs]
+            mounted_paths += [*_project(), *_program_directories(program), *launch.programs]
         elif launch.entry:
-            shown += host_image_builder.IMPORT_PATH
-        found = {str(path): host_image_builder.bind_mount(path) for path in shown if path.is_dir()}
-        mounts = [*(host_image_builder.mounts() if own else ()), *found.values()]
+            mounted_paths += host_image_builder.IMPORT_PATH
+        found = {
+            str(path): host_image_builder.bind_mount(path)
+            for path in mounted_paths
+            if path.is_dir()
+        }
+        mounts = [*(host_image_builder.mounts() if uses_host_files else ()), *found.values()]
         mounts.append(host_image_builder.bind_mount(placement.data, writable=True))
-        if launch.coverage and own:
-            measured = self._settings.directory.absolute() / "coverage"
-            mounts.append(host_image_builder.bind_mount(measured, writable=True))
+        if launch.coverage and uses_host_files:
+            coverage_dir = self._settings.directory.absolute() / "coverage"
+            mounts.append(host_image_builder.bind_mount(coverage_dir, writable=True))
         mounts.append(host_image_builder.bind_mount(self._names))
-        return [*_unique(mounts), *self._naming(placement.name)]
+        return [*_unique(mounts), *self._resolver_mounts(placement.name)]
 
-    def _naming(self, node: str) -> list[Any]:
+    def _resolver_mounts(self, node: str) -> list[Any]:
         """Return the mounts that restrict a node's name lookups to the test network."""
         found = [host_image_builder.bind_mount(self._names / f"{node}.hosts", target="/etc/hosts")]
         for target, name in _RESOLVER_FILES.items():
@@ -116,8 +120,8 @@ class SpecBuilder:
 
 def _project() -> list[Path]:
     """Return the working directory of the run, unless it is the root directory."""
-    here = Path.cwd()
-    return [] if here == Path(here.anchor) else [here]
+    cwd = Path.cwd()
+    return [] if cwd == Path(cwd.anchor) else [cwd]
 
 
 def _program_directories(program: Path) -> list[Path]:
@@ -130,9 +134,11 @@ def _program_directories(program: Path) -> list[Path]:
 
 def _installation(folder: Path) -> Path:
     """Return the installation that contains a bin directory: a virtual environment or a prefix."""
-    above = folder.parent
-    whole = folder.name in _BIN_DIRECTORIES and any((above / name).is_dir() for name in _LIBRARIES)
-    return above if whole else folder
+    prefix = folder.parent
+    is_installation = folder.name in _BIN_DIRECTORIES and any(
+        (prefix / name).is_dir() for name in _LIBRARIES
+    )
+    return prefix if is_installation else folder
 
 
 def _command(launch: Launch, placement: Placement) -> list[str]:

@@ -39,7 +39,7 @@ class _Measurement:
         self._measured = coverage.Coverage(data_file=None, config_file=str(settings))
         self._target = settings.with_name(f".coverage.{settings.stem}.{uuid.uuid4().hex}")
         self._saving = False
-        self._again = False
+        self._save_requested = False
         self._took = 0.0
 
     def start(self) -> None:
@@ -47,7 +47,7 @@ class _Measurement:
         atexit.register(self.save)
         signal.signal(_SAVE_SIGNAL, self._on_save)
         if signal.getsignal(signal.SIGTERM) is signal.SIG_DFL:
-            signal.signal(signal.SIGTERM, self._on_end)
+            signal.signal(signal.SIGTERM, self._on_terminate)
         _notify_supervisor("hello")
         threading.Thread(
             target=self._request_periodic_saves, name="planc coverage", daemon=True
@@ -55,13 +55,13 @@ class _Measurement:
 
     def save(self) -> None:
         """Publish all data so far. A signal can request another save while one is in progress."""
-        self._again = True
+        self._save_requested = True
         if self._saving:
             return
         self._saving = True
         try:
-            while self._again:
-                self._again = False
+            while self._save_requested:
+                self._save_requested = False
                 self._publish()
         except Exception as error:
             # A full disk must not crash the node, which does not know that it is measured.
@@ -70,7 +70,7 @@ class _Measurement:
             self._saving = False
 
     def _publish(self) -> None:
-        began = time.monotonic()
+        start_time = time.monotonic()
         target = self._target.with_name(f"{self._target.name}.{os.getpid()}")
         partial = target.with_name(f".partial{target.name}")
         partial.unlink(missing_ok=True)
@@ -78,7 +78,7 @@ class _Measurement:
         data.update(self._measured.get_data())
         data.close(force=True)
         partial.replace(target)
-        self._took = time.monotonic() - began
+        self._took = time.monotonic() - start_time
 
     def _request_periodic_saves(self) -> None:
         """Periodically make the main thread save, because only it can be interrupted safely."""
@@ -90,14 +90,14 @@ class _Measurement:
         self.save()
         _notify_supervisor("saved")
 
-    def _on_end(self, number: int, frame: types.FrameType | None) -> None:
+    def _on_terminate(self, number: int, frame: types.FrameType | None) -> None:
         """Save, and then take the signal's default action as the program would have."""
         self.save()
         signal.signal(number, signal.SIG_DFL)
         os.kill(os.getpid(), number)
 
 
-def _notify_supervisor(word: str) -> None:
+def _notify_supervisor(message: str) -> None:
     """Send a message to the node supervisor, without ever blocking the node."""
     node_supervisor = os.environ.get("PLANC_SAVER")
     if node_supervisor:
@@ -106,7 +106,7 @@ def _notify_supervisor(word: str) -> None:
             socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as connection,
         ):
             connection.setblocking(False)
-            connection.sendto(f"{word} {os.getpid()}".encode(), "\0" + node_supervisor)
+            connection.sendto(f"{message} {os.getpid()}".encode(), "\0" + node_supervisor)
 
 
 def _run_shadowed_sitecustomize() -> None:
