@@ -148,9 +148,9 @@ def _require_understood(
     """Raise CannotRun for an imported workload that a checker would misinterpret."""
     if importing.verbatim or list(wanted) == ["unique-ids"]:
         return  # A custom model and unique-ids accept operations of any name.
-    if (what := unsupported(history.operations)) is not None:
+    if (unsupported_name := unsupported(history.operations)) is not None:
         raise CannotRun(
-            f"{path}: planc does not understand {sanitize(what)}",
+            f"{path}: planc does not understand {sanitize(unsupported_name)}",
             help="check it with a model of your own with --model MODULE:FUNCTION, or leave "
             "out operations that change nothing with --ignore NAME",
         )
@@ -298,14 +298,14 @@ def _check(
     # The power is reported beside the result, but does not change it as it does in a run.
     verdict = replace(measured, result=verdict.result)
     requested = options.property or ()
-    alone = EVERY not in requested and (
+    single_property = EVERY not in requested and (
         len(requested) == 1 or (not requested and wanted == "linearizable")
     )
     if options.format == "json":
         notes = {"notes": importing.notes} if importing.notes else {}
         print(json.dumps(_record(name, wanted, verdict) | notes, default=str))
     else:
-        print("\n".join(_lines(name, "" if alone else wanted, verdict)))
+        print("\n".join(_lines(name, "" if single_property else wanted, verdict)))
     return verdict.result
 
 

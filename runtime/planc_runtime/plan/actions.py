@@ -171,11 +171,11 @@ class Step(Action):
 
     def describe(self) -> str:
         first, *rest = self.arguments
-        words = [describe(a) if isinstance(a, Expr) else str(a) for a in rest]
+        descriptions = [describe(a) if isinstance(a, Expr) else str(a) for a in rest]
         if self.kind == "call":
-            return f"call {first.name}.{words[0]}({', '.join(words[1:])})"
+            return f"call {first.name}.{descriptions[0]}({', '.join(descriptions[1:])})"
         shown = first if isinstance(first, str) else describe(first)
-        return " ".join([self.kind.replace("_", " "), shown, *words])
+        return " ".join([self.kind.replace("_", " "), shown, *descriptions])
 
 
 def fault(name: str, *actions: Action) -> Action:

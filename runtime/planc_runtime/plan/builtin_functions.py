@@ -141,8 +141,8 @@ class CountBy(Expr):
 
     def witness(self, scope: Scope) -> Iterator[str]:
         value, nodes = self._most(scope)
-        who = f" ({self.by} {show(value)}: {show(nodes)})" if nodes.nodes else ""
-        yield f"{self.describe()} was {len(nodes)}{who}"
+        node_detail = f" ({self.by} {show(value)}: {show(nodes)})" if nodes.nodes else ""
+        yield f"{self.describe()} was {len(nodes)}{node_detail}"
 
 
 def count(x: Any, by: str | None = None) -> Expr:
@@ -359,8 +359,8 @@ class Peers(Expr):
         Options are split into separate arguments. Any other expansion stays a single argument.
         """
         first = self.template.pieces[0] if isinstance(self.template, Text) else self.template
-        apart = isinstance(self.separator, str) and self.separator.isspace()
-        return apart and isinstance(first, str) and first.startswith("-")
+        space_separated = isinstance(self.separator, str) and self.separator.isspace()
+        return space_separated and isinstance(first, str) and first.startswith("-")
 
     def describe(self) -> str:
         return "peers ..."
@@ -369,12 +369,16 @@ class Peers(Expr):
         return only_expressions(self.separator)
 
 
-def _ports_in(thing: Any) -> Iterator[str]:
+def _ports_in(operand: Any) -> Iterator[str]:
     """Yield the NAME of each `port.NAME` in an expression."""
-    if isinstance(thing, Field) and isinstance(thing.owner, Var) and thing.owner.name == "port":
-        yield from [thing.key] if isinstance(thing.key, str) else []
-    elif isinstance(thing, Expr):
-        for part in thing.parts():
+    if (
+        isinstance(operand, Field)
+        and isinstance(operand.owner, Var)
+        and operand.owner.name == "port"
+    ):
+        yield from [operand.key] if isinstance(operand.key, str) else []
+    elif isinstance(operand, Expr):
+        for part in operand.parts():
             yield from _ports_in(part)
 
 

@@ -19,9 +19,9 @@ def type_mismatch(symbol: str, left: Any, right: Any) -> str | None:
     if symbol in _EQUALITY:
         return _difference(left, right)
     if symbol in ("in", "contains"):
-        part, whole = (left, right) if symbol == "in" else (right, left)
-        if isinstance(whole, list | tuple) and whole:
-            found = [_difference(part, each) for each in whole]
+        part, container = (left, right) if symbol == "in" else (right, left)
+        if isinstance(container, list | tuple) and container:
+            found = [_difference(part, each) for each in container]
             return found[0] if all(found) else None
     return None
 

@@ -228,16 +228,16 @@ def compile_expr(
     def slow(names: Names) -> Any:
         return value_of(expression, Scope(names, view))
 
-    quick = ExprCompiler()
+    expr_compiler = ExprCompiler()
     try:
-        fast = quick.function(expression)
+        compiled = expr_compiler.function(expression)
     except NotCompilable:
         return slow, None
 
     def value(names: Names) -> Any:
         try:
-            return fast(names)
+            return compiled(names)
         except Exception:
             return slow(names)
 
-    return value, frozenset(quick.used_names)
+    return value, frozenset(expr_compiler.used_names)

@@ -218,8 +218,10 @@ def operation(
     `means` gives the semantics where the names do not imply them, such as "write(key, value)" for
     `book(seat, guest)`.
     """
-    meant = None if means is None else parse_meaning(means)
-    return Operation(name, tuple(parameters), action, returns, fails_when, unknown_when, meant)
+    parsed_meaning = None if means is None else parse_meaning(means)
+    return Operation(
+        name, tuple(parameters), action, returns, fails_when, unknown_when, parsed_meaning
+    )
 
 
 def client(

@@ -307,12 +307,12 @@ def _equal(left: Any, right: Any) -> bool:
     return bool(left == right)
 
 
-def _contains(whole: Any, part: Any) -> bool:
-    if isinstance(whole, str):
-        return as_text(part) in whole
-    if isinstance(whole, Headers):
-        return as_text(part) in whole
-    return any(_equal(item, part) for item in whole)
+def _contains(container: Any, part: Any) -> bool:
+    if isinstance(container, str):
+        return as_text(part) in container
+    if isinstance(container, Headers):
+        return as_text(part) in container
+    return any(_equal(item, part) for item in container)
 
 
 BINARY: Mapping[str, Callable[[Any, Any], Any]] = {
@@ -326,7 +326,7 @@ BINARY: Mapping[str, Callable[[Any, Any], Any]] = {
     "-": operator.sub,
     "*": operator.mul,
     "/": operator.truediv,
-    "in": lambda part, whole: _contains(whole, part),
+    "in": lambda part, container: _contains(container, part),
     "contains": _contains,
     "matches": lambda text, pattern: re.search(pattern, as_text(text)) is not None,
 }
@@ -342,8 +342,8 @@ class Binary(Expr):
 
     def value(self, scope: Scope) -> Any:
         left, right = value_of(self.left, scope), value_of(self.right, scope)
-        if scope.strict_types and (why := type_mismatch(self.symbol, left, right)):
-            raise Incomparable(f"`{self.describe()}` compares {why}")
+        if scope.strict_types and (mismatch := type_mismatch(self.symbol, left, right)):
+            raise Incomparable(f"`{self.describe()}` compares {mismatch}")
         try:
             return BINARY[self.symbol](left, right)
         except (TypeError, ZeroDivisionError) as error:

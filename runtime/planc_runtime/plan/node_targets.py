@@ -178,9 +178,11 @@ class AnyOf(Expr):
     def value(self, scope: Scope) -> NodeSet:
         population = nodes_in(self.target, scope).nodes
         running = [node for node in population if node.running]
-        wanted = int(value_of(self.count, scope))
-        chosen = sample_nodes(running if len(running) >= wanted else population, wanted, scope)
-        return NodeSet(chosen, single=wanted == 1 and len(chosen) == 1)
+        requested_count = int(value_of(self.count, scope))
+        chosen = sample_nodes(
+            running if len(running) >= requested_count else population, requested_count, scope
+        )
+        return NodeSet(chosen, single=requested_count == 1 and len(chosen) == 1)
 
     def describe(self) -> str:
         return f"any {describe(self.count)} of {describe(self.target)}"
@@ -234,8 +236,8 @@ class WithPort(Expr):
             found = nodes_in(found, scope)
         if not isinstance(found, NodeSet):
             return found
-        having = tuple(node for node in found if port in node.placement.ports)
-        return replace(found, nodes=having) if having else found
+        nodes_with_port = tuple(node for node in found if port in node.placement.ports)
+        return replace(found, nodes=nodes_with_port) if nodes_with_port else found
 
     def describe(self) -> str:
         return describe(self.target)

@@ -89,10 +89,10 @@ class NodeSet:
         named = [node for node in self.nodes if node.name == name]
         if named:
             return NodeSet((named[0],), single=True)
-        asked = [node for node in self.nodes if node.running or name != "status"]
-        if not asked:
+        readable = [node for node in self.nodes if node.running or name != "status"]
+        if not readable:
             raise Missing(f"no node is running whose {name} could be read")
-        return Each(node.field(name) for node in asked)
+        return Each(node.field(name) for node in readable)
 
     def one_by_one(self) -> list[NodeSet]:
         """Return one single-node set per node."""

@@ -63,7 +63,7 @@ class Schema:
         # The library is slow to import, and this module is loaded with every plan.
         from planc_runtime.plan.schema_validator import Validator
 
-        key = repr({word: value for word, value in shape.items() if word != "$defs"})
+        key = repr({keyword: value for keyword, value in shape.items() if keyword != "$defs"})
         if key not in self._validators:
             whole = {**shape, "$defs": self.top.get("$defs", {})}
             self._validators[key] = Validator(whole, lenient=self._lenient)

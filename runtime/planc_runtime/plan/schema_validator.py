@@ -54,7 +54,7 @@ class Validator:
             yield f"it cannot be validated: {error}"
             return
         for each in errors:
-            yield from _sentences(each)
+            yield from _error_messages(each)
 
 
 def _for_library(shape: Shape) -> Any:
@@ -63,9 +63,14 @@ def _for_library(shape: Shape) -> Any:
     found = map_subschemas(shape, lambda _, each: _for_library(each))
     if "pattern" in found:
         found[_PATTERN] = found.pop("pattern")
-    for word, same in (("anyOf", False), ("oneOf", False), ("allOf", True), ("prefixItems", True)):
-        if found.get(word) == []:
-            found[word] = [same]  # The metaschema rejects an empty list.
+    for keyword, same in (
+        ("anyOf", False),
+        ("oneOf", False),
+        ("allOf", True),
+        ("prefixItems", True),
+    ):
+        if found.get(keyword) == []:
+            found[keyword] = [same]  # The metaschema rejects an empty list.
     return found
 
 
@@ -84,22 +89,22 @@ def _keyword(problem: Callable[[Any, Any], str | None]) -> Any:
 
 
 def _pattern(pattern: str, value: Any) -> str | None:
-    broken = isinstance(value, str) and matcher(pattern)(value) is None
-    return f"which does not match {pattern!r}" if broken else None
+    violated = isinstance(value, str) and matcher(pattern)(value) is None
+    return f"which does not match {pattern!r}" if violated else None
 
 
 def _multiple(step: float, value: Any) -> str | None:
-    broken = is_number(value) and not any(divides(step, value))
-    return f"which is not a multiple of {step!r}" if broken else None
+    violated = is_number(value) and not any(divides(step, value))
+    return f"which is not a multiple of {step!r}" if violated else None
 
 
 def _float32(_: Any, value: Any) -> str | None:
     # Programs print the largest float with fewer digits, which rounds it up.
-    broken = is_number(value) and abs(value) > LARGEST_FLOAT32 * (1 + 2**-25)
-    return "which does not fit into a 32-bit float" if broken else None
+    violated = is_number(value) and abs(value) > LARGEST_FLOAT32 * (1 + 2**-25)
+    return "which does not fit into a 32-bit float" if violated else None
 
 
-def _sentences(error: jsonschema_rs.ValidationError) -> Iterator[str]:
+def _error_messages(error: jsonschema_rs.ValidationError) -> Iterator[str]:
     steps = (f"[{each}]" if isinstance(each, int) else f".{each}" for each in error.instance_path)
     where, kind, value = "it" + "".join(steps), error.kind, error.instance
     kinds = jsonschema_rs.ValidationErrorKind
@@ -111,7 +116,7 @@ def _sentences(error: jsonschema_rs.ValidationError) -> Iterator[str]:
         case kinds.AdditionalProperties(names) | kinds.UnevaluatedProperties(names):
             yield from (f"{where} has {name!r}, which is not expected" for name in names)
         case kinds.AnyOf(branches) | kinds.OneOfNotValid(branches):
-            reasons = dict.fromkeys(next(_sentences(each[0])) for each in branches if each)
+            reasons = dict.fromkeys(next(_error_messages(each[0])) for each in branches if each)
             yield f"{where} fits none of `{kind.name}`: {'; '.join(reasons)}"
         case kinds.Custom(_, message):
             yield f"{where} {message}"

@@ -65,11 +65,11 @@ class ModuleMap:
         It uses the comment of the largest node that starts on that line, or else of the smallest
         node that contains it.
         """
-        around = [(start, end) for start, end in self.parts if start <= line <= end]
-        begun = [end for start, end in around if start == line]
-        if begun:
-            return self.comments[max(begun)]
-        inner = min(around, key=lambda part: part[1] - part[0], default=None)
+        enclosing = [(start, end) for start, end in self.parts if start <= line <= end]
+        end_lines = [end for start, end in enclosing if start == line]
+        if end_lines:
+            return self.comments[max(end_lines)]
+        inner = min(enclosing, key=lambda part: part[1] - part[0], default=None)
         return self.comments[inner[1]] if inner else None
 
     def end_of(self, line: int) -> int:

@@ -58,11 +58,11 @@ def _diff_list(listed: Any, scope: Scope) -> str | None:
     values = value_of(listed, scope)
     if not isinstance(values, list | tuple) or not _any_long(values):
         return None
-    odd = next((at for at, value in enumerate(values) if value != values[0]), None)
-    if odd is None:
+    outlier = next((at for at, value in enumerate(values) if value != values[0]), None)
+    if outlier is None:
         return None
     names = _names_in(listed, values, scope)
-    where = _difference(names[0], values[0], names[odd], values[odd])
+    where = _difference(names[0], values[0], names[outlier], values[outlier])
     return f"same({describe(listed)}) was false: {where}"
 
 
@@ -74,8 +74,8 @@ def _names_in(listed: Any, values: Sequence[Any], scope: Scope) -> list[str]:
     nodes = value_of(root, scope) if isinstance(values, Each) else None
     if isinstance(nodes, NodeSet) and len(nodes) == len(values):
         return [_of_node(listed, name).describe() for name in nodes.names]
-    whole = _name(listed, "(the list)")
-    return [f"{whole}[{at}]" for at in range(len(values))]
+    list_name = _name(listed, "(the list)")
+    return [f"{list_name}[{at}]" for at in range(len(values))]
 
 
 def _of_node(path: Expr, name: str) -> Expr:
@@ -85,8 +85,8 @@ def _of_node(path: Expr, name: str) -> Expr:
 
 def _name(side: Any, otherwise: str) -> str:
     """Return the plan's name for a value, or `otherwise` if the value is a literal."""
-    words = describe(side)
-    return otherwise if words.startswith(("[", "{", '"')) else words
+    description = describe(side)
+    return otherwise if description.startswith(("[", "{", '"')) else description
 
 
 def _any_long(*values: Any) -> bool:
@@ -112,10 +112,12 @@ def _difference(one: str, left: Any, other: str, right: Any) -> str:
         at = next((at for at, (a, b) in letters if a != b), min(len(left), len(right)))
         left, right = _suffix_at(left, at), _suffix_at(right, at)
         notes.insert(0, f"they differed from character {at + 1:,} on")
-    here, there = ("not there" if each is _ABSENT else show(each) for each in (left, right))
-    if here == there:
-        here, there = repr(left), repr(right)  # Numbers are shown rounded.
-    first = f"{one} was {here}, but {other} was {there}"
+    left_item, right_item = (
+        "not there" if each is _ABSENT else show(each) for each in (left, right)
+    )
+    if left_item == right_item:
+        left_item, right_item = repr(left), repr(right)  # Numbers are shown rounded.
+    first = f"{one} was {left_item}, but {other} was {right_item}"
     return "; ".join([first, *notes])
 
 
@@ -125,8 +127,8 @@ def _pairs(left: Any, right: Any) -> Iterator[tuple[Any, Any, Any]]:
         for key in {**left, **right}:
             yield key, left.get(key, _ABSENT), right.get(key, _ABSENT)
     elif isinstance(left, list | tuple) and isinstance(right, list | tuple):
-        for at, (here, there) in enumerate(zip_longest(left, right, fillvalue=_ABSENT)):
-            yield at, here, there
+        for at, (left_item, right_item) in enumerate(zip_longest(left, right, fillvalue=_ABSENT)):
+            yield at, left_item, right_item
 
 
 def _notes(one: str, left: Any, other: str, right: Any) -> list[str]:
@@ -134,7 +136,7 @@ def _notes(one: str, left: Any, other: str, right: Any) -> list[str]:
     lists, notes = not isinstance(left, Mapping), []
     if lists and len(left) != len(right):
         notes.append(f"{one} had a length of {len(left):,} and {other} of {len(right):,}")
-    if sum(here != there for _, here, there in _pairs(left, right)) == 1:
+    if sum(left_item != right_item for _, left_item, right_item in _pairs(left, right)) == 1:
         return notes
     sides = ((one, _extra_elements(left, right)), (other, _extra_elements(right, left)))
     notes += [f"only {name} had {surplus}" for name, surplus in sides if surplus]
@@ -153,7 +155,7 @@ def _extra_elements(values: Any, others: Any) -> str:
         else:
             found.append(("another " if key in left else "", value))
     more = f" and {len(found) - _MAX_LISTED:,} more" if len(found) > _MAX_LISTED else ""
-    return ", ".join(word + _brief(show(value)) for word, value in found[:_MAX_LISTED]) + more
+    return ", ".join(label + _brief(show(value)) for label, value in found[:_MAX_LISTED]) + more
 
 
 def _frozen(value: Any) -> Hashable:

@@ -117,10 +117,10 @@ def pytest_itemcollected(item: pytest.Item) -> None:
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     """Deselect the tests that were not named, and those that do not claim the planted bug."""
     request = request_of(config)
-    wanted = [item for item in items if _is_wanted(item, request)]
-    if len(wanted) < len(items):
-        config.hook.pytest_deselected(items=[item for item in items if item not in set(wanted)])
-        items[:] = wanted
+    matching = [item for item in items if _is_wanted(item, request)]
+    if len(matching) < len(items):
+        config.hook.pytest_deselected(items=[item for item in items if item not in set(matching)])
+        items[:] = matching
     if hasattr(config, "workerinput") and request.backend != "sim":
         # Exclusive scenarios run last, so that workers do not wait for each other repeatedly.
         items.sort(key=lambda item: item.get_closest_marker(EXCLUSIVE) is not None)

@@ -63,10 +63,10 @@ def states(summary: ScenarioSummary, reached: Iterable[str]) -> dict[str, str]:
         if fault.hold is not InjectionStatus.INSTALLED and fault.line:
             found[fault.line] = "inconclusive"
     for expectation in summary.expectations:
-        here = found.get(expectation.line, "passed")
-        graver = expectation.result.value
+        previous = found.get(expectation.line, "passed")
+        outcome = expectation.result.value
         found[expectation.line] = (
-            min(here, graver, key=WORST_FIRST.index) if (here != NOT_REACHED) else graver
+            min(previous, outcome, key=WORST_FIRST.index) if (previous != NOT_REACHED) else outcome
         )
     found.update({line: NOT_REACHED for line in missed if not _has_failure(summary, line)})
     return found

@@ -264,12 +264,12 @@ def _shared(titles: Sequence[str]) -> str:
     if len(texts) == 1:
         return _cut(texts[0])
     words = [text.split() for text in texts]
-    start = _beginning(words)
-    end = _beginning([each[len(start) :][::-1] for each in words])[::-1]
+    start = _common_prefix(words)
+    end = _common_prefix([each[len(start) :][::-1] for each in words])[::-1]
     return _cut(" ".join([*start, "…", *end]) if start or end else texts[0])
 
 
-def _beginning(texts: Sequence[Sequence[str]]) -> list[str]:
+def _common_prefix(texts: Sequence[Sequence[str]]) -> list[str]:
     """Return the words that all texts begin with."""
     alike = takewhile(lambda words: len(set(words)) == 1, zip(*texts, strict=False))
     return [words[0] for words in alike]

@@ -170,12 +170,12 @@ def _time(value: Any) -> float:
 
 def _lanes(operations: Sequence[Mapping[str, Any]]) -> list[tuple[Any, str]]:
     """Return the processes in order of appearance, with the nodes that they sent requests to."""
-    asked: dict[Any, dict[str, None]] = {}
+    nodes_by_process: dict[Any, dict[str, None]] = {}
     for operation in operations:
-        nodes = asked.setdefault(operation.get("process"), {})
+        nodes = nodes_by_process.setdefault(operation.get("process"), {})
         if operation.get("node"):
             nodes[str(operation["node"])] = None
-    return [(process, ", ".join(nodes)) for process, nodes in asked.items()]
+    return [(process, ", ".join(nodes)) for process, nodes in nodes_by_process.items()]
 
 
 def _places(operations: Sequence[Mapping[str, Any]]) -> dict[float, float]:

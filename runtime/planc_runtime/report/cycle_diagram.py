@@ -78,8 +78,8 @@ def _layout(operations: Sequence[Any], edges: Sequence[Any], middle: float) -> G
     """Place the boxes on an ellipse centred at the height `middle`, and add the arrows."""
     number = len(operations)
     # Leave room between two boxes for an arrow and its label.
-    words = max(len(f"{edge.get('kind', '')} {edge.get('key', '')}") for edge in edges)
-    apart = (WIDTH + min(words, LONGEST_KEY) * LETTER + 100) / 2
+    label_length = max(len(f"{edge.get('kind', '')} {edge.get('key', '')}") for edge in edges)
+    apart = (WIDTH + min(label_length, LONGEST_KEY) * LETTER + 100) / 2
     across = max(apart, 84.0 * number if number > 6 else min(84.0 * number, MAX_WIDTH))
     longest = max(len(_lines(operation)) for operation in operations)
     height = LINE * (longest + 1) + 18

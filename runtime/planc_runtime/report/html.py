@@ -20,10 +20,10 @@ from planc_runtime.report.failure_groups import FailureGroup, group_failures
 from planc_runtime.report.fault_coverage import fault_coverage
 from planc_runtime.report.model import WORST_FIRST, RunReport
 from planc_runtime.report.plain_text import in_short, more_details, seconds, totals
-from planc_runtime.report.severity_counts import USUAL, by_severity
+from planc_runtime.report.severity_counts import DEFAULT_SEVERITY, by_severity
 from planc_runtime.report.sparklines import Spark, spark
 from planc_runtime.report.template_cache import TemplateCache
-from planc_runtime.report.timeline_data import DRAWN
+from planc_runtime.report.timeline_data import MAX_TIMELINES
 from planc_runtime.report.trend_charts import curves
 from planc_runtime.report.trend_store import Trend, store_error
 from planc_runtime.report.view_models import Link, PlanView, view
@@ -127,8 +127,8 @@ def _gates_module() -> Any:
 def ticked(text: str) -> Markup:
     """Convert a sentence to markup, rendering text between backticks as code."""
     parts = [
-        Markup("<code>{}</code>").format(part) if odd else escape(part)
-        for odd, part in zip(cycle((False, True)), text.split("`"), strict=False)
+        Markup("<code>{}</code>").format(part) if is_code else escape(part)
+        for is_code, part in zip(cycle((False, True)), text.split("`"), strict=False)
     ]
     return Markup("").join(parts) if len(parts) % 2 else escape(text)
 
@@ -159,7 +159,7 @@ def _environment() -> Environment:
     environment.filters["at"] = lambda value: "–" if value is None else f"{value:.3f} s"
     environment.globals["style"] = Markup(inline_assets.style())
     environment.globals["script"] = Markup(inline_assets.script())
-    environment.globals["usual"] = USUAL
-    environment.globals["drawn"] = DRAWN
+    environment.globals["usual"] = DEFAULT_SEVERITY
+    environment.globals["drawn"] = MAX_TIMELINES
     environment.globals["policy"] = inline_assets.policy()
     return environment

@@ -65,7 +65,7 @@ def embedded(picture: Path) -> str:
     return f"data:image/{kind};base64,{base64.b64encode(picture.read_bytes()).decode()}"
 
 
-LITTLE = 256 * 1024
+MAX_UNCOMPRESSED_BYTES = 256 * 1024
 """The JSON size in bytes up to which data is not deflated."""
 
 
@@ -73,7 +73,9 @@ def packed(data: Any) -> str:
     """Return data as a base64 string."""
     text = json.dumps(data, ensure_ascii=False, separators=(",", ":"), allow_nan=False)
     plain = text.encode("utf-8", "replace")
-    return base64.b64encode(plain if len(plain) <= LITTLE else zlib.compress(plain, 6)).decode()
+    return base64.b64encode(
+        plain if len(plain) <= MAX_UNCOMPRESSED_BYTES else zlib.compress(plain, 6)
+    ).decode()
 
 
 def unpacked(word: str) -> Any:

@@ -58,16 +58,16 @@ def _case(plan: PlanReport, scenario: ScenarioReport, name: str) -> TestCase:
         elapsed_sec=summary.wall,
         stdout=_system_out(summary),
     )
-    because = in_short(summary) or summary.verdict.value
+    reason = in_short(summary) or summary.verdict.value
     match summary.verdict:
         case ScenarioVerdict.PASSED:
             pass
         case ScenarioVerdict.SKIPPED:
-            case.add_skipped_info(because)
+            case.add_skipped_info(reason)
         case ScenarioVerdict.ERROR | ScenarioVerdict.INTERRUPTED:
-            case.add_error_info(because, describe(summary), summary.verdict.value)
+            case.add_error_info(reason, describe(summary), summary.verdict.value)
         case ScenarioVerdict.FAILED | ScenarioVerdict.INCONCLUSIVE:
-            case.add_failure_info(because, describe(summary), summary.verdict.value)
+            case.add_failure_info(reason, describe(summary), summary.verdict.value)
     return case
 
 
@@ -96,12 +96,12 @@ def _properties(plan: PlanReport) -> dict[str, str]:
         "severity": _joined(each.summary.severity for each in plan.scenarios),
     }
     for scenario in plan.scenarios:
-        for name, value in _own(scenario.summary).items():
+        for name, value in _scenario_properties(scenario.summary).items():
             properties[f"{scenario.name}.{name}"] = value
     return properties
 
 
-def _own(summary: ScenarioSummary) -> dict[str, str]:
+def _scenario_properties(summary: ScenarioSummary) -> dict[str, str]:
     return {
         "line": summary.line,
         "seed": str(summary.seed),
@@ -121,7 +121,7 @@ def _powers(summary: ScenarioSummary) -> Iterator[str]:
 
 
 def _system_out(summary: ScenarioSummary) -> str:
-    lines = [f"{name}: {value}" for name, value in _own(summary).items() if value]
+    lines = [f"{name}: {value}" for name, value in _scenario_properties(summary).items() if value]
     if summary.replay:
         lines.append(f"replay: {summary.replay}")
     return "\n".join(lines)

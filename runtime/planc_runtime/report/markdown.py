@@ -16,7 +16,7 @@ from planc_runtime.report.case_comparison_tables import Line, Table, tables
 from planc_runtime.report.failure_groups import FailureGroup, group_failures
 from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
 from planc_runtime.report.plain_text import describe, in_short, seconds, totals
-from planc_runtime.report.severity_counts import USUAL, by_severity
+from planc_runtime.report.severity_counts import DEFAULT_SEVERITY, by_severity
 from planc_runtime.results.manifest import DID_NOT_RUN
 from planc_runtime.results.quality_gate_results import GateResults
 from planc_runtime.results.summary import ScenarioVerdict
@@ -142,7 +142,7 @@ def _left_out(run: RunReport) -> list[str]:
 
 
 def _severity(severity: str) -> str:
-    return "" if severity in (USUAL, "") else f" {code(severity)}"
+    return "" if severity in (DEFAULT_SEVERITY, "") else f" {code(severity)}"
 
 
 def _plan(plan: PlanReport, level: DetailLevel) -> Iterator[str]:

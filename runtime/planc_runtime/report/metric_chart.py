@@ -19,7 +19,7 @@ from planc_runtime.results.summary import ExpectationSummary, FaultSummary
 
 WIDTH, HEIGHT = 1000.0, 150.0
 LEFT, RIGHT, TOP, BOTTOM = 92.0, 70.0, 12.0, 22.0
-APART = 13.0
+LABEL_SPACING = 13.0
 """The minimum vertical distance between two labels."""
 TICKS = 8
 """The maximum number of ticks on the time axis, not counting the origin."""
@@ -83,7 +83,7 @@ def _chart(
     # The chart shows the counter itself, even if the expectation is on its rate.
     unit = "" if data.get("stat") == "rate" else str(data.get("unit", ""))
     curves = [
-        _curve(node, points, (low, high), length, failed and _broke(data, node), unit)
+        _curve(node, points, (low, high), length, failed and _is_violating_node(data, node), unit)
         for node, points in readings.items()
     ]
     return Chart(
@@ -105,7 +105,7 @@ def _readings(points: Any) -> Iterator[tuple[float, float | None]]:
         yield float(at), None if value is None else float(value)
 
 
-def _broke(data: Mapping[str, Any], node: str) -> bool:
+def _is_violating_node(data: Mapping[str, Any], node: str) -> bool:
     nodes = data.get("nodes")
     return isinstance(nodes, Mapping) and nodes.get(node) == data.get("value")
 
@@ -141,9 +141,9 @@ def _labelled(curves: Sequence[Curve]) -> list[Curve]:
     free = TOP
     for curve in sorted(curves, key=lambda each: each.y):
         y = max(curve.y, free)
-        free = y + APART
+        free = y + LABEL_SPACING
         placed.append(Curve(curve.node, curve.path, curve.y, y, curve.broke, curve.title))
-    beyond = max(0.0, free - APART - HEIGHT + 4)
+    beyond = max(0.0, free - LABEL_SPACING - HEIGHT + 4)
     return [Curve(c.node, c.path, c.y, c.label_y - beyond, c.broke, c.title) for c in placed]
 
 

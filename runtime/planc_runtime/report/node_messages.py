@@ -17,7 +17,7 @@ from planc_vocabulary.text_sanitizer import strip_escapes
 
 LIMIT = 4_000
 """The maximum number of messages on a page."""
-FEWEST = 200
+MIN_MESSAGES = 200
 _MICRO = 1_000_000
 _LOST = -1
 
@@ -29,22 +29,22 @@ def read_messages(
     rows = [row for row in read_records(folder / "messages.jsonl", "t") if _is_whole(row)]
     if not rows:
         return None
-    limit = max(FEWEST, int(LIMIT * share))
+    limit = max(MIN_MESSAGES, int(LIMIT * share))
     if len(rows) > limit:
         moments = sorted(around) or [rows[-1]["t"]]
         nearest = sorted(rows, key=lambda row: _distance(row["t"], moments))[:limit]
         selected = sorted(nearest, key=lambda row: row["t"])
     else:
         selected = rows
-    words = StringTable()
+    strings = StringTable()
     return {
         "total": len(rows),
         "sent": [round(row["t"] * _MICRO) for row in selected],
-        "took": [_took(row) for row in selected],
-        "source": [words.number(row["from"]) for row in selected],
-        "target": [words.number(row["to"]) for row in selected],
-        "text": [words.number(_text(row)) for row in selected],
-        "words": words.texts,
+        "took": [_latency_micros(row) for row in selected],
+        "source": [strings.number(row["from"]) for row in selected],
+        "target": [strings.number(row["to"]) for row in selected],
+        "text": [strings.number(_text(row)) for row in selected],
+        "words": strings.texts,
     }
 
 
@@ -54,7 +54,7 @@ def _is_whole(row: dict[str, Any]) -> bool:
     return all(isinstance(text, str) for text in texts) and isinstance(arrived, int | float | None)
 
 
-def _took(row: dict[str, Any]) -> int:
+def _latency_micros(row: dict[str, Any]) -> int:
     arrived = row.get("arrived")
     return _LOST if arrived is None else max(0, round((arrived - row["t"]) * _MICRO))
 

@@ -136,14 +136,14 @@ def _merged(changes: Sequence[tuple[float, str, str, str]], length: float) -> li
     detail = dict.fromkeys(now, "")
     found: list[Segment] = []
     since, shown, shown_detail = 0.0, DOWN, ""
-    for at, what, value, words in [*changes, (length, "", "", "")]:
-        if what:
-            if what == "state":
+    for at, aspect, value, description in [*changes, (length, "", "", "")]:
+        if aspect:
+            if aspect == "state":
                 now["role"] = detail["role"] = ""
-            now[what], detail[what] = value, words
+            now[aspect], detail[aspect] = value, description
         by = next((key for key in ("state", "pause", "role") if now[key]), "role")
         role = now[by] or UNKNOWN
-        if role != shown or not what:
+        if role != shown or not aspect:
             if at > since:
                 found.append(Segment(since, at, shown, shown_detail))
             since, shown, shown_detail = at, role, detail[by]

@@ -133,15 +133,15 @@ def chosen(columns: Columns, evidence: Collection[int], limit: int) -> Sequence[
         return order
     selected = {i for i in order if columns.index[i] in evidence}
     notable = [i for i in order if columns.outcome[i] != 0 and i not in selected]
-    selected.update(_spread(notable, max(0, limit // 2 - len(selected))))
+    selected.update(_sample_evenly(notable, max(0, limit // 2 - len(selected))))
     slowest = sorted(order, key=lambda i: columns.took[i], reverse=True)
     selected.update(slowest[: math.ceil(limit * SLOWEST)])
     rest = [i for i in order if i not in selected]
-    selected.update(_spread(rest, max(0, limit - len(selected))))
+    selected.update(_sample_evenly(rest, max(0, limit - len(selected))))
     return [i for i in order if i in selected]
 
 
-def _spread(positions: Sequence[int], most: int) -> Sequence[int]:
+def _sample_evenly(positions: Sequence[int], most: int) -> Sequence[int]:
     """Return at most `most` evenly spaced positions."""
     if len(positions) <= most:
         return positions

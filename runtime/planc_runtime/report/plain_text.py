@@ -40,17 +40,17 @@ def describe(summary: ScenarioSummary) -> str:
 
 def in_short(summary: ScenarioSummary) -> str:
     """Return the first sentence of a scenario's reason, without logs and stack traces."""
-    first, _ = _parted(summary)
+    first, _ = _split_reason(summary)
     return first if len(first) <= SENTENCE else f"{first[: SENTENCE - 1].rstrip()}…"
 
 
 def more_details(summary: ScenarioSummary) -> str:
     """Return the rest of the reason, such as the end of a log, a stack trace or other exits."""
-    first, rest = _parted(summary)
+    first, rest = _split_reason(summary)
     return rest if len(first) <= SENTENCE else "\n".join(part for part in (first, rest) if part)
 
 
-def _parted(summary: ScenarioSummary) -> tuple[str, str]:
+def _split_reason(summary: ScenarioSummary) -> tuple[str, str]:
     """Return the first sentence of a reason, and the rest."""
     line, _, more = sanitize(summary.because.strip()).partition("\n")
     first, *others = _NEXT_SENTENCE.split(" ".join(line.split()), maxsplit=1)

@@ -18,7 +18,7 @@ from planc_runtime.report.plain_text import format_value
 from planc_runtime.report.trend_store import RECENT, Point, Series, Trend
 from planc_runtime.results.trends import Comparison, MeasureTrend
 
-NEEDED = RECENT + MIN_BLOCKS
+MIN_RUNS = RECENT + MIN_BLOCKS
 """The minimum number of runs for a comparison."""
 _IN_A_ROW = 3
 
@@ -33,7 +33,7 @@ def measure_trends(run: RunReport, trends: Mapping[str, Trend]) -> Iterator[Meas
 
 def measure_trend(plan: str, series: Series) -> MeasureTrend:
     of, points = series.figure, _comparable(series.points)
-    before, now = points[:-RECENT], points[-RECENT:]
+    before, recent = points[:-RECENT], points[-RECENT:]
     return MeasureTrend(
         plan=plan,
         scenario=of.scenario,
@@ -42,22 +42,30 @@ def measure_trend(plan: str, series: Series) -> MeasureTrend:
         unit=of.unit,
         better=of.better,
         runs=len(points),
-        now=median(point.value for point in now),
+        now=median(point.value for point in recent),
         last=of.value,
-        lately=_lately(before, now, of.better) if len(points) >= NEEDED else None,
-        jump=_jump(points, of.better) if len(points) >= NEEDED else None,
-        since_first=_compared(series.first, now, of.unit) if len(before) > RECENT else None,
-        **dict(_compared(before, now, of.unit) if len(points) >= NEEDED else Comparison()),
+        lately=_recent_ratio(before, recent, of.better) if len(points) >= MIN_RUNS else None,
+        jump=_worst_step(points, of.better) if len(points) >= MIN_RUNS else None,
+        since_first=_compare_points(series.first, recent, of.unit)
+        if len(before) > RECENT
+        else None,
+        **dict(
+            _compare_points(before, recent, of.unit) if len(points) >= MIN_RUNS else Comparison()
+        ),
     )
 
 
-def _lately(before: Sequence[Point], now: Sequence[Point], better: str) -> float | None:
+def _recent_ratio(before: Sequence[Point], recent: Sequence[Point], better: str) -> float | None:
     best, worst = (max, min) if better == "higher" else (min, max)
-    then = worst(point.value for point in before)
-    return best(point.value for point in now[-_IN_A_ROW:]) / then if then else None
+    worst_earlier = worst(point.value for point in before)
+    return (
+        best(point.value for point in recent[-_IN_A_ROW:]) / worst_earlier
+        if worst_earlier
+        else None
+    )
 
 
-def _jump(points: Sequence[Point], better: str) -> float | None:
+def _worst_step(points: Sequence[Point], better: str) -> float | None:
     """Return the worst step change among the newest runs, which are too few for the rank test.
 
     A step must persist until this run. It is measured from the worst earlier value, extended by the
@@ -67,9 +75,9 @@ def _jump(points: Sequence[Point], better: str) -> float | None:
     steps = []
     for newest in range(1, RECENT):
         earlier = [point.value for point in points[:-newest]][-2 * RECENT :]
-        now = best(point.value for point in points[-newest:])
+        recent = best(point.value for point in points[-newest:])
         if min(earlier) > 0:
-            steps.append(now / worst(earlier) * best(earlier) / worst(earlier))
+            steps.append(recent / worst(earlier) * best(earlier) / worst(earlier))
     return worst(steps, default=None)
 
 
@@ -78,14 +86,14 @@ def _comparable(points: Sequence[Point]) -> Sequence[Point]:
     seeds = points[-1].seeds
     same = [point for point in points if point.seeds in (seeds, "")]
     is_rule = sum(point.seeds == seeds for point in points[-RECENT:]) > RECENT / 2
-    return same if seeds and is_rule and len(same) >= NEEDED else points
+    return same if seeds and is_rule and len(same) >= MIN_RUNS else points
 
 
-def _compared(before: Sequence[Point], now: Sequence[Point], unit: str) -> Comparison:
-    old, new = ([point.value for point in side] for side in (before, now))
+def _compare_points(before: Sequence[Point], recent: Sequence[Point], unit: str) -> Comparison:
+    old, new = ([point.value for point in side] for side in (before, recent))
     ratio = compare(old, new)
     # One side has a single seed, and the other has too few seeds to show their variation.
-    seeds = [{point.seeds for point in side} for side in (before, now)]
+    seeds = [{point.seeds for point in side} for side in (before, recent)]
     fewer, more = sorted(map(len, seeds))
     beyond = more >= MIN_BLOCKS and (max(old) < min(new) or max(new) < min(old))
     known = "" not in seeds[0] | seeds[1]

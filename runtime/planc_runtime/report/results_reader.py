@@ -37,15 +37,15 @@ def plan_folders(reports: Path) -> Iterator[Path]:
 
     Nested report directories, such as those of `planc mutate`, are skipped.
     """
-    for here, folders, files in os.walk(reports):
-        if Path(here) != reports and not _RUN_MARKERS.isdisjoint(files):
+    for directory, folders, files in os.walk(reports):
+        if Path(directory) != reports and not _RUN_MARKERS.isdisjoint(files):
             folders.clear()
             continue
         folders.sort()
         if SCENARIOS in folders:
             folders.remove(SCENARIOS)
-            if any(each.is_dir() for each in (Path(here) / SCENARIOS).iterdir()):
-                yield Path(here)
+            if any(each.is_dir() for each in (Path(directory) / SCENARIOS).iterdir()):
+                yield Path(directory)
 
 
 def read_plan(reports: Path, folder: Path) -> PlanReport:

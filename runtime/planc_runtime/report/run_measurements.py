@@ -56,18 +56,18 @@ def measured_values(plan: PlanReport) -> list[MeasuredValue]:
     for scenario in plan.scenarios:
         for each in _numbered(_measured(scenario.summary)):
             found.setdefault((each.scenario, each.text), []).append(each)
-    return [_middle(several) for several in found.values()]
+    return [_middle(group) for group in found.values()]
 
 
 def keyed(found: Iterable[MeasuredValue]) -> dict[Key, MeasuredValue]:
     """Index the values of one run by key. They must be in the order of measurement."""
-    alike: dict[tuple[str, str, str], list[MeasuredValue]] = {}
+    groups: dict[tuple[str, str, str], list[MeasuredValue]] = {}
     for each in found:
-        alike.setdefault((each.scenario, _measure(each.text), each.unit), []).append(each)
+        groups.setdefault((each.scenario, _measure(each.text), each.unit), []).append(each)
     return {
-        Key(*name, len(several), place): each
-        for name, several in alike.items()
-        for place, each in enumerate(several)
+        Key(*name, len(group), place): each
+        for name, group in groups.items()
+        for place, each in enumerate(group)
     }
 
 
@@ -80,8 +80,8 @@ def _measure(text: str) -> str:
     return _LIMIT.sub("", text)
 
 
-def _middle(several: list[MeasuredValue]) -> MeasuredValue:
-    return replace(several[-1], value=median(each.value for each in several))
+def _middle(group: list[MeasuredValue]) -> MeasuredValue:
+    return replace(group[-1], value=median(each.value for each in group))
 
 
 def _numbered(found: Iterable[MeasuredValue]) -> Iterator[MeasuredValue]:

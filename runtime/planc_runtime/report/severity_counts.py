@@ -8,7 +8,7 @@ from planc_runtime.report.model import WORST_FIRST, RunReport
 from planc_runtime.results.manifest import DID_NOT_RUN
 from planc_vocabulary.severities import SEVERITIES
 
-USUAL = "medium"
+DEFAULT_SEVERITY = "medium"
 """The default severity, which reports do not display."""
 
 
@@ -18,10 +18,10 @@ def by_severity(run: RunReport) -> list[tuple[str, list[tuple[str, int]]]]:
     """
     seen = Counter((each.summary.severity, str(each.summary.verdict)) for each in run.scenarios)
     seen.update((row.severity, DID_NOT_RUN) for row in run.did_not_run if row.severity)
-    there = {severity for severity, _ in seen}
+    present = {severity for severity, _ in seen}
     verdicts = [*map(str, WORST_FIRST), DID_NOT_RUN]
     return [
         (severity, [(each, seen[severity, each]) for each in verdicts if seen[severity, each]])
         for severity in reversed(SEVERITIES)
-        if severity in there and there != {USUAL}
+        if severity in present and present != {DEFAULT_SEVERITY}
     ]

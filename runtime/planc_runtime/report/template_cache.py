@@ -23,13 +23,13 @@ class TemplateCache(BytecodeCache):
         if sys.dont_write_bytecode:
             return
         path = _path(bucket)
-        beside = path.with_suffix(f".{os.getpid()}")
+        temporary = path.with_suffix(f".{os.getpid()}")
         # In a read-only installation, the templates are compiled on every run.
         with suppress(OSError):
             path.parent.mkdir(exist_ok=True)
-            with beside.open("wb") as file:
+            with temporary.open("wb") as file:
                 bucket.write_bytecode(file)
-            beside.replace(path)
+            temporary.replace(path)
 
 
 def _path(bucket: Bucket) -> Path:

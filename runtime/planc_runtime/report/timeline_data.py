@@ -31,13 +31,13 @@ PAGE = 200_000
 """The maximum number of individual operations on a page, shared by all its scenarios."""
 LOGS = 4 * 1024 * 1024
 """The maximum number of log bytes on a page, before compression."""
-FEWEST = 1_000
+MIN_OPERATIONS = 1_000
 HISTORY = "history.jsonl"
-DRAWN = 60
+MAX_TIMELINES = 60
 """The maximum number of timelines on a page, because a browser could not open a thousand. Scenarios
 that did not pass have priority. The others keep their tables and their files.
 """
-OPENED = 3
+MAX_EXPANDED = 3
 """The number of scenarios that did not pass and are expanded when the page loads."""
 
 
@@ -54,10 +54,10 @@ class PageShares:
 def shares_of(plan: PlanReport) -> PageShares:
     """Divide the page among a plan's scenarios."""
     worst_first = sorted(plan.scenarios, key=lambda each: each.is_success)
-    drawn = worst_first[:DRAWN]
+    drawn = worst_first[:MAX_TIMELINES]
     operations = sum(min(count_rows(each.folder / HISTORY), LIMIT) for each in drawn)
     logs = sum(len(each.summary.nodes) for each in drawn) * (HEAD + TAIL)
-    opened = [each for each in worst_first[:OPENED] if not each.is_success] or worst_first[:1]
+    opened = [each for each in worst_first[:MAX_EXPANDED] if not each.is_success] or worst_first[:1]
     return PageShares(
         operations=min(1.0, PAGE / max(1, operations)),
         logs=min(1.0, LOGS / max(1, logs)),
@@ -71,7 +71,7 @@ def timeline_data(
 ) -> str:
     """Return the packed data of one scenario's timeline."""
     columns = read_columns(scenario.folder / HISTORY)
-    limit = max(FEWEST, int(shares.operations * min(len(columns), LIMIT)))
+    limit = max(MIN_OPERATIONS, int(shares.operations * min(len(columns), LIMIT)))
     logs = read_logs(scenario.folder, scenario.summary.nodes, shares.logs)
     data = _data(scenario.summary, scenario_events, columns, limit, logs)
     around = _around(scenario.summary, scenario_events, columns)

@@ -8,7 +8,7 @@ from math import inf, isinf
 
 from planc_runtime.checkers.measures.baseline_comparison import Answer, Ratio
 from planc_runtime.report.plain_text import format_value
-from planc_runtime.report.regressions import NEEDED, measure_trend
+from planc_runtime.report.regressions import MIN_RUNS, measure_trend
 from planc_runtime.report.sparklines import when
 from planc_runtime.report.trend_store import RECENT, Series, Trend
 from planc_runtime.results.trends import Comparison, MeasureTrend
@@ -91,16 +91,16 @@ def _ratio(found: Comparison | None) -> Ratio | None:
 def _direction(trend: MeasureTrend) -> str:
     ratios = [ratio for each in (trend, trend.since_first)
               if each and not each.by_seed and (ratio := _ratio(each))]  # fmt: skip
-    for word, turned in (("worse", False), ("better", True)):
-        higher = (trend.better == "higher") != turned
+    for direction, inverted in (("worse", False), ("better", True)):
+        higher = (trend.better == "higher") != inverted
         if any(each.answer(MIN_CHANGE, higher_is_better=higher) is Answer.WORSE for each in ratios):
-            return word
+            return direction
     return ""
 
 
 def _sentences(trend: MeasureTrend) -> Iterator[str]:
     if trend.interval is None:
-        yield f"a comparison needs {NEEDED} runs, and there are {trend.runs}"
+        yield f"a comparison needs {MIN_RUNS} runs, and there are {trend.runs}"
     for found, others in ((trend, "the earlier ones"), (trend.since_first, "the first five")):
         if found is None or (ratio := _ratio(found)) is None:
             continue
@@ -110,5 +110,5 @@ def _sentences(trend: MeasureTrend) -> Iterator[str]:
             yield f"the last five are far above {others}, {found.change}"
         else:
             seed = "; their seeds differ" if found.by_seed else ""
-            much, _, sure = ratio.text.partition(" (")
-            yield f"the last five are {much} {others} ({sure}, {found.change}{seed}"
+            magnitude, _, confidence = ratio.text.partition(" (")
+            yield f"the last five are {magnitude} {others} ({confidence}, {found.change}{seed}"

@@ -137,7 +137,9 @@ def _error_message(error: Exception) -> str:
     if isinstance(error, UnsupportedVersion):
         return str(error)
     name = getattr(error, "sqlite_errorname", "")
-    remedy = next((words for start, words in _REMEDIES.items() if name.startswith(start)), _DAMAGED)
+    remedy = next(
+        (advice for start, advice in _REMEDIES.items() if name.startswith(start)), _DAMAGED
+    )
     return f"{FILE} cannot be used ({error}): {remedy}"
 
 
@@ -276,8 +278,10 @@ class _StoredRun:
 
 
 def _series(key: Key, figure: MeasuredValue, runs: Sequence[_StoredRun]) -> Series:
-    fresh = [at for at, each in enumerate(runs) if each.new_baseline and key in each.points]
-    runs = runs[fresh[-1] :] if fresh else runs
+    baseline_starts = [
+        at for at, each in enumerate(runs) if each.new_baseline and key in each.points
+    ]
+    runs = runs[baseline_starts[-1] :] if baseline_starts else runs
     last = islice((each.points[key] for each in reversed(runs) if key in each.points), SHOWN)
     first = islice((each.points[key] for each in runs if key in each.points), RECENT)
     return Series(figure, list(last)[::-1], list(first))

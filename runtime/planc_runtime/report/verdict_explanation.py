@@ -45,7 +45,7 @@ def explain_verdict(summary: ScenarioSummary, scenario_events: ScenarioEvents) -
         case ScenarioVerdict.PASSED:
             return _passed(summary)
         case ScenarioVerdict.FAILED if deciding is not None:
-            why = _why(deciding, summary, scenario_events)
+            why = _failure_reason(deciding, summary, scenario_events)
             also = tuple(
                 each
                 for each in summary.expectations
@@ -53,11 +53,11 @@ def explain_verdict(summary: ScenarioSummary, scenario_events: ScenarioEvents) -
             )
             demands = meaning(deciding.text)
             return Explanation(
-                _wanted(deciding), deciding.measured, why, deciding.line, demands, also
+                _expectation_text(deciding), deciding.measured, why, deciding.line, demands, also
             )
         case ScenarioVerdict.INCONCLUSIVE if deciding is not None:
             why = in_short(summary) or "the run has no evidence for a pass"
-            return Explanation(_wanted(deciding), deciding.measured, why, deciding.line)
+            return Explanation(_expectation_text(deciding), deciding.measured, why, deciding.line)
         case ScenarioVerdict.INCONCLUSIVE:
             expected = "that every fault is applied and every expectation is decided"
             return Explanation(expected, _faults_in_short(summary), in_short(summary))
@@ -97,12 +97,12 @@ def _faults_in_short(summary: ScenarioSummary) -> str:
     return f"{held} of {_count(len(summary.faults), 'fault')} applied"
 
 
-def _wanted(expectation: ExpectationSummary) -> str:
+def _expectation_text(expectation: ExpectationSummary) -> str:
     """Return the expectation as the plan states it."""
     return expectation.text.removeprefix("expect ") or expectation.wanted
 
 
-def _why(
+def _failure_reason(
     expectation: ExpectationSummary, summary: ScenarioSummary, scenario_events: ScenarioEvents
 ) -> str:
     """Explain a failure by its culprit operation and the state of that operation's node."""
@@ -152,15 +152,15 @@ def _circumstances(
 ) -> str:
     at = float(culprit.get("start") or 0.0)
     node = culprit.get("node")
-    who = f"client {culprit.get('process')}"
+    client_label = f"client {culprit.get('process')}"
     if not node:
-        return f"{who}: {culprit.get('text')} at {at:.3f} s"
+        return f"{client_label}: {culprit.get('text')} at {at:.3f} s"
     lane = scenario_events.lane(node)
     segment = lane.at(at) if lane else None
     known = segment is not None and segment.role != UNKNOWN
     role = f", which was {segment.role} at that time" if known and segment else ""
     around = list(_around(summary, node, at))
-    text = f"{who} sent the request to {node} at {at:.3f} s{role}"
+    text = f"{client_label} sent the request to {node} at {at:.3f} s{role}"
     return text + (f"; {around[0]}" if around else "; no fault was active")
 
 
@@ -190,9 +190,9 @@ def _around(summary: ScenarioSummary, node: str, at: float) -> Iterator[str]:
             since = seconds(at - fault.start)
             on = " on it" if node in fault.targets else ""
             yield f"`{fault.name}` had been active{on} for {since}"
-    over = [f for f in summary.faults if f.end is not None and f.end <= at]
-    if over:
-        last = max(over, key=lambda fault: fault.end or 0.0)
+    ended_faults = [f for f in summary.faults if f.end is not None and f.end <= at]
+    if ended_faults:
+        last = max(ended_faults, key=lambda fault: fault.end or 0.0)
         yield f"`{last.name}` had ended {seconds(at - (last.end or 0.0))} before"
 
 

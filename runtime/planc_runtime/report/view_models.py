@@ -111,7 +111,7 @@ def view(plan: PlanReport, measured: CodeCoverage | None) -> PlanView:
         tiles=[(v, plan.counts[v]) for v in WORST_FIRST if plan.counts[v]],
         source=_whole(plan, scenarios),
         exposure=fault_coverage(found, [each.summary for each in plan.scenarios]),
-        links=_present(plan.folder, plan.folder, _PLAN_FILES),
+        links=_existing_file_links(plan.folder, plan.folder, _PLAN_FILES),
         coverage="" if measured is None else f"{measured.percent:.0f} %",
     )
 
@@ -159,7 +159,10 @@ def _scenario(
         else "",
         logs=[(node.name, _log(plan, scenario, node.log)) for node in summary.nodes],
         pictures=_pictures(folder / "files"),
-        links=[*_present(plan.folder, folder, _SCENARIO_FILES), *_left(plan.folder, folder)],
+        links=[
+            *_existing_file_links(plan.folder, folder, _SCENARIO_FILES),
+            *_saved_file_links(plan.folder, folder),
+        ],
         hits=hits(summary, scenario_events),
     )
 
@@ -243,11 +246,15 @@ def _log(plan: PlanReport, scenario: ScenarioReport, log: str) -> Link | None:
     return Link("log", _href(plan.folder, path))
 
 
-def _present(base: Path, folder: Path, files: Sequence[tuple[str, str]]) -> list[Link]:
-    return [Link(text, _href(base, folder / name)) for name, text in files if _has(folder / name)]
+def _existing_file_links(base: Path, folder: Path, files: Sequence[tuple[str, str]]) -> list[Link]:
+    return [
+        Link(text, _href(base, folder / name))
+        for name, text in files
+        if _has_content(folder / name)
+    ]
 
 
-def _left(base: Path, folder: Path) -> list[Link]:
+def _saved_file_links(base: Path, folder: Path) -> list[Link]:
     """Link the files that the plan's user code saved."""
     found = sorted((folder / "files").glob("*"))
     return [Link(path.name, _href(base, path)) for path in found if path.is_file()]
@@ -259,7 +266,7 @@ def _pictures(folder: Path) -> list[Link]:
     return [Link(path.stem, embedded(path)) for path in islice(small, MAX_PICTURES)]
 
 
-def _has(path: Path) -> bool:
+def _has_content(path: Path) -> bool:
     return path.exists() and (path.is_dir() or path.stat().st_size > 0)
 
 

@@ -102,8 +102,8 @@ class ClusterFixture:
                 await asyncio.sleep(0.02)
             if self.node(name).exit_status is not None:
                 break
-        words = self.node(name).log.read().decode(errors="replace") or "no log"
-        raise AssertionError(f"{name} did not come up; it is {self.node(name).state}:\n{words}")
+        log_text = self.node(name).log.read().decode(errors="replace") or "no log"
+        raise AssertionError(f"{name} did not come up; it is {self.node(name).state}:\n{log_text}")
 
     async def request(self, name: str, request: str, *, within: float = READY_WITHIN) -> str:
         """Send a request, and return the text after `ok` or the whole `error` response.
@@ -137,9 +137,9 @@ class ClusterFixture:
 
     async def timed(self, name: str, request: str) -> float:
         """Return how many seconds of the world's clock the request took."""
-        began = self.world.now()
+        started_at = self.world.now()
         await self.request(name, request)
-        return self.world.now() - began
+        return self.world.now() - started_at
 
     async def fastest(self, name: str, request: str, below: float) -> float:
         """Return the lowest latency of several attempts, stopping at the first one under `below`.

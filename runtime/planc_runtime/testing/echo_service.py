@@ -58,7 +58,7 @@ class Service:
     def __init__(self, node: NodeInfo) -> None:
         self._node = node
         self._memory: dict[str, str] = {}
-        self._heard: list[str] = []
+        self._received_signals: list[str] = []
         self._inbox = _Inbox()
         self._datagrams: asyncio.DatagramTransport | None = None
         self._datagrams6: asyncio.DatagramTransport | None = None
@@ -180,17 +180,17 @@ class Service:
         return self._send(self._datagrams6, self._peer(peer).address6, count)
 
     async def do_shout(self, group: str, count: str) -> str:
-        shouting = self._datagrams6 if ":" in group else self._datagrams
-        assert shouting is not None
+        transport = self._datagrams6 if ":" in group else self._datagrams
+        assert transport is not None
         if ":" not in group:
-            own = shouting.get_extra_info("socket")
+            own = transport.get_extra_info("socket")
             own.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
-        return self._send(shouting, group, count)
+        return self._send(transport, group, count)
 
     async def do_listen(self, group: str) -> str:
-        ear = _group_socket(group, self._node.ports["udp"], self._node.address)
+        group_socket = _group_socket(group, self._node.ports["udp"], self._node.address)
         loop = asyncio.get_running_loop()
-        await loop.create_datagram_endpoint(lambda: self._inbox, sock=ear)
+        await loop.create_datagram_endpoint(lambda: self._inbox, sock=group_socket)
         return group
 
     async def do_received(self) -> str:
@@ -209,11 +209,11 @@ class Service:
 
     async def do_listen_for(self, name: str) -> str:
         number = signal.Signals[name]
-        asyncio.get_running_loop().add_signal_handler(number, self._heard.append, name)
+        asyncio.get_running_loop().add_signal_handler(number, self._received_signals.append, name)
         return name
 
     async def do_heard(self) -> str:
-        return " ".join(self._heard)
+        return " ".join(self._received_signals)
 
     async def do_exit(self, status: str) -> str:
         self._ended.set_result(int(status))
@@ -251,18 +251,18 @@ def _group_socket(group: str, port: int, address: str) -> socket.socket:
     """Open a socket that receives only the datagrams of a multicast or broadcast address."""
     parsed = ipaddress.ip_address(group)
     family = socket.AF_INET6 if parsed.version == 6 else socket.AF_INET
-    ear = socket.socket(family, socket.SOCK_DGRAM)
-    ear.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
-    ear.bind((group, port))
+    group_socket = socket.socket(family, socket.SOCK_DGRAM)
+    group_socket.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
+    group_socket.bind((group, port))
     if parsed.version == 6:
         # The system picks the interface, because a node has only one.
         joined = parsed.packed + bytes(4)
-        ear.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_JOIN_GROUP, joined)
+        group_socket.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_JOIN_GROUP, joined)
     elif parsed.is_multicast:
         joined = parsed.packed + socket.inet_aton(address)
-        ear.setsockopt(socket.IPPROTO_IP, socket.IP_ADD_MEMBERSHIP, joined)
-    ear.setblocking(False)
-    return ear
+        group_socket.setsockopt(socket.IPPROTO_IP, socket.IP_ADD_MEMBERSHIP, joined)
+    group_socket.setblocking(False)
+    return group_socket
 
 
 async def _echo(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, text: str) -> str:

@@ -99,7 +99,7 @@ class ReservedKeys(Rule):
         prefix = spec.keys.name or spec.name
         numbers = range(reservation.first + spec.part, reservation.last + 1, spec.parts)
         self._names = (f"{prefix}-{number}" for number in numbers[:-1])
-        self._spare = f"{prefix}-{numbers[-1]}"
+        self._spare_key = f"{prefix}-{numbers[-1]}"
         """Takes the writes to held keys."""
         self._tried: list[str] = []
         # A plan that fills keys in turn, or a fixed number of times, may read them by name later.
@@ -126,7 +126,7 @@ class ReservedKeys(Rule):
                 self._tried = [*self._tried[-_ATTEMPTS:], name]
                 return with_key(op, name)
         if key in self._held and meaning.verb in _OVERWRITES:
-            return with_key(op, self._spare)
+            return with_key(op, self._spare_key)
         return op
 
     def _overwrites(self, key: Hashable) -> bool:
@@ -171,7 +171,7 @@ class ReservedElements(Rule):
 
     def __init__(self, spec: LoadSpec, reservation: Reservation, clock: Callable[[], float]):
         self._sampler = _Sampler(spec, reservation, clock)
-        self._kept: set[int] = set()
+        self._reserving_processes: set[int] = set()
 
     @staticmethod
     def applies_to(spec: LoadSpec) -> bool:
@@ -179,15 +179,15 @@ class ReservedElements(Rule):
 
     def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
         if op[0].meaning.verb == "add" and self._sampler.is_due(process):
-            self._kept.add(process)
+            self._reserving_processes.add(process)
         return op
 
     def keeps(self, process: int) -> bool:
         """Return whether the operation that a process has in flight adds a reserved element."""
-        return process in self._kept
+        return process in self._reserving_processes
 
     def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
-        self._kept.discard(process)
+        self._reserving_processes.discard(process)
         if op[0].meaning.verb == "add":
             self._sampler.ended(process, reply)
 

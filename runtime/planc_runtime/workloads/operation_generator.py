@@ -194,10 +194,10 @@ def _chooser(
     kinds: Sequence[OperationKind], shares: Sequence[float], random: Callable[[], float]
 ) -> Callable[[], OperationKind]:
     """Return a function that chooses an operation kind by cumulative weights."""
-    whole = shares[-1]
+    total = shares[-1]
     # If rounding exceeds the total weight, the last kind is chosen.
     every = (*kinds, kinds[-1])
-    return lambda: every[bisect_right(shares, random() * whole)]
+    return lambda: every[bisect_right(shares, random() * total)]
 
 
 def explicit_meaning(name: str, meaning: Meaning) -> Meaning | None:
@@ -225,8 +225,8 @@ class KeyGenerator:
         self._turn = turns or itertools.count()
         self._recent: list[int] = []
         self._prefix = prefix
-        few = range(min(space.count, _MAX_CACHED_KEYS))
-        self._names = [f"{prefix}-{index}" for index in few]
+        cached_indexes = range(min(space.count, _MAX_CACHED_KEYS))
+        self._names = [f"{prefix}-{index}" for index in cached_indexes]
         self._uniform = space.distribution not in ("sequential", "zipf", "latest")
         weights = (1 / (i + 1) ** space.parameter for i in range(space.count))
         self._ranks = (

@@ -38,7 +38,7 @@ class PreciseTimer:
         self._loop = asyncio.get_running_loop()
         self._times: Iterator[float] = iter(())
         self._next: float | None = None
-        self._then: Callable[[float], None] = lambda _: None
+        self._callback: Callable[[float], None] = lambda _: None
         self._finished: asyncio.Future[None] = self._loop.create_future()
         self._timer = -1
         self._spec = _Spec()
@@ -62,7 +62,7 @@ class PreciseTimer:
                     await asyncio.sleep(left)
                 then(when)
             return
-        self._times, self._then = times, then
+        self._times, self._callback = times, then
         self._next = next(times, None)
         self._run_due()
         await self._finished
@@ -91,7 +91,7 @@ class PreciseTimer:
                 if (left := when - self._clock()) > 0:
                     self._set(left)
                     return
-                self._then(when)
+                self._callback(when)
                 self._next = next(self._times, None)
         except Exception as error:
             self._finished.set_exception(error)

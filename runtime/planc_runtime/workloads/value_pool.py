@@ -18,7 +18,7 @@ from planc_vocabulary.operation_verbs import VERBS
 
 _ELEMENT = "element of a set"
 _OF_SETS = frozenset({"remove", "contains"})
-_NEW, _TAKEN = 1 / 16, 1 / 16
+_NEW_PROBABILITY, _REUSE_PROBABILITY = 1 / 16, 1 / 16
 """The probabilities of using a new value, and of using a value that was already consumed."""
 _MAX_VALUES = 1000
 """Maximum number of values that are remembered per key."""
@@ -78,9 +78,11 @@ class ValuePool:
         for place, group in self._refers[name].items():
             known = self._of(group, meaning, args)
             roll = self._rng.random()
-            if roll < _NEW:
+            if roll < _NEW_PROBABILITY:
                 continue
-            if known.taken and (roll < _NEW + _TAKEN or not known.available):
+            if known.taken and (
+                roll < _NEW_PROBABILITY + _REUSE_PROBABILITY or not known.available
+            ):
                 args[place] = self._rng.choice(known.taken)
             elif known.available:
                 at = self._rng.randrange(len(known.available))

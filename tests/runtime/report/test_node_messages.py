@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-from planc_runtime.report.node_messages import FEWEST, read_messages
+from planc_runtime.report.node_messages import MIN_MESSAGES, read_messages
 
 
 def write(folder: Path, count: int) -> None:
@@ -27,12 +27,12 @@ def test_a_lost_message_has_no_duration_and_one_without_text_its_size(tmp_path: 
 
 
 def test_messages_near_times_of_interest_are_kept(tmp_path: Path) -> None:
-    write(tmp_path, 3 * FEWEST)
-    found = read_messages(tmp_path, [float(FEWEST)], share=0.0)
+    write(tmp_path, 3 * MIN_MESSAGES)
+    found = read_messages(tmp_path, [float(MIN_MESSAGES)], share=0.0)
     assert found is not None
-    assert found["total"] == 3 * FEWEST
-    assert len(found["sent"]) == FEWEST
-    assert found["sent"][0] / 1e6 == FEWEST / 2
+    assert found["total"] == 3 * MIN_MESSAGES
+    assert len(found["sent"]) == MIN_MESSAGES
+    assert found["sent"][0] / 1e6 == MIN_MESSAGES / 2
     assert found["sent"] == sorted(found["sent"])
 
 

@@ -17,7 +17,7 @@ from lxml import html
 
 from planc_runtime.report import assemble, markdown
 from planc_runtime.report.plain_text import seconds
-from planc_runtime.report.timeline_data import DRAWN
+from planc_runtime.report.timeline_data import MAX_TIMELINES
 
 Leave = Callable[..., Path]
 BASE64 = set(string.ascii_letters + string.digits + "+/=")
@@ -87,15 +87,15 @@ def test_pages_run_one_script_and_no_other(leave: Leave, reports: Path) -> None:
 
 def test_a_thousand_repeats_still_make_a_page(leave: Leave, reports: Path) -> None:
     """The failed scenarios keep their timelines, and the others keep their tables."""
-    for number in range(DRAWN + 5):
-        bad = number == DRAWN + 4
+    for number in range(MAX_TIMELINES + 5):
+        bad = number == MAX_TIMELINES + 4
         leave(test=f"test_{number:03}", verdict="failed" if bad else "passed")
     assemble(reports)
     document = html.parse(str(reports / "consensus/first/index.html"))
     drawn = document.xpath("//details[.//script[@data-packed]]/@id")
-    assert len(drawn) == DRAWN
-    assert f"test_{DRAWN + 4:03}" in drawn
-    assert len(document.xpath("//details[contains(@class, 'scenario')]")) == DRAWN + 5
+    assert len(drawn) == MAX_TIMELINES
+    assert f"test_{MAX_TIMELINES + 4:03}" in drawn
+    assert len(document.xpath("//details[contains(@class, 'scenario')]")) == MAX_TIMELINES + 5
 
 
 @pytest.mark.parametrize("log", ["../../../../../../etc/passwd", "/etc/passwd", ""])

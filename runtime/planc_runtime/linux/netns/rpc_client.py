@@ -69,10 +69,10 @@ class NetnsClient:
 
     def new_channel(self) -> socket.socket:
         """Return a new channel to the server, for use by another process."""
-        ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-        with theirs:
-            self.request_with_fd("listen", theirs.fileno())
-        return ours
+        parent_socket, child_socket = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        with child_socket:
+            self.request_with_fd("listen", child_socket.fileno())
+        return parent_socket
 
     def close(self) -> None:
         self._channel.close()

@@ -54,8 +54,10 @@ class Interfaces(Netlink):
 
     def add_veth(self, name: str, peer: str, mac: bytes, namespace: int) -> int:
         """Create a veth pair whose peer is in another namespace, and return the local index."""
-        there = _head(0) + text(_NAME, peer) + attribute(_ADDRESS, mac) + number(_NS_FD, namespace)
-        data = nested(_INFO_DATA, nested(_PEER, there))
+        peer_attributes = (
+            _head(0) + text(_NAME, peer) + attribute(_ADDRESS, mac) + number(_NS_FD, namespace)
+        )
+        data = nested(_INFO_DATA, nested(_PEER, peer_attributes))
         info = nested(_LINKINFO, text(_INFO_KIND, "veth"), data)
         self._link(_NEWLINK, 0, text(_NAME, name) + info, f"veth {name}", new=True)
         return self.index(name)

@@ -29,11 +29,11 @@ def reset_connections(bridge: Bridge, a: str, b: str) -> int:
     return _end(bridge, a, b) + _end(bridge, b, a)
 
 
-def _end(bridge: Bridge, here: str, there: str) -> int:
-    with namespaces.inside(bridge.hosts[here].network):
+def _end(bridge: Bridge, local_host: str, peer_host: str) -> int:
+    with namespaces.inside(bridge.hosts[local_host].network):
         diagnosis = Netlink(_INET_DIAG)
     try:
-        peers = {_mapped(address) for address in bridge.hosts[there].addresses}
+        peers = {_mapped(address) for address in bridge.hosts[peer_host].addresses}
         return sum(_destroy(diagnosis, identity) for identity in _sockets(diagnosis, peers))
     finally:
         diagnosis.close()

@@ -103,13 +103,13 @@ class Steering:
         self._change(wanted - self._steered, self._steered - wanted)
         self._steered = wanted
 
-    def _change(self, new: set[Pair], gone: set[Pair]) -> None:
+    def _change(self, new: set[Pair], removed: set[Pair]) -> None:
         """Start and stop steering pairs atomically, for both unicast and multicast frames."""
         assert self._table is not None
-        bridge, left = self._bridge, self._steered - gone
+        bridge, left = self._bridge, self._steered - removed
         before, after = ({source for source, _ in pairs} for pairs in (self._steered, left | new))
-        batch = self._table.changes("led", map(self._key, new), map(self._key, gone))
-        batch += bridge.links.changes("led", map(bridge.key, new), map(bridge.key, gone))
+        batch = self._table.changes("led", map(self._key, new), map(self._key, removed))
+        batch += bridge.links.changes("led", map(bridge.key, new), map(bridge.key, removed))
         batch += self._table.changes(
             "copied", map(self._port, after - before), map(self._port, before - after)
         )
@@ -164,13 +164,13 @@ class Steering:
         self._table = nftables.Table(nftables.NETDEV)
         self._table.add_set("led", 12)
         self._table.add_set("copied", 4)
-        ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        parent_socket, child_socket = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         supervisor = os.getpid()
         self.process = os.fork()
         if self.process == 0:
-            _run_switch(theirs, supervisor)
-        theirs.close()
-        self._channel = ours
+            _run_switch(child_socket, supervisor)
+        child_socket.close()
+        self._channel = parent_socket
 
     def _send_rules(self, rules: list[tuple[Pair, Shape | None]]) -> None:
         links = []

@@ -24,7 +24,7 @@ from planc_runtime.linux.netns.link_prober import ETHERTYPE
 _SOL_PACKET = 263
 _STATISTICS, _VNET_HEADER, _QDISC_BYPASS, _IGNORE_OUTGOING = 6, 15, 20, 23
 _SO_RCVBUFFORCE = 33
-_EVERYTHING = 3
+_ETH_P_ALL = 3
 _BUFFER = 64 << 20
 """The size of the receive buffer in bytes, which fills while this process is descheduled."""
 _BATCH = 64
@@ -54,7 +54,7 @@ class Route:
 class Switch:
     def __init__(self, interface: str, channel: socket.socket) -> None:
         self._channel = channel
-        self._frames = _port(interface, _EVERYTHING)
+        self._frames = _port(interface, _ETH_P_ALL)
         self._ports: dict[str, socket.socket] = {}
         self._routes: dict[bytes, Route] = {}
         """The routes by destination and source address."""
@@ -97,9 +97,9 @@ class Switch:
                 carry = route.link.probe if frame[_TYPE] == _PROBE else route.link.carry
                 self._dispatch(route, carry(frame, now), now)
             elif frame[_RECEIVER] & _GROUP and not ethernet_frames.is_membership_report(frame):
-                self._spread(frame, now)
+                self._multicast(frame, now)
 
-    def _spread(self, frame: bytes, now: float) -> None:
+    def _multicast(self, frame: bytes, now: float) -> None:
         """Send a multicast frame over each impaired link of its sender."""
         for route in self._from.get(frame[_SENDER], ()):
             if route.impaired:
@@ -160,9 +160,9 @@ class Switch:
         if addresses not in self._routes:
             if port not in self._ports:
                 self._ports[port] = _port(port, 0)
-            made = Route(Link(source, target, seed), self._ports[port])
-            self._routes[addresses] = made
-            self._from.setdefault(addresses[6:], []).append(made)
+            new_route = Route(Link(source, target, seed), self._ports[port])
+            self._routes[addresses] = new_route
+            self._from.setdefault(addresses[6:], []).append(new_route)
         route = self._routes[addresses]
         link, route.impaired = route.link, bool(rule)
         if rule is None:
@@ -185,22 +185,22 @@ class Timer:
 
     def __init__(self) -> None:
         self._timer = self._libc.timerfd_create(self._MONOTONIC, self._NONBLOCK | self._CLOEXEC)
-        self._when: float | None = None
+        self._deadline: float | None = None
 
     def fileno(self) -> int:
         return int(self._timer)
 
     def set(self, when: float) -> None:
         """Arm the timer for a time of the monotonic clock."""
-        if when == self._when:
+        if when == self._deadline:
             return
-        self._when = when
+        self._deadline = when
         seconds, fraction = divmod(max(1, int(when * 1e9)), 1_000_000_000)
         value = struct.pack("=qqqq", 0, 0, seconds, fraction)
         self._libc.timerfd_settime(self._timer, self._ABSOLUTE, value, None)
 
     def clear(self) -> None:
-        self._when = None
+        self._deadline = None
         try:
             os.read(self._timer, 8)
         except BlockingIOError:

@@ -12,7 +12,7 @@ import stat
 VARIABLE = "PLANC_LOG_LIMIT"
 """The environment variable that sets the maximum size of a log in bytes."""
 _LIMIT = 64 << 20
-_CALM, _BUSY = 0.25, 0.005
+_IDLE_INTERVAL, _BUSY_INTERVAL = 0.25, 0.005
 """The polling intervals in seconds, normally and while the log grows quickly."""
 
 
@@ -26,7 +26,7 @@ class BoundedLog:
 
     def timeout(self) -> float:
         """Return the seconds until the next check."""
-        return _BUSY if self._busy else _CALM
+        return _BUSY_INTERVAL if self._busy else _IDLE_INTERVAL
 
     def enforce(self) -> None:
         """Shorten the log if it is too long."""

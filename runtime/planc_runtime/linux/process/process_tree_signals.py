@@ -81,11 +81,11 @@ def _until(number: int, reached: Callable[[int], bool], within: float) -> tuple[
         last = time.monotonic() > deadline
         processes = procfs.descendants(os.getpid())
         pids = [process.pid for process in processes]
-        fresh = _groups(processes) - sent
-        for group in fresh:
+        new_groups = _groups(processes) - sent
+        for group in new_groups:
             send_group(group, number)
-        sent.update(fresh)
-        if not fresh and all(reached(pid) for pid in pids):
+        sent.update(new_groups)
+        if not new_groups and all(reached(pid) for pid in pids):
             return pids, True
         if last:
             return pids, False

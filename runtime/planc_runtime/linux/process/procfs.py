@@ -38,9 +38,9 @@ def descendants(root: int) -> list[Process]:
     found: list[Process] = []
     generation = [root]
     while generation:
-        born = [child for parent in generation for child in children.get(parent, ())]
-        found += [process for process in born if process.state not in GONE]
-        generation = [process.pid for process in born]
+        next_generation = [child for parent in generation for child in children.get(parent, ())]
+        found += [process for process in next_generation if process.state not in GONE]
+        generation = [process.pid for process in next_generation]
     return found
 
 

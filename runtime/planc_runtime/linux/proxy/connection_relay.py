@@ -19,7 +19,7 @@ class _Side(asyncio.Protocol):
     ) -> None:
         self._outgoing = outgoing
         self._incoming = incoming
-        self._gone = gone
+        self._on_lost = gone
         self.transport: asyncio.Transport | None = None
         self.lost = False
 
@@ -44,7 +44,7 @@ class _Side(asyncio.Protocol):
         self._incoming.close()
         if error is not None:
             self._outgoing.finish(End.RESET)
-        self._gone()
+        self._on_lost()
 
 
 class Relay:
@@ -53,11 +53,11 @@ class Relay:
     def __init__(
         self, forth: Link, back: Link, over: Callable[[Relay], None], *, counted: bool = True
     ) -> None:
-        self._over = over
-        self._forth = ByteStream(forth, self._close_if_done, counted=counted)
-        self._back = ByteStream(back, self._close_if_done, counted=counted)
-        self._near = _Side(self._forth, self._back, self._lost)
-        self._far = _Side(self._back, self._forth, self._lost)
+        self._on_closed = over
+        self._forward = ByteStream(forth, self._close_if_done, counted=counted)
+        self._reverse = ByteStream(back, self._close_if_done, counted=counted)
+        self._client_side = _Side(self._forward, self._reverse, self._lost)
+        self._server_side = _Side(self._reverse, self._forward, self._lost)
         self._reset_pending = False
         """True if a reset was requested before both ends were connected."""
 
@@ -65,26 +65,34 @@ class Relay:
         """Connect an accepted connection to its target, with `here` as the source address."""
         loop = asyncio.get_running_loop()
         try:
-            far, _ = await loop.create_connection(lambda: self._far, *there, local_addr=(here, 0))
+            server_transport, _ = await loop.create_connection(
+                lambda: self._server_side, *there, local_addr=(here, 0)
+            )
         except OSError:
             reset(accepted)
             accepted.close()
             self._close()
-            self._over(self)
+            self._on_closed(self)
             return
-        near, _ = await loop.connect_accepted_socket(lambda: self._near, accepted)
+        client_transport, _ = await loop.connect_accepted_socket(
+            lambda: self._client_side, accepted
+        )
         if self._reset_pending:
             self.reset_ends()
             return
-        self._forth.connect(near, far)
-        self._back.connect(far, near)
+        self._forward.connect(client_transport, server_transport)
+        self._reverse.connect(server_transport, client_transport)
 
     def reset_ends(self) -> int:
         """Reset both ends, and return how many were open or are about to be."""
-        if not self._reset_pending and self._near.transport is None:
+        if not self._reset_pending and self._client_side.transport is None:
             self._reset_pending = True
             return 2
-        ends = [side for side in (self._near, self._far) if side.transport and not side.lost]
+        ends = [
+            side
+            for side in (self._client_side, self._server_side)
+            if side.transport and not side.lost
+        ]
         for side in ends:
             assert side.transport is not None
             reset(side.transport.get_extra_info("socket"))
@@ -93,16 +101,16 @@ class Relay:
         return len(ends)
 
     def _close_if_done(self) -> None:
-        if self._forth.done and self._back.done:
-            for side in (self._near, self._far):
+        if self._forward.done and self._reverse.done:
+            for side in (self._client_side, self._server_side):
                 if side.transport is not None:
                     side.transport.close()
 
     def _lost(self) -> None:
-        if self._near.lost and self._far.lost:
+        if self._client_side.lost and self._server_side.lost:
             self._close()
-            self._over(self)
+            self._on_closed(self)
 
     def _close(self) -> None:
-        self._forth.close()
-        self._back.close()
+        self._forward.close()
+        self._reverse.close()

@@ -28,12 +28,12 @@ _NOT_FOUND = 127
 
 def main() -> None:
     prefix, address, *program = sys.argv[1:]
-    ours, theirs = socket.socketpair()
+    parent_socket, child_socket = socket.socketpair()
     pid = os.fork()
     if pid == 0:
-        _exec_child(program, theirs)
-    theirs.close()
-    _, passed, _, _ = socket.recv_fds(ours, 1, 1)
+        _exec_child(program, child_socket)
+    child_socket.close()
+    _, passed, _, _ = socket.recv_fds(parent_socket, 1, 1)
     if passed:
         _handle_calls(pid, SyscallBroker(passed[0]), RouteResolver(prefix, address))
     _, status = os.waitpid(pid, 0)

@@ -16,7 +16,7 @@ from planc_runtime.linux.syscalls import seccomp, syscall_sets
 from planc_runtime.linux.syscalls.fd_passing import send_descriptor
 from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
 
-_ELSEWHERE = ("127.64.0.254", 9)
+_PROBE_ADDRESS = ("127.64.0.254", 9)
 """The address that the child connects to, on which nothing listens."""
 _TIMEOUT = 20.0
 
@@ -27,18 +27,18 @@ def probe() -> None:
     """
     listener = socket.create_server(("127.0.0.1", 0))
     listener.settimeout(_TIMEOUT)
-    ours, theirs = socket.socketpair()
-    ours.settimeout(_TIMEOUT)
+    parent_socket, child_socket = socket.socketpair()
+    parent_socket.settimeout(_TIMEOUT)
     pid = os.fork()
     if pid == 0:
-        _run_child(theirs)
-    theirs.close()
+        _run_child(child_socket)
+    child_socket.close()
     try:
-        message, passed, _, _ = socket.recv_fds(ours, 64, 1)
+        message, passed, _, _ = socket.recv_fds(parent_socket, 64, 1)
         if not passed:
             raise OSError(int(message or errno.EPERM), "", "seccomp notifications")
         _redirect(SyscallBroker(passed[0]), listener.getsockname())
-        code = int(ours.recv(64) or errno.ECONNREFUSED)
+        code = int(parent_socket.recv(64) or errno.ECONNREFUSED)
         if code:
             raise OSError(code, os.strerror(code), "a redirected connection")
     except TimeoutError:
@@ -46,17 +46,17 @@ def probe() -> None:
     finally:
         os.kill(pid, signal.SIGKILL)
         os.waitpid(pid, 0)
-        ours.close()
+        parent_socket.close()
         listener.close()
 
 
-def _redirect(broker: SyscallBroker, there: tuple[str, int]) -> None:
+def _redirect(broker: SyscallBroker, destination: tuple[str, int]) -> None:
     """Handle the child's single call."""
     refused: list[OSError] = []
 
     def answer(call: seccomp.Call) -> None:
         try:
-            rewrite(broker, call, sockaddr.encode(read_address(call), *there))
+            rewrite(broker, call, sockaddr.encode(read_address(call), *destination))
         except OSError as error:
             refused.append(error)
         broker.respond(call)
@@ -78,7 +78,7 @@ def _run_child(report: socket.socket) -> None:
         except OSError as error:
             report.sendall(str(error.errno).encode())
             return
-        code = socket.socket().connect_ex(_ELSEWHERE)
+        code = socket.socket().connect_ex(_PROBE_ADDRESS)
         report.sendall(str(code).encode())
     finally:
         os._exit(0)

@@ -81,7 +81,7 @@ def _apply_once(network: RedirectNetwork, pairs: Pairs, rule: LinkRule) -> tuple
         return installed(
             f"applied to {describe_links(pairs)}, as confirmed by the proxy", links=len(pairs)
         ), 0
-    both = {way for a, b in pairs for way in ((a, b), (b, a))}
+    both = {direction for a, b in pairs for direction in ((a, b), (b, a))}
     ends = network.rpc.request("reset", pairs=[tuple(map(network.number, p)) for p in both])
     return installed(
         f"{ends} connection endpoints on {describe_links(pairs)} reset", ends=ends
@@ -107,19 +107,19 @@ async def _verify(
         wrong = await _mismatches(network, pairs, "silent")
         proofs.append(link_evidence("cut off", "connections get no response", pairs, wrong))
     if rule.refuse:
-        asked = frozenset(pair for pair in pairs if not _is_cut(network, pair))
-        wrong = await _mismatches(network, asked, "refused")
-        proofs.append(link_evidence("refused", f"{len(asked)} attempts reset", pairs, wrong))
+        probed = frozenset(pair for pair in pairs if not _is_cut(network, pair))
+        wrong = await _mismatches(network, probed, "refused")
+        proofs.append(link_evidence("refused", f"{len(probed)} attempts reset", pairs, wrong))
     if rule.delay or rule.jitter or rule.rate:
         proofs.append(await _verify_delay(network, pairs))
     return combine_evidence(proofs or [injected])
 
 
-async def _mismatches(network: RedirectNetwork, pairs: Pairs, wanted: str) -> list[Pair]:
+async def _mismatches(network: RedirectNetwork, pairs: Pairs, expected: str) -> list[Pair]:
     """Return the pairs on which a connection attempt does not have the expected result."""
     ordered = sorted(pairs)
     answers = await asyncio.gather(*map(network.prober.answer, ordered))
-    return [pair for pair, answer in zip(ordered, answers, strict=True) if answer != wanted]
+    return [pair for pair, answer in zip(ordered, answers, strict=True) if answer != expected]
 
 
 async def _verify_delay(network: RedirectNetwork, pairs: Pairs) -> Evidence:
@@ -132,10 +132,10 @@ async def _verify_delay(network: RedirectNetwork, pairs: Pairs) -> Evidence:
         least = min(each.delay - each.jitter for each in (rule, now))
         if not _is_cut(network, pair) and (seconds is None or seconds < least):
             wrong.append(pair)
-    took = [seconds for seconds in times if seconds is not None]
-    worst = f", one took {max(took) * 1000:.1f} ms" if took else ""
+    latencies = [seconds for seconds in times if seconds is not None]
+    worst = f", one took {max(latencies) * 1000:.1f} ms" if latencies else ""
     return link_evidence(
-        "delayed or rate-limited", f"{len(took)} probes arrived{worst}", pairs, wrong
+        "delayed or rate-limited", f"{len(latencies)} probes arrived{worst}", pairs, wrong
     )
 
 
@@ -155,15 +155,17 @@ def _is_cut(network: RedirectNetwork, pair: Pair) -> bool:
 async def _verify_healed(
     network: RedirectNetwork, pairs: Pairs, affected: Counter[str], changes: Changes
 ) -> Evidence:
-    whole = sorted(
+    healthy_pairs = sorted(
         pair
         for pair, (_, now) in changes.items()
         if now == LinkRule() and not _is_cut(network, pair)
     )
-    arrivals = await asyncio.gather(*(network.prober.probe(p, _PROBE_TIMEOUT) for p in whole))
-    lost = [pair for pair, seconds in zip(whole, arrivals, strict=True) if seconds is None]
+    arrivals = await asyncio.gather(
+        *(network.prober.probe(p, _PROBE_TIMEOUT) for p in healthy_pairs)
+    )
+    lost = [pair for pair, seconds in zip(healthy_pairs, arrivals, strict=True) if seconds is None]
     held = affected["held"]
-    proof = f"{describe_arrivals(len(whole), len(lost))}; {held} bytes had been held"
+    proof = f"{describe_arrivals(len(healthy_pairs), len(lost))}; {held} bytes had been held"
     return link_evidence("healed", proof, pairs, lost, held=held)
 
 

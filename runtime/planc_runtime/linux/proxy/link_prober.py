@@ -58,12 +58,12 @@ class Prober:
         number = next(self._numbers)
         arrived: asyncio.Future[float] = self._loop.create_future()
         self._expected[number] = arrived
-        began = time.monotonic()
+        started_at = time.monotonic()
         try:
             with self._probe_socket() as attempt:
                 async with asyncio.timeout(within):
                     await self._loop.sock_connect(attempt, self._listener_address(pair))
-                    began = time.monotonic()
+                    started_at = time.monotonic()
                     await self._loop.sock_sendall(attempt, _NUMBER.pack(number))
                     await arrived
         except (TimeoutError, OSError):
@@ -72,7 +72,7 @@ class Prober:
                 return None
         finally:
             del self._expected[number]
-        return arrived.result() - began
+        return arrived.result() - started_at
 
     def close(self) -> None:
         for one in (self._listener, *self._arrivals):
@@ -96,13 +96,13 @@ class Prober:
 
     def _receive(self, arrival: socket.socket) -> None:
         try:
-            word = arrival.recv(_NUMBER.size)
+            payload = arrival.recv(_NUMBER.size)
         except BlockingIOError:
             return
         except OSError:
-            word = b""
-        if len(word) == _NUMBER.size:
-            expected = self._expected.get(_NUMBER.unpack(word)[0])
+            payload = b""
+        if len(payload) == _NUMBER.size:
+            expected = self._expected.get(_NUMBER.unpack(payload)[0])
             if expected is not None and not expected.done():
                 expected.set_result(time.monotonic())
             return
@@ -120,9 +120,9 @@ def _state_of(attempt: socket.socket) -> str:
     """Query the kernel, which knows about a response even if this process was too busy to see
     it.
     """
-    asked = select.poll()
-    asked.register(attempt, select.POLLOUT)
-    if not asked.poll(0):
+    poller = select.poll()
+    poller.register(attempt, select.POLLOUT)
+    if not poller.poll(0):
         return "silent"
     code = attempt.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR)
     if code not in (0, errno.ECONNREFUSED):

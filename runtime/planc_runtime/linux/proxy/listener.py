@@ -28,19 +28,19 @@ class Listener:
 
     def set(self, *, silent: bool, refusing: bool) -> None:
         """Set how new connections are treated. Established connections are not affected."""
-        wanted = "silent" if silent else "refusing" if refusing else "open"
-        before, self._state = self._state, wanted
-        if wanted == before:
+        desired_state = "silent" if silent else "refusing" if refusing else "open"
+        before, self._state = self._state, desired_state
+        if desired_state == before:
             return
         if before == "open":
             self._loop.remove_reader(self._listener)
-        if wanted == "refusing":
+        if desired_state == "refusing":
             self._stop()
             return
-        self._listener.listen(_BACKLOG if wanted == "open" else 0)
+        self._listener.listen(_BACKLOG if desired_state == "open" else 0)
         self.accept()
         self._drop_fillers()
-        if wanted == "open":
+        if desired_state == "open":
             self._loop.add_reader(self._listener, self.accept)
         else:
             self._fill()

@@ -56,11 +56,11 @@ class RedirectNetwork:
         self._proxy_address = f"{address_range.prefix}.{PROXY_OCTET}"
         self._open = contextlib.ExitStack()
         self._open.callback(address_range.release)
-        ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-        with theirs:
-            self._process = _start(theirs, address_range)
+        parent_socket, child_socket = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        with child_socket:
+            self._process = _start(child_socket, address_range)
         self._open.callback(self._end)
-        self.rpc = NetnsClient(ours)
+        self.rpc = NetnsClient(parent_socket)
         self._open.callback(self.rpc.close)
         self.prober = Prober(self, self._proxy_address)
         self._open.callback(self.prober.close)

@@ -40,8 +40,8 @@ class RouteResolver:
 
     def is_peer(self, address: str) -> bool:
         """Return whether an address belongs to another host of this world."""
-        ours = address.rpartition(".")[0] == self.prefix
-        return ours and address not in (self.own, self.proxy_address)
+        in_subnet = address.rpartition(".")[0] == self.prefix
+        return in_subnet and address not in (self.own, self.proxy_address)
 
     def cuts(self, address: str) -> bool:
         """Return whether packets to a host are dropped."""

@@ -62,11 +62,11 @@ class ProxyServer:
 
     def count_packet(self, source: int, target: int) -> None:
         """Count a refused connection or a dropped packet that a resolver reports."""
-        forth, back = self._link(source, target), self._link(target, source)
-        if forth.cut or back.cut:
-            (forth if forth.cut else back).counts["cut off"] += 1
-        elif forth.refuse:
-            forth.counts["refused"] += 1
+        forward, reverse = self._link(source, target), self._link(target, source)
+        if forward.cut or reverse.cut:
+            (forward if forward.cut else reverse).counts["cut off"] += 1
+        elif forward.refuse:
+            forward.counts["refused"] += 1
 
     # --- requests from the test process ---
 
@@ -105,21 +105,23 @@ class ProxyServer:
 
     def _update_listeners(self, source: int, target: int) -> None:
         """Apply the rules of a pair to its listeners. A connection needs both directions."""
-        forth, back = self._link(source, target), self._link(target, source)
+        forward, reverse = self._link(source, target), self._link(target, source)
         for (a, b, _), listener in self._listeners.items():
             if (a, b) == (source, target):
-                listener.set(silent=forth.cut or back.cut, refusing=forth.refuse)
+                listener.set(silent=forward.cut or reverse.cut, refusing=forward.refuse)
 
     def _serve(self, key: tuple[int, int, int], accepted: socket.socket) -> None:
         source, target, port = key
-        there = (f"{self._prefix}.{target}", port) if port else self._probes
-        here = f"{self._prefix}.{source}"
+        destination = (f"{self._prefix}.{target}", port) if port else self._probes
+        source_address = f"{self._prefix}.{source}"
         known = self._relays if port else self._probing
         relays = known.setdefault((source, target), set())
-        forth, back = self._link(source, target), self._link(target, source)
-        relay = Relay(forth, back, relays.discard, counted=bool(port))
+        forward, reverse = self._link(source, target), self._link(target, source)
+        relay = Relay(forward, reverse, relays.discard, counted=bool(port))
         relays.add(relay)
-        task = asyncio.get_running_loop().create_task(relay.run(accepted, here, there))
+        task = asyncio.get_running_loop().create_task(
+            relay.run(accepted, source_address, destination)
+        )
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
 
@@ -127,19 +129,19 @@ class ProxyServer:
 async def _run(control: socket.socket, prefix: str) -> None:
     loop = asyncio.get_running_loop()
     proxy_address = ProxyServer(prefix)
-    over = loop.create_future()
+    finished = loop.create_future()
     resolvers = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     resolvers.bind(socket_name(prefix))
     resolvers.listen(512)
     resolvers.setblocking(False)
     loop.add_reader(resolvers, _accept_resolver, proxy_address, resolvers)
     control.setblocking(False)
-    loop.add_reader(control, _on_control, proxy_address, control, over)
-    await over
+    loop.add_reader(control, _on_control, proxy_address, control, finished)
+    await finished
 
 
 def _on_control(
-    proxy_address: ProxyServer, control: socket.socket, over: asyncio.Future[None]
+    proxy_address: ProxyServer, control: socket.socket, finished: asyncio.Future[None]
 ) -> None:
     try:
         request = control.recv(_MAX_MESSAGE)
@@ -148,8 +150,8 @@ def _on_control(
     except ConnectionError:
         request = b""
     if not request:
-        if not over.done():
-            over.set_result(None)
+        if not finished.done():
+            finished.set_result(None)
         return
     try:
         answer = {"reply": proxy_address.answer(json.loads(request))}
@@ -160,8 +162,8 @@ def _on_control(
 
 def _accept_resolver(proxy_address: ProxyServer, resolvers: socket.socket) -> None:
     connection, _ = resolvers.accept()
-    _, user, _ = libc.peer_of(connection)
-    if user != os.getuid():
+    _, uid, _ = libc.peer_of(connection)
+    if uid != os.getuid():
         connection.close()
         return
     connection.setblocking(False)

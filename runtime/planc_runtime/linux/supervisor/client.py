@@ -109,11 +109,11 @@ class SupervisorClient:
     @classmethod
     async def open(cls, config: SupervisorConfig, log: Path) -> SupervisorClient:
         """Start the supervisor. Raises CannotRun if it does not come up."""
-        ours, theirs = socket.socketpair()
-        ours.setblocking(False)
-        with theirs, log.open("ab") as errors:
-            supervisor = _start_supervisor(theirs, config, errors)
-        control = cls(supervisor, ours)
+        parent_socket, child_socket = socket.socketpair()
+        parent_socket.setblocking(False)
+        with child_socket, log.open("ab") as errors:
+            supervisor = _start_supervisor(child_socket, config, errors)
+        control = cls(supervisor, parent_socket)
         try:
             await control._ready
         except ConnectionError:

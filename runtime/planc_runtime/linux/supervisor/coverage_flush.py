@@ -52,13 +52,13 @@ class CoverageFlusher:
 
     def _read(self, timeout: float) -> bool:
         """Wait for a message and read all pending ones. Return False if none arrived in time."""
-        heard = False
+        received = False
         while timeout >= 0:
             self._socket.settimeout(timeout)
             try:
-                word, pid = self._socket.recv(64).split()
+                message_kind, pid = self._socket.recv(64).split()
             except (TimeoutError, BlockingIOError):
-                return heard
-            (self._measured if word == b"hello" else self._saved).add(int(pid))
-            heard, timeout = True, 0.0
-        return heard
+                return received
+            (self._measured if message_kind == b"hello" else self._saved).add(int(pid))
+            received, timeout = True, 0.0
+        return received

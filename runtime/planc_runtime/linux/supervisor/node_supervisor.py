@@ -159,8 +159,8 @@ class NodeSupervisor:
         """Send a signal to the main process, or to the processes that it left when it
         daemonized.
         """
-        top = [p.pid for p in procfs.descendants(os.getpid()) if p.parent == os.getpid()]
-        reached = [self._main] if self._main in top else top
+        child_pids = [p.pid for p in procfs.descendants(os.getpid()) if p.parent == os.getpid()]
+        reached = [self._main] if self._main in child_pids else child_pids
         for pid in reached:
             process_tree_signals.send(pid, number)
         return reached
@@ -206,12 +206,12 @@ class NodeSupervisor:
         return min((wait for wait in waits if wait is not None), default=None)
 
     def _report_exit(self) -> None:
-        began = self._requested_at
+        started_at = self._requested_at
         self._send_message(
             event="exit",
             status=self._main_status or self._last_status,
             pids=sorted(self._ended),
-            ms=None if began is None else round((time.monotonic() - began) * 1000, 1),
+            ms=None if started_at is None else round((time.monotonic() - started_at) * 1000, 1),
             forced=self._forced,
             syncs=self._injector.syncs(),
         )

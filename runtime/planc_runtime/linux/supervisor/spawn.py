@@ -17,7 +17,7 @@ from planc_runtime.linux.syscalls import seccomp
 from planc_runtime.linux.syscalls.fd_passing import send_descriptor
 from planc_runtime.linux.syscalls.syscall_sets import SyscallRule
 
-_TOUCHED = (
+_SIGNALS_TO_RESET = (
     signal.SIGCHLD,
     signal.SIGHUP,
     signal.SIGINT,
@@ -143,6 +143,6 @@ def _restore_signals() -> None:
     """
     signal.set_wakeup_fd(-1)
     for number in signal.valid_signals():
-        if number in _TOUCHED or signal.getsignal(number) is signal.SIG_IGN:
+        if number in _SIGNALS_TO_RESET or signal.getsignal(number) is signal.SIG_IGN:
             signal.signal(number, signal.SIG_DFL)
     signal.pthread_sigmask(signal.SIG_SETMASK, set())

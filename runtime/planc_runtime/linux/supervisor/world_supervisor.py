@@ -102,7 +102,7 @@ class Supervisor:
 
     def _start(self, message: Message) -> None:
         try:
-            ours, theirs = socket.socketpair()
+            parent_socket, child_socket = socket.socketpair()
             pid = os.fork()
         except OSError as error:
             reason = f"cannot fork its supervisor: {error.strerror}"
@@ -113,11 +113,11 @@ class Supervisor:
             message["listen"] = watches and (
                 not message["auxiliary"] or message["proxy"] is not None
             )
-            _supervise_node(message, theirs, self._inherited, self._server)
-        theirs.close()
-        connection = _NodeConnection(message["key"], pid, ours)
+            _supervise_node(message, child_socket, self._inherited, self._server)
+        child_socket.close()
+        connection = _NodeConnection(message["key"], pid, parent_socket)
         self._nodes[connection.key] = connection
-        self._selector.register(ours, selectors.EVENT_READ, connection)
+        self._selector.register(parent_socket, selectors.EVENT_READ, connection)
 
     def _read(self, connection: _NodeConnection) -> None:
         try:

@@ -61,8 +61,8 @@ class Caller:
         """Return the total length of an iovec array."""
         count = min(count, _MOST_VECTORS)
         raw = self.memory(address, count * _VECTOR.size)
-        whole = raw[: len(raw) // _VECTOR.size * _VECTOR.size]
-        return sum(length for _, length in _VECTOR.iter_unpack(whole))
+        complete_vectors = raw[: len(raw) // _VECTOR.size * _VECTOR.size]
+        return sum(length for _, length in _VECTOR.iter_unpack(complete_vectors))
 
     def number(self, address: int) -> int | None:
         """Read an 8-byte number from an address. Return None for a null pointer."""

@@ -139,8 +139,8 @@ def _filter(kind: Architecture, watched: tuple[SyscallRule, ...]) -> bytes:
     ]
     for one in watched:
         if one.call in kind.numbers:
-            asking = _notify_instructions(one)
-            lines += [(_JUMP_EQUAL, 0, len(asking), kind.numbers[one.call]), *asking]
+            notify_block = _notify_instructions(one)
+            lines += [(_JUMP_EQUAL, 0, len(notify_block), kind.numbers[one.call]), *notify_block]
     lines.append((_RETURN, 0, 0, _ALLOW))
     return b"".join(struct.pack("@HBBI", *line) for line in lines)
 

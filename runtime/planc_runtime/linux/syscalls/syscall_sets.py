@@ -150,11 +150,11 @@ ARCHITECTURES = {
 
 def calls_for(what: Mapping[str, Any] | None) -> tuple[SyscallRule, ...]:
     """Return the calls to intercept in addition to syncs; see `HostFaultInjector.watch`."""
-    asked = what or {}
+    requested = what or {}
     return (
-        *(FILES if "data" in asked else ()),
-        *(DESCRIPTORS if "exhaust_files" in asked else ()),
-        *(MEMORY if "limit_memory" in asked else ()),
+        *(FILES if "data" in requested else ()),
+        *(DESCRIPTORS if "exhaust_files" in requested else ()),
+        *(MEMORY if "limit_memory" in requested else ()),
     )
 
 

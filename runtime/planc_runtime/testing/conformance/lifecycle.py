@@ -222,12 +222,12 @@ class TestLife:
         assert (log.size(), log.read()) == (0, b"")
         await cluster.restart("n1")
         await cluster.node("n1").stop()
-        whole = log.read()
+        full_log = log.read()
         assert log.exists()
-        assert log.size() == len(whole) > 5
-        assert (log.read(2), log.read(2, 3)) == (whole[2:], whole[2:5])
+        assert log.size() == len(full_log) > 5
+        assert (log.read(2), log.read(2, 3)) == (full_log[2:], full_log[2:5])
         log.save(copy)
-        assert copy.read_bytes() == whole
+        assert copy.read_bytes() == full_log
 
     @scenario()
     async def test_files_can_be_read_written_and_restored(self, cluster: ClusterFixture) -> None:

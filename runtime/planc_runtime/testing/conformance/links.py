@@ -271,13 +271,13 @@ class TestMulticast:
     ) -> None:
         await _listening(cluster, EVERYBODY)
         fault = await _impair(cluster, FORTH, LinkRule(delay=1.5))
-        began = cluster.world.now()
+        started_at = cluster.world.now()
         await cluster.request("n1", f"shout {EVERYBODY} 5")
         await _received(cluster, "n3", 5)
         early = len(await _received(cluster, "n2", 0))
-        assert early == 0 or cluster.world.now() - began >= 1.5
+        assert early == 0 or cluster.world.now() - started_at >= 1.5
         await _received(cluster, "n2", 5)
-        assert cluster.world.now() - began >= 1.5
+        assert cluster.world.now() - started_at >= 1.5
         await fault.heal()
         assert await _group_arrivals(cluster, EVERYBODY, (5, 5)) == (5, 5)
 
@@ -324,7 +324,7 @@ async def _listening(cluster: ClusterFixture, group: str) -> None:
 
 
 async def _group_arrivals(
-    cluster: ClusterFixture, group: str, wanted: tuple[int, int], sent: int = 5
+    cluster: ClusterFixture, group: str, expected: tuple[int, int], sent: int = 5
 ) -> tuple[int, int]:
     """Send from n1 to a group, and return how many datagrams n2 and n3 received.
 
@@ -333,7 +333,7 @@ async def _group_arrivals(
     names = ("n2", "n3")
     before = [len(await _received(cluster, name, 0)) for name in names]
     await cluster.request("n1", f"shout {group} {sent}")
-    for name, already, more in zip(names, before, wanted, strict=True):
+    for name, already, more in zip(names, before, expected, strict=True):
         await _received(cluster, name, already + more)
     await cluster.settle()
     after = [len(await _received(cluster, name, 0)) for name in names]
@@ -375,12 +375,12 @@ class TestRetransmission:
 
 
 async def _arrivals(
-    cluster: ClusterFixture, pair: Pair, sent: int, wanted: int, verb: str = "send"
+    cluster: ClusterFixture, pair: Pair, sent: int, expected: int, verb: str = "send"
 ) -> list[str]:
     """Send datagrams and return those that arrived. Wait for `wanted` and then a little longer."""
     sender, receiver = pair
     before = len(await _received(cluster, receiver, 0))
     await cluster.request(sender, f"{verb} {receiver} {sent}")
-    await _received(cluster, receiver, before + wanted)
+    await _received(cluster, receiver, before + expected)
     await cluster.settle()
     return (await _received(cluster, receiver, 0))[before:]
