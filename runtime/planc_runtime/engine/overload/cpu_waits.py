@@ -19,7 +19,9 @@ frequent.
 _STARVED = 0.5
 """The share of a period in which nodes must have waited for the whole period to be discounted."""
 _SLOWED = 0.25
-"""The same for a whole load or a whole deadline."""
+"""The share of a whole load or deadline in which nodes must have waited for it to count as
+slowed.
+"""
 _NEGLIGIBLE = 0.01
 """The fraction of time that nodes wait even on an idle host."""
 ADVICE = "run it on a less busy host, or with fewer scenarios in parallel"

@@ -107,7 +107,7 @@ def busy_thread() -> float:
 
 
 def busy_process() -> float:
-    """Return the same for a process whose threads share the interpreter lock."""
+    """Return the total busy seconds of a process whose threads share the interpreter lock."""
     return time.process_time() + _waited()
 
 

@@ -17,7 +17,9 @@ from planc_runtime.history.verdict import Result, Verdict
 CONVERGENCE = 10.0
 """Seconds that replicas get to agree, and a queue to deliver."""
 _SINGLE_NODE = 2.0
-"""The same for a single node, which has no replication lag but may still be loading its data."""
+"""The convergence time in seconds for a single node, which has no replication lag but may still be
+loading its data.
+"""
 _FIRST_PAUSE = 0.05
 _LONGEST_PAUSE = 2.0
 

@@ -125,6 +125,3 @@ def needs_checker(thing: Any) -> bool:
     return isinstance(thing, RunExpectation) or (
         isinstance(thing, Expr) and any(needs_checker(part) for part in thing.parts())
     )
-
-
-# --- conditions ---------------------------------------------------------------------------------

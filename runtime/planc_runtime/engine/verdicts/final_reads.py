@@ -229,7 +229,7 @@ class FinalReads:
                 and not changed_nothing(o)
                 and canonical(o.key) in checked
             }
-            # Another client may read another thing under the same key.
+            # Ignore reads by other clients, for which the same key may name a different object.
             history = History(
                 [
                     replace(o)

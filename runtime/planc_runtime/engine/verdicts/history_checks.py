@@ -130,7 +130,7 @@ class HistoryChecks:
             return with_leases(history, self.config, self.phases)
         if wanted.workload is None or wanted.prop not in OF_MESSAGES | {"ordered-per-sender"}:
             return history
-        # A queue without a name belongs to its only producer, whoever has taken its messages out.
+        # An unnamed queue belongs to its only producer, so include the dequeues of all consumers.
         own = {id(operation) for operation in history}
         puts = [id(o) in own for o in self.oplog.history if _is_unnamed(o, "enqueue", 1)]
         if not puts or not all(puts):

@@ -100,7 +100,7 @@ class MeasureChecks:
         found = of_metric(name, wanted.stat or "", scraped, spans)
         for node in self._nodes(wanted):
             if found.value is not None and (reason := self._unread(node, spans)):
-                # What was not read can only add to an increase or a maximum, or lower a minimum.
+                # Missing samples can only raise an increase or a maximum, or lower a minimum.
                 low = found.value if wanted.stat in ("increase", "max") else -inf
                 found = found.widened(
                     Bounds(low, found.value if wanted.stat == "min" else inf), reason

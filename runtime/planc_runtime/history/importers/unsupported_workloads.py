@@ -32,7 +32,7 @@ def unknown_names(operations: Iterable[Operation]) -> Counter[str]:
 
 
 def unsupported(operations: Sequence[Operation]) -> str | None:
-    """Return what keeps the checkers from understanding a history, as the end of a sentence."""
+    """Describe the part of a history that no checker supports, as a noun phrase, or return None."""
     possible = [each for each in operations if each.outcome is not Outcome.FAIL]
     steps = {name for each in operations for name in _step_names(each)}
     names = unknown_names(possible)

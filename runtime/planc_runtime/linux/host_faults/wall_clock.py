@@ -110,7 +110,8 @@ def _is_executing(pid: int, places: Iterable[range]) -> bool:
             with open(f"/proc/{pid}/task/{thread}/syscall") as file:
                 where = file.read().split()[-1]
         except OSError:
-            # Some kernels lack this file. The risk is then four bytes among millions.
+            # Some kernels lack this file. A thread is very unlikely to be in the four patched
+            # bytes.
             continue
         if where.startswith("0x") and any(int(where, 16) in place for place in places):
             return True

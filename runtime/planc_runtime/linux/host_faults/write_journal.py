@@ -85,7 +85,7 @@ class Journal:
             self._new[path] = 0
 
     def notice_new_files(self) -> None:
-        """Forget the removed files whose inode numbers new ones have taken."""
+        """Discard the state of removed files whose inode numbers have been reused by new files."""
         for path, checks in list(self._new.items()):
             self._new[path] += 1
             if (inode := self.names.identity(path)) is not None:
@@ -121,7 +121,7 @@ class Journal:
             self.record_untracked("a sync of a mapped file was retried after it had failed")
         self.names.synced_file(path, now.st_ino)
         if now.st_ino in self._mapped:
-            # The copy is made before the write, so it leaves out what that is about to replace.
+            # The copy is made before the write, so it excludes the range that the write replaces.
             self.contents.changing(file, now, 0, written[0])
             self.contents.changing(file, now, written[1], now.st_size)
             self.contents.changed[now.st_ino].size = max(now.st_size, written[1])
