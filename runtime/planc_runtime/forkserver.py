@@ -66,14 +66,14 @@ class ForkServer:
 
     def serve(self) -> list[str] | None:
         """Fork for each request. Return pytest's arguments in a child, and None on shutdown."""
-        reading, writing = os.pipe()
-        os.set_blocking(writing, False)
+        read_fd, write_fd = os.pipe()
+        os.set_blocking(write_fd, False)
         signal.signal(signal.SIGCHLD, lambda *_: None)
-        signal.set_wakeup_fd(writing, warn_on_full_buffer=False)
+        signal.set_wakeup_fd(write_fd, warn_on_full_buffer=False)
         with selectors.DefaultSelector() as selector:
             selector.register(self._requests, selectors.EVENT_READ)
-            selector.register(reading, selectors.EVENT_READ)
-            forked = self._fork(selector, reading)
+            selector.register(read_fd, selectors.EVENT_READ)
+            forked = self._fork(selector, read_fd)
         # The selector must be closed first, because the session may need its descriptor number.
         if forked is None:
             return None
@@ -82,25 +82,25 @@ class ForkServer:
         return _enter_session(*forked)
 
     def _fork(
-        self, selector: selectors.BaseSelector, ends: int
+        self, selector: selectors.BaseSelector, wakeup_fd: int
     ) -> tuple[ForkRequest, list[int]] | None:
         """Serve requests. Return the request and its descriptors in a child, or None on
         shutdown.
         """
         while True:
             for key, _ in selector.select():
-                if key.fd == ends:
-                    os.read(ends, 4096)
+                if key.fd == wakeup_fd:
+                    os.read(wakeup_fd, 4096)
                     self._report_exits()
                     continue
                 data, descriptors = _receive(self._requests)
                 if not data:
                     return None
                 request = ForkRequest.decode(data)
-                if self._begin(descriptors):
+                if self._fork_session(descriptors):
                     return request, descriptors
 
-    def _begin(self, descriptors: list[int]) -> bool:
+    def _fork_session(self, descriptors: list[int]) -> bool:
         """Fork, and return whether this is the child."""
         output, status_pipe, *others = descriptors
         preload_node_packages()
@@ -134,7 +134,7 @@ class ForkServer:
 def _enter_session(request: ForkRequest, descriptors: list[int]) -> list[str]:
     """Set up the descriptors and environment of a session, and return pytest's arguments."""
     output, _, *others = descriptors
-    _arrange([os.open(os.devnull, os.O_RDONLY), output, output, *others],
+    _renumber_descriptors([os.open(os.devnull, os.O_RDONLY), output, output, *others],
              [0, 1, 2, *request.descriptors])  # fmt: skip
     os.environ.clear()
     os.environ.update(request.environment)
@@ -153,12 +153,12 @@ def _receive(requests: socket.socket) -> tuple[bytes, list[int]]:
     return data, list(numbers)
 
 
-def _arrange(descriptors: list[int], numbers: list[int]) -> None:
+def _renumber_descriptors(descriptors: list[int], numbers: list[int]) -> None:
     """Renumber the descriptors, replacing whatever has those numbers now."""
-    waiting = [fcntl.fcntl(each, fcntl.F_DUPFD, _FIRST_SPARE) for each in descriptors]
+    copies = [fcntl.fcntl(each, fcntl.F_DUPFD, _FIRST_SPARE) for each in descriptors]
     for each in set(descriptors) - set(numbers):
         os.close(each)
-    for each, number in zip(waiting, numbers, strict=True):
+    for each, number in zip(copies, numbers, strict=True):
         os.dup2(each, number)
         os.close(each)
 

@@ -26,19 +26,19 @@ def command(summary: ScenarioSummary, stretch: float = 1.0) -> str:
 
     A hand-written module has no plan, so its command uses pytest.
     """
-    words, option = ["planc", "run"], "--"
+    argv, option_prefix = ["planc", "run"], "--"
     backend = ["--on", summary.backend]
     if summary.source.endswith(".py"):
-        words, option = ["pytest"], "--planc-"
+        argv, option_prefix = ["pytest"], "--planc-"
         backend = ["--planc-backend", summary.backend]
-    words += [f"{summary.source}::{summary.test}", *backend]
-    words += [f"{option}seed", str(summary.seed)]
+    argv += [f"{summary.source}::{summary.test}", *backend]
+    argv += [f"{option_prefix}seed", str(summary.seed)]
     for bug in summary.planted.split(",") if summary.planted else ():
-        words += [f"{option}plant", bug]
+        argv += [f"{option_prefix}plant", bug]
     if summary.control:
-        words += [f"{option}control", summary.control]
+        argv += [f"{option_prefix}control", summary.control]
     if stretch != 1:
-        words += [f"{option}stretch", f"{stretch:g}"]
+        argv += [f"{option_prefix}stretch", f"{stretch:g}"]
     if summary.simulator is not None:
-        words += [f"{option}simulator", str(summary.simulator)]
-    return shlex.join(words)
+        argv += [f"{option_prefix}simulator", str(summary.simulator)]
+    return shlex.join(argv)

@@ -18,8 +18,10 @@ from planc_runtime.plan.sourcemap import project_root
 FILES = "files"
 FILES_VARIABLE = "PLANC_FILES"
 """The environment variable that gives user code the path of the `files` folder."""
-_LONGEST = 100
-_SIMPLE = re.compile(r"([A-Za-z_][A-Za-z0-9_]*)(?:\[([A-Za-z0-9_.-]+)\])?((?:\+[A-Za-z0-9_-]+)*)")
+_MAX_NAME_LENGTH = 100
+_PORTABLE_NAME = re.compile(
+    r"([A-Za-z_][A-Za-z0-9_]*)(?:\[([A-Za-z0-9_.-]+)\])?((?:\+[A-Za-z0-9_-]+)*)"
+)
 """A test name that is safe on all file systems, with an optional case and variant suffixes."""
 
 
@@ -33,12 +35,12 @@ def scenario_folder(plan_key: str, test: Test, options: Options) -> Path:
 
 def file_name(name: str) -> str:
     """Return a portable file name. A long or unusual name gets a digest as its suffix."""
-    if len(name) <= _LONGEST and (simple := _SIMPLE.fullmatch(name)):
+    if len(name) <= _MAX_NAME_LENGTH and (simple := _PORTABLE_NAME.fullmatch(name)):
         function, case, variant = simple.groups()
         return f"{function}-{case}{variant}" if case else f"{function}{variant}"
-    plain = re.sub(r"[^A-Za-z0-9_.-]+", "-", name).strip("-.") or "scenario"
+    sanitized = re.sub(r"[^A-Za-z0-9_.-]+", "-", name).strip("-.") or "scenario"
     digest = hashlib.sha256(name.encode("utf-8", "surrogatepass")).hexdigest()[:8]
-    return f"{plain[:_LONGEST]}-{digest}"
+    return f"{sanitized[:_MAX_NAME_LENGTH]}-{digest}"
 
 
 @contextmanager
@@ -64,11 +66,11 @@ def reset_folder(folder: Path) -> None:
 @contextmanager
 def exposing_files_folder(folder: Path) -> Iterator[None]:
     """Create the folder in which user code can save files, and export its path."""
-    place = (folder / FILES).absolute()
-    with writing(place):
-        place.mkdir()
+    files_folder = (folder / FILES).absolute()
+    with writing(files_folder):
+        files_folder.mkdir()
     before = os.environ.get(FILES_VARIABLE)
-    os.environ[FILES_VARIABLE] = str(place)
+    os.environ[FILES_VARIABLE] = str(files_folder)
     try:
         yield
     finally:
@@ -76,7 +78,7 @@ def exposing_files_folder(folder: Path) -> Iterator[None]:
         if before is not None:
             os.environ[FILES_VARIABLE] = before
         with suppress(OSError):  # A folder that is not empty stays.
-            place.rmdir()
+            files_folder.rmdir()
 
 
 def copy_plan(plan: Plan, folder: Path) -> None:

@@ -22,7 +22,12 @@ from planc_runtime.plan.sourcemap import project_root
 IN_PROCESS = frozenset({"sim"})
 _OWN_CODE = Path(__file__).resolve().parents[2]
 _OWN_VOCABULARY = Path(planc_vocabulary.__file__).resolve().parent
-_QUIET = ["no-data-collected", "module-not-imported", "module-not-measured", "already-imported"]
+_DISABLED_WARNINGS = [
+    "no-data-collected",
+    "module-not-imported",
+    "module-not-measured",
+    "already-imported",
+]
 
 
 @contextmanager
@@ -40,7 +45,7 @@ def measure_coverage(
         return
     from coverage import Coverage
 
-    root, module = (path.resolve() for path in _places(declaration))
+    root, module = (path.resolve() for path in _root_and_module(declaration))
     data = folder / "coverage"
     data.mkdir(exist_ok=True)
     coverage = Coverage(
@@ -52,7 +57,7 @@ def measure_coverage(
         context=folder.name,
         check_preimported=False,
     )
-    coverage.set_option("run:disable_warnings", _QUIET)
+    coverage.set_option("run:disable_warnings", _DISABLED_WARNINGS)
     coverage.start()
     try:
         yield
@@ -80,7 +85,7 @@ def _is_generated(name: str) -> bool:
     return False
 
 
-def _places(declaration: ScenarioDeclaration) -> tuple[Path, Path]:
+def _root_and_module(declaration: ScenarioDeclaration) -> tuple[Path, Path]:
     """Return the project's root, and the scenario's module."""
     plan = declaration.plan
     module = Path(plan.location.file) if plan.location else Path.cwd() / "module.py"
@@ -89,16 +94,16 @@ def _places(declaration: ScenarioDeclaration) -> tuple[Path, Path]:
 
 def service_folders(declaration: ScenarioDeclaration) -> list[str]:
     """Return the folders of all services declared in the scenario's module or its libraries."""
-    root, _ = _places(declaration)
+    root, _ = _root_and_module(declaration)
     folders = (root / each.folder for each in _services(declaration.body.__globals__, set()))
     return list(dict.fromkeys(str(path.resolve()) for path in folders))
 
 
 def _services(names: Mapping[str, object], seen: set[str]) -> Iterator[Service]:
     """Yield the services in a module's namespace and in the libraries that it imports."""
-    for thing in list(names.values()):
-        if isinstance(thing, Service):
-            yield thing
-        elif isinstance(thing, ModuleType) and is_library(thing) and thing.__name__ not in seen:
-            seen.add(thing.__name__)
-            yield from _services(vars(thing), seen)
+    for value in list(names.values()):
+        if isinstance(value, Service):
+            yield value
+        elif isinstance(value, ModuleType) and is_library(value) and value.__name__ not in seen:
+            seen.add(value.__name__)
+            yield from _services(vars(value), seen)

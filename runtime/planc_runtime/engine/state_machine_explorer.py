@@ -26,7 +26,7 @@ from planc_runtime.plan.scope import Missing
 SETTLE = 5.0
 """Seconds that a legal transition may take to reach its target state."""
 SHARE_OF_ILLEGAL = 0.3
-_SHOWN = 8
+_MAX_SHOWN = 8
 
 
 @dataclass(slots=True)
@@ -51,12 +51,12 @@ class Exploration:
         counted = f"{self.legal} legal and {self.refused + len(self.accepted)} illegal events"
         if self.wrong:
             measured = f"{len(self.wrong)} of {self.legal} legal transitions went wrong"
-            return Verdict(Result.FAILED, measured, wanted, self.wrong[:_SHOWN], data)
+            return Verdict(Result.FAILED, measured, wanted, self.wrong[:_MAX_SHOWN], data)
         if not self.legal:
             return Verdict(Result.INCONCLUSIVE, "no legal transition was tried", wanted, (), data)
-        places = f"{len(self.visited)} of {len(states(self.machine))} states were visited"
+        coverage = f"{len(self.visited)} of {len(states(self.machine))} states were visited"
         return Verdict(
-            Result.PASSED, f"{counted} in {self.steps} steps; {places}", wanted, (), data
+            Result.PASSED, f"{counted} in {self.steps} steps; {coverage}", wanted, (), data
         )
 
     def illegal_verdict(self) -> Verdict:
@@ -65,7 +65,7 @@ class Exploration:
         tried = self.refused + len(self.accepted)
         if self.accepted:
             measured = f"{len(self.accepted)} of {tried} illegal transitions were accepted"
-            return Verdict(Result.FAILED, measured, wanted, self.accepted[:_SHOWN])
+            return Verdict(Result.FAILED, measured, wanted, self.accepted[:_MAX_SHOWN])
         if not tried:
             return Verdict(Result.INCONCLUSIVE, "no illegal transition was tried", wanted)
         return Verdict(Result.PASSED, f"all {tried} were refused", wanted)
@@ -127,7 +127,7 @@ class _Walk:
         conditions: Conditions,
     ) -> None:
         self._machine = machine
-        self._found = found
+        self._exploration = found
         self._context = context
         self._observer = observer
         self._executor = executor
@@ -138,9 +138,9 @@ class _Walk:
     async def step(self, node: ClusterNode, rng: Random) -> None:
         state = await self._state(node)
         if state is None:
-            self._found.unclear += 1
+            self._exploration.unclear += 1
             return
-        self._found.visited[state] = self._found.visited.get(state, 0) + 1
+        self._exploration.visited[state] = self._exploration.visited.get(state, 0) + 1
         legal = {t.by: t for t in self._machine.transitions if state in t.sources}
         illegal = [event for event in self._events if event not in legal]
         if illegal and (not legal or rng.random() < SHARE_OF_ILLEGAL):
@@ -149,11 +149,11 @@ class _Walk:
             await self._legal(node, state, legal[rng.choice(list(legal))])
 
     async def _legal(self, node: ClusterNode, state: str, transition: Transition) -> None:
-        self._found.legal += 1
-        outcome, error = await self._fire(node, transition.by)
-        what = f"{node.name}: {state} -> {transition.target} by {transition.by}"
+        self._exploration.legal += 1
+        outcome, error = await self._send_event(node, transition.by)
+        description = f"{node.name}: {state} -> {transition.target} by {transition.by}"
         if outcome is Outcome.FAIL:
-            self._found.wrong.append(f"{what} was refused: {error}")
+            self._exploration.wrong.append(f"{description} was refused: {error}")
             return
         if state == transition.target:
             # The last observation predates the event, and would confirm any self-transition.
@@ -161,23 +161,27 @@ class _Walk:
         arrived = self._expression(node) == transition.target
         after, _ = await self._conditions.becomes_true(arrived, SETTLE, self._context.now())
         if after is None:
-            now = await self._state(node)
-            self._found.wrong.append(f"{what} left it in {now}")
+            actual_state = await self._state(node)
+            self._exploration.wrong.append(f"{description} left it in {actual_state}")
 
     async def _illegal(self, node: ClusterNode, state: str, event: str) -> None:
-        outcome, _ = await self._fire(node, event)
-        what = f"{node.name}: {event} in state {state}"
+        outcome, _ = await self._send_event(node, event)
+        description = f"{node.name}: {event} in state {state}"
         after = await self._state(node)
         if outcome is Outcome.OK:
-            self._found.accepted.append(f"{what} was accepted; the state is now {after}")
+            self._exploration.accepted.append(
+                f"{description} was accepted; the state is now {after}"
+            )
         elif after is not None and after != state:
-            self._found.accepted.append(f"{what} was refused, yet the state is now {after}")
+            self._exploration.accepted.append(
+                f"{description} was refused, yet the state is now {after}"
+            )
         elif outcome is Outcome.FAIL:
-            self._found.refused += 1
+            self._exploration.refused += 1
         else:
-            self._found.unclear += 1
+            self._exploration.unclear += 1
 
-    async def _fire(self, node: ClusterNode, event: str) -> tuple[Outcome, str | None]:
+    async def _send_event(self, node: ClusterNode, event: str) -> tuple[Outcome, str | None]:
         parameters = self._machine.client.operations[event].parameters
         args = [node.name][: len(parameters)]
         on = NamedValue(NodeSet((node,), single=True), node.name)

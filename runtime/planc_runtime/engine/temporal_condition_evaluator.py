@@ -33,9 +33,9 @@ from planc_runtime.plan.scope import Missing
 
 _SILENCE_GRACE = 2.0
 """Seconds to wait for a node that did not respond to a poll."""
-_BETWEEN_CALLS = 0.1
+_CALL_RETRY_INTERVAL = 0.1
 """Seconds between two attempts of a call."""
-_AT_ONCE = 0.0005
+_IMMEDIATE_THRESHOLD = 0.0005
 """Waits shorter than this many seconds are reported as immediate."""
 
 
@@ -66,13 +66,13 @@ class Conditions:
         quiet = False if is_plain(condition) else None
         last = await sample_condition(condition, self.context, self.observations, since, quiet)
         while not last.holds:
-            left = began + within - clock()
-            if left <= 0:
+            remaining = began + within - clock()
+            if remaining <= 0:
                 if quiet is False:
                     last = await sample_condition(condition, self.context, self.observations, since)
                 return None, last
             with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(left):
+                async with asyncio.timeout(remaining):
                     await self.context.observed()
             last = await sample_condition(condition, self.context, self.observations, since, quiet)
         return clock() - began, last
@@ -91,7 +91,7 @@ class Conditions:
                     last = await self._sample_call(condition, since)
                     if last.holds:
                         return self.context.now() - began, last
-                    await asyncio.sleep(_BETWEEN_CALLS)
+                    await asyncio.sleep(_CALL_RETRY_INTERVAL)
         return None, last
 
     async def _sample_call(self, condition: CallCondition, since: float) -> Sample:
@@ -134,11 +134,11 @@ class Conditions:
         began = clock()
         if isinstance(condition, CallCondition):
             return await self._sample_call(condition, began)
-        found = await sample_condition(condition, self.context, self.observations, began)
-        while found.holds is None and found.unknowns and clock() - began < _SILENCE_GRACE:
+        sample = await sample_condition(condition, self.context, self.observations, began)
+        while sample.holds is None and sample.unknowns and clock() - began < _SILENCE_GRACE:
             await self.context.observed()
-            found = await sample_condition(condition, self.context, self.observations, began)
-        return found
+            sample = await sample_condition(condition, self.context, self.observations, began)
+        return sample
 
     async def eventually(self, condition: Any, within: float) -> Verdict:
         """Check that a condition becomes true in time."""
@@ -146,7 +146,9 @@ class Conditions:
         after, last = await self.becomes_true(condition, within, began)
         wanted = f"true within {within:g} s: {describe(condition)}"
         if after is not None:
-            measured = f"true after {after:.3f} s" if after >= _AT_ONCE else "true at once"
+            measured = (
+                f"true after {after:.3f} s" if after >= _IMMEDIATE_THRESHOLD else "true at once"
+            )
             passed = Verdict(Result.PASSED, measured, wanted, (), {"value": after, "unit": "s"})
             return require_seen_roles(
                 passed, condition, last.roles, self.context, self.observations
@@ -226,10 +228,12 @@ def require_seen_roles(
 ) -> Verdict:
     """Return the verdict, or inconclusive if the condition refers to a role that no node had."""
     if (
-        idle := condition_observation_coverage.unseen_role(condition, roles, context, observations)
+        reason := condition_observation_coverage.unseen_role(
+            condition, roles, context, observations
+        )
     ) is None:
         return verdict
-    return Verdict(Result.INCONCLUSIVE, f"inconclusive: {idle}", verdict.wanted, verdict.evidence)
+    return Verdict(Result.INCONCLUSIVE, f"inconclusive: {reason}", verdict.wanted, verdict.evidence)
 
 
 def evidence(last: Sample) -> list[str]:
@@ -273,21 +277,21 @@ class InvariantMonitor:
             await self.context.observed()
 
     async def once(self) -> None:
-        found = await sample_condition(
+        sample = await sample_condition(
             self.condition, self.context, self.observations, self.since, self.quiet
         )
-        self.roles.update(dict.fromkeys(found.roles))
-        if found.holds is None:
-            self.unknown = evidence(found)
-            self.unobserved += bool(found.unknowns)
+        self.roles.update(dict.fromkeys(sample.roles))
+        if sample.holds is None:
+            self.unknown = evidence(sample)
+            self.unobserved += bool(sample.unknowns)
             return
         self.samples += 1
-        if found.holds is not self.wanted and self.violation is None:
-            self.violation, self.violated_at = found, self.context.now()
+        if sample.holds is not self.wanted and self.violation is None:
+            self.violation, self.violated_at = sample, self.context.now()
 
     def verdict(self, wanted: str = "") -> Verdict:
-        word = "always" if self.wanted else "never"
-        wanted = wanted or f"{word} {describe(self.condition)}"
+        keyword = "always" if self.wanted else "never"
+        wanted = wanted or f"{keyword} {describe(self.condition)}"
         if self.violation is not None:
             violated = f"it {'did not hold' if self.wanted else 'held'} at {self.violated_at:.3f} s"
             return Verdict(Result.FAILED, violated, wanted, self.violation.seen)
@@ -295,10 +299,10 @@ class InvariantMonitor:
             return Verdict(
                 Result.INCONCLUSIVE, "the condition could never be evaluated", wanted, self.unknown
             )
-        found = condition_observation_coverage.visible_times(
+        sample = condition_observation_coverage.visible_times(
             self.condition, self.topology, self.context, self.observations, self.since
         )
-        data = {"known": {name: round(share.of_time, 4) for name, share in found.items()}}
+        data = {"known": {name: round(share.of_time, 4) for name, share in sample.items()}}
         count = f"{self.samples:,} observation{'s' if self.samples > 1 else ''}"
         if self.samples < self.unobserved:
             total = self.samples + self.unobserved
@@ -306,16 +310,16 @@ class InvariantMonitor:
             return Verdict(Result.INCONCLUSIVE, measured, wanted, self.unknown, data)
         measured = f"true in all of {count}" if self.wanted else f"true in none of {count}"
         measured = "; ".join(
-            filter(None, (measured, condition_observation_coverage.describe_visibility(found)))
+            filter(None, (measured, condition_observation_coverage.describe_visibility(sample)))
         )
-        passed = Verdict(Result.PASSED, measured, wanted, (), data if found else {})
+        passed = Verdict(Result.PASSED, measured, wanted, (), data if sample else {})
         return require_seen_roles(
             passed, self.condition, self.roles, self.context, self.observations
         )
 
     def record_verdict(self) -> None:
         """Record the verdict among the scenario's expectations."""
-        word = "always" if self.wanted else "never"
+        keyword = "always" if self.wanted else "never"
         self.recorder.record_expectation(
-            self.location, f"{word} {describe(self.condition)}", self.verdict()
+            self.location, f"{keyword} {describe(self.condition)}", self.verdict()
         )

@@ -28,7 +28,9 @@ HEALED_BY_START = frozenset({"crash", "stop", "restart", "lose_unsynced"})
 """The faults that end when the node runs again."""
 
 INSTANT_FAULTS = frozenset(
-    kind for kind, word in FAULTS.items() if not word.lasts and word.category != "link"
+    kind
+    for kind, definition in FAULTS.items()
+    if not definition.lasts and definition.category != "link"
 )
 """Faults that end immediately and therefore have no time window."""
 
@@ -68,7 +70,7 @@ class ActiveFaults:
         Its start is the earliest time that a handle reports, or else `since`, when injection began.
         """
         starts = [
-            self._moment(handle.since)
+            self._to_world_time(handle.since)
             for handle in handles
             if isinstance(handle, TimedFaultHandle) and handle.since is not None
         ]
@@ -80,7 +82,7 @@ class ActiveFaults:
             start=min(starts, default=since),
             hold=InjectionStatus.SKIPPED,
         )
-        injected = ActiveFault(self._next(), fault.kind, record, nodes, handles, fault)
+        injected = ActiveFault(self._next_number(), fault.kind, record, nodes, handles, fault)
         injected.since = min(starts, default=self._topology.world.now())
         _update_evidence(injected)
         return self._register(injected)
@@ -97,7 +99,7 @@ class ActiveFaults:
             hold=InjectionStatus.SKIPPED,
             proof=why,
         )
-        return self._register(ActiveFault(self._next(), fault.kind, record, statement=fault))
+        return self._register(ActiveFault(self._next_number(), fault.kind, record, statement=fault))
 
     async def heal(self, injected: ActiveFault) -> None:
         """Heal all handles of a fault, even if one fails. A second call does nothing.
@@ -197,7 +199,7 @@ class ActiveFaults:
             proof=proof,
         )
 
-    def _next(self) -> int:
+    def _next_number(self) -> int:
         return len(self.all) + 1
 
     def _end_of(self, handle: FaultHandle) -> float:
@@ -205,10 +207,10 @@ class ActiveFaults:
         itself.
         """
         if isinstance(handle, TimedFaultHandle) and handle.until is not None:
-            return self._moment(handle.until)
+            return self._to_world_time(handle.until)
         return self._topology.world.now()
 
-    def _moment(self, at: float) -> float:
+    def _to_world_time(self, at: float) -> float:
         """Convert a time from the event loop's clock to the world's."""
         return self._topology.world.now() - (asyncio.get_running_loop().time() - at)
 

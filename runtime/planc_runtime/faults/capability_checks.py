@@ -10,7 +10,11 @@ from planc_runtime.interfaces.backend import ReportsMissing, World
 from planc_runtime.plan.scenario_requirements import requirements_of
 from planc_vocabulary.faults import FAULTS, HOOKS
 
-CAPABILITIES = {kind: word.capability for kind, word in FAULTS.items() if word.capability != HOOKS}
+CAPABILITIES = {
+    kind: definition.capability
+    for kind, definition in FAULTS.items()
+    if definition.capability != HOOKS
+}
 """Byzantine faults, such as `lie`, are missing here because they use hooks of the service."""
 
 
@@ -19,12 +23,12 @@ def require(kind: str, world: World) -> None:
     capability = CAPABILITIES.get(kind)
     if capability is None or capability in world.capabilities:
         return
-    words = kind.replace("_", " ")
+    fault_name = kind.replace("_", " ")
     reason = world.missing.get(capability) if isinstance(world, ReportsMissing) else None
     raise NotSupported(
         world.name,
-        f"{words} here: {reason}" if reason else words,
-        help=f"`{words}` needs a backend with the capability {capability!r}",
+        f"{fault_name} here: {reason}" if reason else fault_name,
+        help=f"`{fault_name}` needs a backend with the capability {capability!r}",
     )
 
 
@@ -33,4 +37,4 @@ def fault_kinds_in(body: Callable[..., Any]) -> list[str]:
 
     They allow an unsupported scenario to be skipped before anything starts.
     """
-    return [word for word in requirements_of(body).words if word in CAPABILITIES]
+    return [definition for definition in requirements_of(body).words if definition in CAPABILITIES]

@@ -53,19 +53,19 @@ async def apply_fault(
         case kind if kind in LINK_FAULTS:
             return await link_faults.impair(fault, targets, topology, rng)
         case kind if kind in HOOKS:
-            return await _misbehave(fault, targets, topology, rng)
+            return await _apply_byzantine_fault(fault, targets, topology, rng)
     return [
         await host_faults.apply_host_fault(fault.kind, node, targets.amounts, topology, rng)
         for node in nodes
     ]
 
 
-async def _misbehave(
+async def _apply_byzantine_fault(
     fault: Fault, targets: Targets, topology: FaultTopology, rng: Random
 ) -> list[FaultHandle]:
     kind = fault.kind
     if all(kind in node.hooks for node in targets.all):
-        return [await _hooked(node, kind) for node in targets.all]
+        return [await _enable_hook(node, kind) for node in targets.all]
     capability = ON_LINKS_WITHOUT_HOOK.get(kind)
     if capability is None or capability not in topology.world.capabilities:
         lacking = next(p for p in targets.all if kind not in p.hooks)
@@ -77,7 +77,7 @@ async def _misbehave(
     return await link_faults.impair(fault, targets, topology, rng)
 
 
-async def _hooked(node: FaultTarget, kind: str) -> FaultHandle:
+async def _enable_hook(node: FaultTarget, kind: str) -> FaultHandle:
     evidence = await node.call_hook(kind, True)
 
     async def heal() -> Evidence:

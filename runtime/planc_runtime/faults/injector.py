@@ -128,13 +128,13 @@ class FaultInjector:
                 complete()
             case Sequence_():
                 complete()
-                await self._one_by_one(action.actions)
+                await self._run_in_sequence(action.actions)
             case Together():
                 complete()
                 await self._together(action.actions)
             case Pick():
                 complete()
-                await self._one_by_one(self._pick(action))
+                await self._run_in_sequence(self._pick(action))
             case Repeat():
                 times = check_limit(
                     limits.REPEATS, int(value_of(action.times, self._context.scope()))
@@ -145,7 +145,7 @@ class FaultInjector:
             case When():
                 holds = await evaluate(action.condition, self._context.scope())
                 complete()
-                await self._one_by_one(action.then if holds else action.otherwise)
+                await self._run_in_sequence(action.then if holds else action.otherwise)
             case ForEach():
                 await self._for_each(action, entry)
             case _:
@@ -201,7 +201,7 @@ class FaultInjector:
             # A failed step has to reach the verdict as itself, not as an internal error.
             raise errors.exceptions[0] from None
 
-    async def _one_by_one(self, actions: Sequence[Action]) -> None:
+    async def _run_in_sequence(self, actions: Sequence[Action]) -> None:
         for action, entry in [(action, self.plan(action)) for action in actions]:
             await self.perform(action, entry)
 
@@ -217,7 +217,7 @@ class FaultInjector:
             entry.progress = f"it was in iteration {number} of {len(values)}"
             if number == len(values):
                 pending.complete(entry)
-            await self._one_by_one(body(value))
+            await self._run_in_sequence(body(value))
 
     def _in_background(self, work: Coroutine[Any, Any, None]) -> None:
         if self._spawn is None:
@@ -232,7 +232,7 @@ class FaultInjector:
         while (began := clock()) < self._until:
             period = drawn(value_of(action.period, self._context.scope(rng)), rng)
             self._pending.complete(entry)
-            await self._one_by_one(action.actions)
+            await self._run_in_sequence(action.actions)
             _LATER_ROUND.set(True)
             # A period of zero must not starve the event loop.
             await asyncio.sleep(max(0.001, began + period - clock()))
@@ -240,11 +240,11 @@ class FaultInjector:
     def _pick(self, action: Pick) -> list[Action]:
         rng = self._stream(action)
         count = int(value_of(action.count, self._context.scope(rng)))
-        left = list(action.choices)
+        remaining = list(action.choices)
         picked: list[Action] = []
-        for _ in range(min(count, len(left))):
-            chosen = _by_weight(left, self._context, rng)
-            left.remove(chosen)
+        for _ in range(min(count, len(remaining))):
+            chosen = _by_weight(remaining, self._context, rng)
+            remaining.remove(chosen)
             picked += chosen.actions
         return picked
 
@@ -277,10 +277,12 @@ class FaultInjector:
             return
         entry.progress = ""
         check_counts(fault.location, entry.text, targets_of(fault), self._context, self._pending)
-        lasts = None if _is_permanent(fault) else seconds_of(fault.seconds, self._context, rng)
+        stated_duration = (
+            None if _is_permanent(fault) else seconds_of(fault.seconds, self._context, rng)
+        )
         if _is_rolling(fault):
-            rolling = self._rolling(fault, targets, lasts, rng, entry)
-            await self._take_time(_with_location(fault, rolling))
+            rolling = self._rolling(fault, targets, stated_duration, rng, entry)
+            await self._run_or_spawn(_with_location(fault, rolling))
             return
         if fault.kind == "resume":
             await self._faults.heal_of(targets.all, {"pause"})
@@ -288,19 +290,24 @@ class FaultInjector:
             return
         injected = await self._inject(fault, targets, rng)
         pending.complete(entry)
-        if (duration := _duration(fault, lasts)) is not None:
-            await self._take_time(
+        if (duration := _duration(fault, stated_duration)) is not None:
+            await self._run_or_spawn(
                 _with_location(fault, self._heal_after(fault, injected, duration))
             )
 
-    async def _take_time(self, work: Coroutine[Any, Any, None]) -> None:
+    async def _run_or_spawn(self, work: Coroutine[Any, Any, None]) -> None:
         if self._spawn is None:
             await work
         else:
             self._spawn(work)
 
     async def _rolling(
-        self, fault: Fault, targets: Targets, lasts: float | None, rng: Random, entry: Entry
+        self,
+        fault: Fault,
+        targets: Targets,
+        stated_duration: float | None,
+        rng: Random,
+        entry: Entry,
     ) -> None:
         """Inject a fault into one node after another.
 
@@ -315,7 +322,7 @@ class FaultInjector:
             entry.progress = f"it had reached {number} of {len(nodes)} nodes"
             if number == len(nodes):
                 self._pending.complete(entry)
-            duration = _duration(fault, lasts)
+            duration = _duration(fault, stated_duration)
             if duration is not None and (every is None or duration <= every):
                 await self._heal_after(fault, injected, duration)
             elif duration is not None and self._spawn is not None:
@@ -349,8 +356,8 @@ class FaultInjector:
         await self._faults.heal_of(targets.all, HEALED_BY_START)
         revived = [node for node in down if node.state in UP]
         rest = tuple(node for node in targets.all if node not in revived)
-        again = [CallbackHandle(installed(f"{node.name} is running again")) for node in revived]
-        return [*again, *await on_each(rest, start)]
+        restarted = [CallbackHandle(installed(f"{node.name} is running again")) for node in revived]
+        return [*restarted, *await on_each(rest, start)]
 
     async def _heal_after(self, fault: Fault, injected: ActiveFault, seconds: float) -> None:
         """Heal a fault when its duration has elapsed, counted from the time that it was applied."""
@@ -366,9 +373,9 @@ class FaultInjector:
 
     def _stream(self, action: Action) -> Random:
         """Return the statement's own random stream, which other statements cannot disturb."""
-        words = action.describe()
-        self._occurrences[words] += 1
-        return self._context.rng("faults", words, self._occurrences[words])
+        description = action.describe()
+        self._occurrences[description] += 1
+        return self._context.rng("faults", description, self._occurrences[description])
 
 
 class InjectorFactory(Protocol):
@@ -396,9 +403,9 @@ def _is_permanent(fault: Fault) -> bool:
     return isinstance(fault.seconds, NamedValue) and fault.seconds.known == math.inf
 
 
-def _duration(fault: Fault, lasts: float | None) -> float | None:
+def _duration(fault: Fault, stated_duration: float | None) -> float | None:
     """Return a fault's duration. A restart without one is healed immediately."""
-    return 0.0 if fault.kind == "restart" and lasts is None else lasts
+    return 0.0 if fault.kind == "restart" and stated_duration is None else stated_duration
 
 
 def _recorded_targets(fault: Fault, targets: Targets) -> Sequence[FaultTarget]:

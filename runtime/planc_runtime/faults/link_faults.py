@@ -88,11 +88,11 @@ def _links(fault: Fault, targets: Targets, outside: Collection[str]) -> Pairs:
 
 
 def _halves(
-    through: Sequence[FaultTarget], topology: FaultTopology, rng: Random
+    bridge_nodes: Sequence[FaultTarget], topology: FaultTopology, rng: Random
 ) -> tuple[list[str], list[str]]:
     """Split the other nodes of the bridge's clusters into two random halves."""
-    clusters = {node.cluster for node in through}
-    rest = [p for p in topology.nodes() if p.cluster in clusters and p not in through]
+    clusters = {node.cluster for node in bridge_nodes}
+    rest = [p for p in topology.nodes() if p.cluster in clusters and p not in bridge_nodes]
     chosen = hosts_of(rest)
     rng.shuffle(chosen)
     return chosen[: len(chosen) // 2], chosen[len(chosen) // 2 :]
@@ -182,7 +182,7 @@ async def flap(world: HasLinks, pairs: Pairs, period: float) -> FaultHandle:
         if first.evidence.hold is not InjectionStatus.INSTALLED:
             return replace(first.evidence, effect=effect)
         times = f"{cuts} time{'s' if cuts > 1 else ''}"
-        whole = installed(f"{len(pairs)} links were cut {times}, and are healed")
-        return replace(whole, effect=effect)
+        summary = installed(f"{len(pairs)} links were cut {times}, and are healed")
+        return replace(summary, effect=effect)
 
     return CallbackHandle(first.evidence, heal)

@@ -37,7 +37,7 @@ class ExtendableHandle:
         self._known = set(known)
         self._links = links
         self._apply = apply
-        self._over = False
+        self._healed = False
 
     @property
     def evidence(self) -> Evidence:
@@ -45,8 +45,10 @@ class ExtendableHandle:
         first, *later = [handle.evidence for handle in self._handles]
         if not later:
             return first
-        missed = [found.hold for found in later if found.hold is not InjectionStatus.INSTALLED]
-        proof = "; later: ".join(found.proof for found in (first, *later))
+        missed = [
+            evidence.hold for evidence in later if evidence.hold is not InjectionStatus.INSTALLED
+        ]
+        proof = "; later: ".join(evidence.proof for evidence in (first, *later))
         return replace(first, hold=missed[-1] if missed else first.hold, proof=proof)
 
     @property
@@ -82,17 +84,17 @@ class ExtendableHandle:
             await empty.heal()
         else:
             self._handles.append(handle)
-        if self._over:
+        if self._healed:
             # The fault was healed while this extension was being applied.
             await handle.heal()
         return handle.evidence
 
     def _links_to_new(self, hosts: Collection[str]) -> Pairs:
         new = [host for host in hosts if host not in self._known]
-        return self._links(new) if new and not self._over else frozenset()
+        return self._links(new) if new and not self._healed else frozenset()
 
     async def heal(self) -> Evidence:
-        self._over = True
+        self._healed = True
         if len(self._handles) == 1:
             return await self._handles[0].heal()
         return combine_evidence(await asyncio.gather(*(handle.heal() for handle in self._handles)))

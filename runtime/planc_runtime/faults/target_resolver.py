@@ -104,9 +104,9 @@ def _resolve(
     scope = context.scope(rng)
     amounts = {name: drawn(value_of(v, scope), rng) for name, v in fault.params.items()}
     if limit := limits.of_fault(fault.kind, FAULTS[fault.kind].amount):
-        main = next(iter(amounts.values()), None)
-        if isinstance(main, int | float) and main:
-            check_limit(limit, main)
+        main_amount = next(iter(amounts.values()), None)
+        if isinstance(main_amount, int | float) and main_amount:
+            check_limit(limit, main_amount)
     return Targets(sides, amounts)
 
 

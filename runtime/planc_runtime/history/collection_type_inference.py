@@ -16,10 +16,10 @@ from planc_runtime.history.operation import READS, Operation, Outcome
 from planc_runtime.interfaces.text_conversion import scalar_text
 
 ADDS = frozenset({"add", "append"})
-_BETWEEN = re.compile(r"[\s,;\[\]{}()\"']+")
+_SEPARATORS = re.compile(r"[\s,;\[\]{}()\"']+")
 """The separators between elements in the common formats of a collection."""
 
-_COUNTED = "counter"
+_COUNTER_KEY = "counter"
 """The key of an unnamed counter, which is needed because the amount is the second argument."""
 
 
@@ -34,15 +34,15 @@ def normalize_collections(operations: list[Operation]) -> list[Operation]:
         if operation.f in ADDS and operation.args:
             elements[_name(operation, 1)].add(_text(operation.args[-1]))
     reads = [o for o in operations if _is_answered(o) and _name(o, 0) in elements]
-    found = [operation.value for operation in reads if operation.value is not None]
-    if any(isinstance(value, list | tuple | set | frozenset) for value in found):
+    read_values = [operation.value for operation in reads if operation.value is not None]
+    if any(isinstance(value, list | tuple | set | frozenset) for value in read_values):
         return operations
-    if found and all(type(value) in (int, float) for value in found):
-        return [_counting(operation) for operation in operations]
+    if read_values and all(type(value) in (int, float) for value in read_values):
+        return [_as_counter_operation(operation) for operation in operations]
     if any(o.f == "append" for o in operations) and not _are_lists(reads, elements):
         return operations
-    places = {id(operation) for operation in reads if isinstance(operation.value, str)}
-    return [_listing(o) if id(o) in places else o for o in operations]
+    string_read_ids = {id(operation) for operation in reads if isinstance(operation.value, str)}
+    return [_with_list_value(o) if id(o) in string_read_ids else o for o in operations]
 
 
 def _is_answered(operation: Operation) -> bool:
@@ -63,18 +63,22 @@ def _are_lists(reads: Sequence[Operation], elements: Mapping[str, set[str]]) -> 
 
 
 def parts(text: str) -> list[str]:
-    return [part for part in _BETWEEN.split(text) if part]
+    return [part for part in _SEPARATORS.split(text) if part]
 
 
-def _counting(operation: Operation) -> Operation:
+def _as_counter_operation(operation: Operation) -> Operation:
     args = operation.args
     if operation.f == "add":
-        named = args if len(args) > 1 else (_COUNTED, *args)
+        named = args if len(args) > 1 else (_COUNTER_KEY, *args)
         return _changed(operation, f="increment", args=named)
-    return _changed(operation, args=(_COUNTED,)) if operation.f in READS and not args else operation
+    return (
+        _changed(operation, args=(_COUNTER_KEY,))
+        if operation.f in READS and not args
+        else operation
+    )
 
 
-def _listing(operation: Operation) -> Operation:
+def _with_list_value(operation: Operation) -> Operation:
     return _changed(operation, value=parts(operation.value))
 
 

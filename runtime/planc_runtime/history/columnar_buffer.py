@@ -35,7 +35,7 @@ class Completion(NamedTuple):
 Late = Callable[[int, float, Completion, Any], None]
 
 _OPEN = Completion()
-_BLOCK = 256
+_BATCH_SIZE = 256
 """The number of operations per batch."""
 
 
@@ -74,7 +74,7 @@ class Columns:
         event, row = self.events, self._rows
         self.events, self._rows = event + 1, row + 1
         self._begun.append((invocation, process, args, intended, invoked, event))
-        if not row % _BLOCK:
+        if not row % _BATCH_SIZE:
             self._flush()
         return self.first + row
 
@@ -107,25 +107,25 @@ class Columns:
         self.events, self._rows = event + 2, row + 1
         self._over.append((over, now, ending, value, event))
         self._begun.append((invocation, process, args, now, now, event + 1))
-        if not row % _BLOCK:
+        if not row % _BATCH_SIZE:
             self._flush()
         return self.first + row
 
     def take(self) -> Iterator[Operation]:
         """Yield the operations as objects and empty the buffer."""
         self._flush()
-        begun = zip(*self._of_begun, strict=True)
+        invocations = zip(*self._of_begun, strict=True)
         rows, completed, endings, values, ended = self._of_over
-        places = array("q", [-1]) * self._rows
-        for place, row in enumerate(rows):
-            places[row] = place
+        positions = array("q", [-1]) * self._rows
+        for position, row in enumerate(rows):
+            positions[row] = position
         first = self.first
         self.first += self._rows
         self._clear()
-        for index, (place, row) in enumerate(zip(places, begun, strict=True), first):
+        for index, (position, row) in enumerate(zip(positions, invocations, strict=True), first):
             invocation, process, args, intended, invoked, began = row
-            over = place >= 0
-            end = endings[place] if over else _OPEN
+            over = position >= 0
+            end = endings[position] if over else _OPEN
             yield Operation(
                 index,
                 process,
@@ -133,23 +133,23 @@ class Columns:
                 args,
                 intended,
                 invoked,
-                completed[place] if over else None,
+                completed[position] if over else None,
                 end.outcome,
-                values[place] if over else None,
+                values[position] if over else None,
                 end.error,
                 invocation.workload,
                 end.node,
                 began=began,
-                ended=ended[place] if over else -1,
+                ended=ended[position] if over else -1,
                 means=invocation.means,
             )
 
     def _flush(self) -> None:
         """Move the buffered events into the columns."""
-        for noted, columns in ((self._begun, self._of_begun), (self._over, self._of_over)):
-            for column, parts in zip(columns, zip(*noted, strict=True), strict=False):
+        for buffered, columns in ((self._begun, self._of_begun), (self._over, self._of_over)):
+            for column, parts in zip(columns, zip(*buffered, strict=True), strict=False):
                 column.extend(parts)
-            noted.clear()
+            buffered.clear()
 
     def _clear(self) -> None:
         self._rows = 0

@@ -74,15 +74,17 @@ class History:
 
     def renumber(self) -> None:
         """Reassign the event ordinals in time order. Events at equal times keep their order."""
-        every = self.operations
-        events = [(o.invoked, o.began, at, False) for at, o in enumerate(every) if o.began >= 0]
+        operations = self.operations
+        events = [
+            (o.invoked, o.began, at, False) for at, o in enumerate(operations) if o.began >= 0
+        ]
         events += [(inf if o.completed is None else o.completed, o.ended, at, True)
-                   for at, o in enumerate(every) if o.ended >= 0]  # fmt: skip
+                   for at, o in enumerate(operations) if o.ended >= 0]  # fmt: skip
         for ordinal, (_, _, at, ends) in enumerate(sorted(events)):
             if ends:
-                every[at].ended = ordinal
+                operations[at].ended = ordinal
             else:
-                every[at].began = ordinal
+                operations[at].began = ordinal
         self.columns.events = len(events)
 
     def _end_late(self, index: int, completed: float, ending: Completion, value: Any) -> None:
@@ -159,10 +161,10 @@ def _without_gc() -> Iterator[None]:
     """Disable garbage collection while allocating many long-lived objects, which it would slow
     down.
     """
-    collects = gc.isenabled()
+    was_enabled = gc.isenabled()
     gc.disable()
     try:
         yield
     finally:
-        if collects:
+        if was_enabled:
             gc.enable()

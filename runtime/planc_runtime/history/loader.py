@@ -47,14 +47,14 @@ def read_histories(
         if _is_foreign(file):
             events = events_in("".join(_texts(file)))
             return {"": history_of(events, keyed=keyed, importing=importing)}
-        return _own(file)
+        return _read_native(file)
 
 
 def _opened(path: Path) -> TextIO:
     """Open a text file in UTF-8 or UTF-16, with or without a byte order mark."""
     with path.open("rb") as file:
-        marked = file.read(2) in (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
-    return path.open(encoding="utf-16" if marked else "utf-8-sig")
+        has_utf16_bom = file.read(2) in (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
+    return path.open(encoding="utf-16" if has_utf16_bom else "utf-8-sig")
 
 
 def _is_foreign(file: TextIO) -> bool:
@@ -66,7 +66,7 @@ def _is_foreign(file: TextIO) -> bool:
         file.seek(0)
 
 
-def _own(lines: Iterable[str]) -> dict[str, History]:
+def _read_native(lines: Iterable[str]) -> dict[str, History]:
     parts: dict[str, list[Operation]] = {}
     seen: set[tuple[str, int]] = set()
     for number, line in enumerate(_texts(lines), start=1):
@@ -97,8 +97,8 @@ def _read(line: str, number: int) -> tuple[str, Operation]:
     if not isinstance(row, dict):
         raise ValueError(f"line {number} is not an operation: it is not a JSON object")
     require_known("the history", row, PADDED if "padding" in row else HISTORY)
-    if wrong := _row_error(row):
-        raise ValueError(f"line {number} is not an operation: {wrong}")
+    if reason := _row_error(row):
+        raise ValueError(f"line {number} is not an operation: {reason}")
     try:
         return str(row.get("scenario", "")), of_row(row)
     except ValueError as error:
@@ -120,7 +120,7 @@ def _row_error(row: Mapping[str, Any]) -> str:
         if type(row[name]) is not int:
             return f"its `{name}` is not an integer"
     for name in ("intended", "invoked", "completed"):
-        if not _is_moment(row[name]) and (name != "completed" or row[name] is not None):
+        if not _is_timestamp(row[name]) and (name != "completed" or row[name] is not None):
             return f"its `{name}` is not a time in seconds"
     if not isinstance(row["f"], str) or not isinstance(row["args"], list):
         return "its `f` is not a string, or its `args` is not a list"
@@ -151,13 +151,13 @@ def _meaning_error(row: Mapping[str, Any]) -> str:
     if not isinstance(row["means"], str):
         return "its `means` is not a string"
     try:
-        meant = parse_meaning(row["means"])
+        meaning = parse_meaning(row["means"])
     except ValueError as error:
         return f"its `means` is invalid: {error}"
-    if len(meant.roles) != len(row["args"]):
-        return f"its `means` declares {len(meant.roles)} arguments, but it has {len(row['args'])}"
+    if len(meaning.roles) != len(row["args"]):
+        return f"its `means` declares {len(meaning.roles)} arguments, but it has {len(row['args'])}"
     return ""
 
 
-def _is_moment(value: object) -> bool:
+def _is_timestamp(value: object) -> bool:
     return isinstance(value, (int, float)) and not isinstance(value, bool) and isfinite(value)

@@ -21,28 +21,28 @@ class LogSizes:
 
     def when(self, offset: int) -> float | None:
         """Return when the log was first seen to reach an offset, or None if it never was."""
-        place = bisect.bisect_left(self.sizes, offset)
-        return self.times[place] if place < len(self.times) else None
+        index = bisect.bisect_left(self.sizes, offset)
+        return self.times[index] if index < len(self.times) else None
 
 
 def read_arrivals(path: Path) -> dict[str, LogSizes]:
     """Return the recorded sizes by log file name, skipping malformed lines."""
-    found: dict[str, LogSizes] = {}
+    sizes_by_log: dict[str, LogSizes] = {}
     try:
         lines = path.read_text("utf-8", "replace").splitlines()
     except OSError:
-        return found
+        return sizes_by_log
     for line in lines:
         try:
             row = json.loads(line)
             name, size, time = str(row["log"]), int(row["size"]), float(row["t"])
         except (ValueError, TypeError, KeyError):
             continue
-        noted = found.setdefault(name, LogSizes())
+        log_sizes = sizes_by_log.setdefault(name, LogSizes())
         # The log was truncated (`copytruncate`), so the earlier sizes describe other lines.
-        if noted.sizes and size < noted.sizes[-1]:
-            noted.sizes.clear()
-            noted.times.clear()
-        noted.sizes.append(size)
-        noted.times.append(time)
-    return found
+        if log_sizes.sizes and size < log_sizes.sizes[-1]:
+            log_sizes.sizes.clear()
+            log_sizes.times.clear()
+        log_sizes.sizes.append(size)
+        log_sizes.times.append(time)
+    return sizes_by_log

@@ -34,7 +34,7 @@ def normalize_operation(operation: Operation) -> Operation:
     if means is None:
         verb = canonical_verb(operation.f)
         return operation if verb == operation.f else _with_verb(operation, verb, operation.args)
-    args = tuple(operation.args[place] for place in means.order)
+    args = tuple(operation.args[position] for position in means.order)
     return _with_verb(operation, means.verb, args)
 
 

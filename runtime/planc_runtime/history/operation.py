@@ -65,9 +65,9 @@ class Operation:
 
     @property
     def key(self) -> Any:
-        place = None if self.means is None else self.means.key
-        if place is not None:
-            return self.args[place]
+        position = None if self.means is None else self.means.key
+        if position is not None:
+            return self.args[position]
         return self.args[0] if self.args else None
 
     @property

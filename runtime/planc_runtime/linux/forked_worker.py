@@ -78,43 +78,43 @@ def _kill(process: int) -> None:
 
 def _fork(work: Work, hosts: Sequence[Context]) -> tuple[int, socket.socket]:
     rpc = socket_factory.client_of(hosts[0])
-    ours, theirs = socket.socketpair()
-    with theirs, rpc.new_channel() if rpc else contextlib.nullcontext() as to_server:
+    parent_end, child_end = socket.socketpair()
+    with child_end, rpc.new_channel() if rpc else contextlib.nullcontext() as to_server:
         with warnings.catch_warnings():
             # The warning is about other threads, whose state the fork does not touch.
             warnings.simplefilter("ignore", DeprecationWarning)
             process = os.fork()
         if process:
-            return process, ours
+            return process, parent_end
         try:
-            _release_inherited({each.fileno() for each in (theirs, to_server) if each})
+            _release_inherited({each.fileno() for each in (child_end, to_server) if each})
             if rpc and to_server:
                 rpc.rebind(to_server)
             for host in hosts:
                 host.run(socket_patch.renew)
             # This thread is inside a task of the parent's loop, so the new loop needs its own
             # thread.
-            thread = threading.Thread(target=asyncio.run, args=(_run_worker(work, theirs),))
+            thread = threading.Thread(target=asyncio.run, args=(_run_worker(work, child_end),))
             thread.start()
             thread.join()
         finally:
             os._exit(0)
 
 
-def _release_inherited(kept: Container[int]) -> None:
+def _release_inherited(keep_open: Container[int]) -> None:
     """Release the parent's sockets and pipes, which must close when the parent closes them or
     dies.
     """
     gc.freeze()
     signal.set_wakeup_fd(-1)
     signal.signal(signal.SIGINT, signal.SIG_IGN)
-    nothing = os.open(os.devnull, os.O_RDWR)
+    devnull = os.open(os.devnull, os.O_RDWR)
     for descriptor in map(int, os.listdir("/dev/fd")):
         with contextlib.suppress(OSError):
             mode = os.fstat(descriptor).st_mode
-            if descriptor not in kept and (stat.S_ISSOCK(mode) or stat.S_ISFIFO(mode)):
+            if descriptor not in keep_open and (stat.S_ISSOCK(mode) or stat.S_ISFIFO(mode)):
                 # Keep the number allocated, because Python objects still refer to it.
-                os.dup2(nothing, descriptor)
+                os.dup2(devnull, descriptor)
 
 
 async def _run_worker(work: Work, end: socket.socket) -> None:

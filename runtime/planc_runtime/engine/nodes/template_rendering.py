@@ -12,7 +12,7 @@ from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.value_formatting import as_text
 
-_FIRST_MARK = 0xF0000
+_FIRST_PLACEHOLDER = 0xF0000
 """Private-use characters replace values while a command is split into arguments."""
 
 
@@ -31,29 +31,31 @@ def render_argv(command: Any, scope: Scope) -> tuple[str, ...]:
     A value that contains spaces or quotes therefore stays one argument.
     """
     values: list[tuple[Any, Scope]] = []
-    marked = _marked(command, values, scope)
-    return tuple(_unmarked(word, values) for word in shlex.split(marked))
+    marked = _with_placeholders(command, values, scope)
+    return tuple(_fill_placeholders(argument, values) for argument in shlex.split(marked))
 
 
-def _marked(thing: Any, values: list[tuple[Any, Scope]], scope: Scope) -> str:
+def _with_placeholders(thing: Any, values: list[tuple[Any, Scope]], scope: Scope) -> str:
     if isinstance(thing, str):
         return thing
     if isinstance(thing, Text):
-        return "".join(_marked(piece, values, scope) for piece in thing.pieces)
+        return "".join(_with_placeholders(piece, values, scope) for piece in thing.pieces)
     if isinstance(thing, Peers) and thing.gives_options:
-        each_node = (_marked(thing.template, values, names) for names in thing.scopes(scope))
+        each_node = (
+            _with_placeholders(thing.template, values, names) for names in thing.scopes(scope)
+        )
         return str(thing.separator).join(each_node)
     values.append((thing, scope))
-    return chr(_FIRST_MARK + len(values) - 1)
+    return chr(_FIRST_PLACEHOLDER + len(values) - 1)
 
 
-def _unmarked(word: str, values: list[tuple[Any, Scope]]) -> str:
-    found = []
-    for character in word:
-        position = ord(character) - _FIRST_MARK
-        inside = 0 <= position < len(values)
-        found.append(render_template(*values[position]) if inside else character)
-    return "".join(found)
+def _fill_placeholders(argument: str, values: list[tuple[Any, Scope]]) -> str:
+    pieces = []
+    for character in argument:
+        position = ord(character) - _FIRST_PLACEHOLDER
+        is_placeholder = 0 <= position < len(values)
+        pieces.append(render_template(*values[position]) if is_placeholder else character)
+    return "".join(pieces)
 
 
 def plain(thing: Any, scope: Scope) -> Any:

@@ -12,13 +12,13 @@ from planc_runtime.errors import PlancError
 
 PERIOD = 0.1
 """The minimum number of seconds between two readings."""
-_COST = 0.01
+_MAX_CPU_SHARE = 0.01
 """The fraction of one CPU that the readings may use. With many threads they become less
 frequent.
 """
-_STARVED = 0.5
+_STARVED_SHARE = 0.5
 """The share of a period in which nodes must have waited for the whole period to be discounted."""
-_SLOWED = 0.25
+_SLOWED_SHARE = 0.25
 """The share of a whole load or deadline in which nodes must have waited for it to count as
 slowed.
 """
@@ -52,19 +52,19 @@ class CpuWaits:
             if waited > _NEGLIGIBLE * (now - began):
                 self.periods.append(Period(began, now, min(waited, now - began)))
             began = now
-            await asyncio.sleep(max(PERIOD, (time.thread_time() - cpu) / _COST))
+            await asyncio.sleep(max(PERIOD, (time.thread_time() - cpu) / _MAX_CPU_SHARE))
 
     def starved(self, start: float, end: float) -> list[tuple[float, float]]:
         """Return the spans to discount whole, given when the load ran.
 
         A service that lacks CPU time builds up queues, which delay requests far more than the wait.
         """
-        spans = [(a, b) for a, b, waited in self.periods if waited >= _STARVED * (b - a)]
+        spans = [(a, b) for a, b, waited in self.periods if waited >= _STARVED_SHARE * (b - a)]
         return [*spans, (start, end)] if self.slowed(start, end) else spans
 
     def slowed(self, start: float, end: float) -> bool:
         """Return whether the nodes waited for a large part of an interval."""
-        return self.around(start, end) > _SLOWED * max(end - start, PERIOD)
+        return self.around(start, end) > _SLOWED_SHARE * max(end - start, PERIOD)
 
     def around(self, start: float, end: float) -> float:
         """Return an upper bound on the nodes' wait in an interval."""

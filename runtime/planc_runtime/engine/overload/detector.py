@@ -26,7 +26,7 @@ LATE = 0.005
 """The timer delay in seconds that occurs even on an idle host."""
 OVERLOAD_SHARE = 0.5
 """The overloaded fraction of an interval above which a missed deadline is attributed to planc."""
-_SCHEDULED = Path("/proc/thread-self/schedstat")
+_SCHEDSTAT = Path("/proc/thread-self/schedstat")
 
 
 class OverloadMonitor:
@@ -75,8 +75,8 @@ class OverloadMonitor:
 
     def add(self, start: float, end: float) -> None:
         """Add a span that a worker process reported on the event loop's clock."""
-        ahead = self._clock() - asyncio.get_running_loop().time()
-        self.spans.append((start + ahead, end + ahead))
+        clock_offset = self._clock() - asyncio.get_running_loop().time()
+        self.spans.append((start + clock_offset, end + clock_offset))
         self.includes_workers = True
 
     async def close(self) -> None:
@@ -90,12 +90,12 @@ class OverloadMonitor:
             await asyncio.sleep(PERIOD)
             now, busy_now = self._clock(), self._busy()
             if busy_now - busy >= BUSY * (now - began):
-                self._note(began, now)
+                self._record_span(began, now)
             elif now - began - PERIOD > LATE:
-                self._note(began + PERIOD, now)
+                self._record_span(began + PERIOD, now)
             began, busy = now, busy_now
 
-    def _note(self, start: float, end: float) -> None:
+    def _record_span(self, start: float, end: float) -> None:
         self.spans.append((start, end))
         if self._on_span is not None:
             self._on_span(start, end)
@@ -103,17 +103,17 @@ class OverloadMonitor:
 
 def busy_thread() -> float:
     """Return the total seconds for which this thread has been running or runnable."""
-    return time.thread_time() + _waited()
+    return time.thread_time() + _run_queue_wait()
 
 
 def busy_process() -> float:
     """Return the total busy seconds of a process whose threads share the interpreter lock."""
-    return time.process_time() + _waited()
+    return time.process_time() + _run_queue_wait()
 
 
-def _waited() -> float:
+def _run_queue_wait() -> float:
     """Return how long this thread has waited for a CPU, or 0 if the kernel does not report it."""
     try:
-        return int(_SCHEDULED.read_text().split()[1]) / 1e9
+        return int(_SCHEDSTAT.read_text().split()[1]) / 1e9
     except (OSError, ValueError, IndexError):
         return 0.0

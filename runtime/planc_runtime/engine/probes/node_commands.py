@@ -54,7 +54,7 @@ class NodeCommands:
         if not isinstance(world, CanExec):
             # The program cannot enter the node's host, but it must act on that node's files.
             return await run_locally(program, node.launch.cwd or node.placement.data)
-        with _files(self.config.folder) as (output, errors):
+        with _output_files(self.config.folder) as (output, errors):
             try:
                 command = HostCommand(program, output, errors, launch=node.launch)
                 running = await world.exec_command(node.machine, command)
@@ -65,22 +65,22 @@ class NodeCommands:
             except BaseException:
                 await running.kill()
                 raise
-            return {"exit": status, "output": _text(output), "errors": _text(errors)}
+            return {"exit": status, "output": _read_output(output), "errors": _read_output(errors)}
 
     def _program(self, node: ClusterNode, name: str) -> str:
         """Locate a program through the service's `needs`, in the node's directory, or in the
         project.
         """
-        found = program_of(node.service, name, self.config.root)
-        if os.sep not in found or node.launch is None:
-            return found
-        if os.path.isabs(found) or not Path(found).exists():
-            return found
+        program_path = program_of(node.service, name, self.config.root)
+        if os.sep not in program_path or node.launch is None:
+            return program_path
+        if os.path.isabs(program_path) or not Path(program_path).exists():
+            return program_path
         if node.launch.cwd is not None:
-            is_own = (node.launch.cwd / found).exists()
+            in_node_directory = (node.launch.cwd / program_path).exists()
         else:
-            is_own = bool(node.files.glob(glob.escape(os.path.normpath(found))))
-        return found if is_own else str(Path(found).absolute())
+            in_node_directory = bool(node.files.glob(glob.escape(os.path.normpath(program_path))))
+        return program_path if in_node_directory else str(Path(program_path).absolute())
 
 
 async def run_locally(argv: tuple[str, ...], folder: Path | None = None) -> dict[str, Any]:
@@ -94,7 +94,7 @@ async def run_locally(argv: tuple[str, ...], folder: Path | None = None) -> dict
 
 
 @contextlib.contextmanager
-def _files(folder: Path) -> Iterator[tuple[Path, Path]]:
+def _output_files(folder: Path) -> Iterator[tuple[Path, Path]]:
     """Provide temporary paths for a program's standard output and standard error."""
     name = f".command-{next(_numbers)}"
     paths = folder.absolute() / f"{name}.out", folder.absolute() / f"{name}.err"
@@ -105,6 +105,6 @@ def _files(folder: Path) -> Iterator[tuple[Path, Path]]:
             path.unlink(missing_ok=True)
 
 
-def _text(file: Path) -> str:
+def _read_output(file: Path) -> str:
     with file.open("rb") as written:
         return written.read(_MAX_OUTPUT).decode("utf-8", "replace")

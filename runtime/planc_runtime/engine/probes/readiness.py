@@ -28,7 +28,7 @@ from planc_runtime.plan.scope import Missing, Scope
 
 PAUSE = 0.02
 """Seconds between two probes of one node."""
-_OF_A_STACK = 400
+_MAX_TRACEBACK_LINES = 400
 """The maximum number of log lines that a traceback may span."""
 
 
@@ -59,22 +59,22 @@ class Readiness:
         Raises CannotRun, with the last response and the end of the log, if the node exits or times
         out.
         """
-        ready = node.service.ready or _default(node)
+        ready = node.service.ready or _default_probe(node)
         if ready is None:
             return
         within = number(ready.within, self.context.scope())
         waiting = WaitState()
-        dies = asyncio.ensure_future(node.node.wait_exit())
-        probing = asyncio.ensure_future(self._probe_until(node, ready, waiting))
+        exit_task = asyncio.ensure_future(node.node.wait_exit())
+        probe_task = asyncio.ensure_future(self._probe_until(node, ready, waiting))
         try:
             done, _ = await asyncio.wait(
-                {dies, probing}, timeout=within, return_when=asyncio.FIRST_COMPLETED
+                {exit_task, probe_task}, timeout=within, return_when=asyncio.FIRST_COMPLETED
             )
-            if probing in done:
-                probing.result()
+            if probe_task in done:
+                probe_task.result()
                 return
-            if dies in done:
-                status = _describe_exit(dies.result())
+            if exit_task in done:
+                status = _describe_exit(exit_task.result())
                 ended = f"node {node.name} ended before it was ready, with {status}"
                 if raised := self._fatal_exception(node):
                     raise CannotRun(f"{ended}: {raised}", help=f"its log is {node.save_log()}")
@@ -88,13 +88,13 @@ class Readiness:
                 ),
             )
         finally:
-            for task in (dies, probing):
+            for task in (exit_task, probe_task):
                 task.cancel()
-            await asyncio.gather(dies, probing, return_exceptions=True)
+            await asyncio.gather(exit_task, probe_task, return_exceptions=True)
 
     async def is_ready(self, node: ClusterNode) -> bool:
         """Return whether a node is running and passes its probe now."""
-        ready = node.service.ready or _default(node)
+        ready = node.service.ready or _default_probe(node)
         if node.running and ready is not None:
             try:
                 async with asyncio.timeout(number(ready.within, self.context.scope())):
@@ -109,7 +109,7 @@ class Readiness:
 
     def _fatal_exception(self, node: ClusterNode) -> LoggedException | None:
         """Return the exception at the end of a node's log, with its location in user code."""
-        lines = [line for line in last_lines(node.save_log(), _OF_A_STACK) if line.strip()]
+        lines = [line for line in last_lines(node.save_log(), _MAX_TRACEBACK_LINES) if line.strip()]
         found = list(exceptions_in(lines, self.config.root))
         return found[-1] if found and found[-1].message == lines[-1] else None
 
@@ -146,13 +146,13 @@ class Readiness:
         scope = self.context.scope().with_names(**node.names())
         match ready.probe:
             case Http():
-                await _over_http(node, ready, ready.probe, scope)
+                await _probe_http(node, ready, ready.probe, scope)
             case TcpOpen():
-                await _accepts(node, ready.probe)
+                await _probe_tcp(node, ready.probe)
             case LogLine():
-                _has_printed(node, render_template(ready.probe.pattern, scope))
+                _probe_log(node, render_template(ready.probe.pattern, scope))
             case Command():
-                await self._succeeds(node, ready.probe)
+                await self._probe_command(node, ready.probe)
             case Python():
                 await self._python_probe(node, ready.probe.reference)
             case _:
@@ -166,7 +166,7 @@ class Readiness:
         if not output:
             raise NotReady(f"{reference} returned {quoted(output)}")
 
-    async def _succeeds(self, node: ClusterNode, request: Command) -> None:
+    async def _probe_command(self, node: ClusterNode, request: Command) -> None:
         try:
             ended = await self.commands.run_command(node, request)
         except StepFailed as error:
@@ -179,7 +179,7 @@ class Readiness:
             raise NotReady(f'exec "{request_text}" ended with {ended["exit"]}: {output}')
 
 
-def _default(node: ClusterNode) -> Ready | None:
+def _default_probe(node: ClusterNode) -> Ready | None:
     """Return the default probe, which waits until the first port accepts connections."""
     ports = list(node.placement.ports)
     return Ready(TcpOpen(ports[0])) if ports else None
@@ -197,7 +197,7 @@ def log_tail(node: ClusterNode) -> str:
     return f"its log is {log}" + (f"; the last lines:{shown}" if lines else ", which is empty")
 
 
-async def _over_http(node: ClusterNode, ready: Ready, request: Http, scope: Scope) -> None:
+async def _probe_http(node: ClusterNode, ready: Ready, request: Http, scope: Scope) -> None:
     request_text = describe_request(request, scope)
     try:
         answer = await node.ask(request, scope, 1.0)
@@ -219,21 +219,21 @@ async def _over_http(node: ClusterNode, ready: Ready, request: Http, scope: Scop
         raise NotReady(wanted) from None
 
 
-async def _accepts(node: ClusterNode, request: TcpOpen) -> None:
+async def _probe_tcp(node: ClusterNode, request: TcpOpen) -> None:
     if not await _connects(*host_and_port(node, request.port)):
         raise NotReady(f"no connection to {endpoint_of(node, request.port)}")
 
 
 async def _switch_to_ipv6(node: ClusterNode, request: object) -> bool:
     """Switch to a node's IPv6 address if it listens on no other."""
-    six = node.placement.address6
-    if six is None or node.host == six or not isinstance(request, Http | TcpOpen):
+    address6 = node.placement.address6
+    if address6 is None or node.host == address6 or not isinstance(request, Http | TcpOpen):
         return False
     host, port = host_and_port(node, request.port)
     # The order matters: a dual-stack server may start listening between the two attempts.
-    if not await _connects(six, port) or await _connects(host, port):
+    if not await _connects(address6, port) or await _connects(host, port):
         return False
-    node.switch_address(six)
+    node.switch_address(address6)
     return True
 
 
@@ -247,7 +247,7 @@ async def _connects(host: str, port: int) -> bool:
     return True
 
 
-def _has_printed(node: ClusterNode, pattern: str) -> None:
+def _probe_log(node: ClusterNode, pattern: str) -> None:
     try:
         text = node.log.read(node.logged_before).decode("utf-8", "replace")
         text = re.sub(r"\r\n?", "\n", text)

@@ -40,7 +40,7 @@ class StatusProbe:
         scope = self.context.scope(names=node.names())
         match declared.request:
             case Http():
-                return await _over_http(node, declared.request, declared.returns, scope)
+                return await _read_http_status(node, declared.request, declared.returns, scope)
             case Command():
                 try:
                     output = await self.commands.run_command(node, declared.request)
@@ -59,7 +59,7 @@ class StatusProbe:
         raise ProbeFailed(f"{type(declared.request).__name__} cannot read a status")
 
 
-async def _over_http(node: ClusterNode, request: Http, returns: Any, scope: Scope) -> Any:
+async def _read_http_status(node: ClusterNode, request: Http, returns: Any, scope: Scope) -> Any:
     try:
         answer = await node.ask(request, scope, STATUS_TIMEOUT)
     except ProbeFailed as failure:
@@ -72,12 +72,12 @@ async def _over_http(node: ClusterNode, request: Http, returns: Any, scope: Scop
 
     if answer.status >= 400:
         raise ProbeFailed(describe_response())
-    found = names["json"] if returns is None else _read(returns, scope, names, describe_response)
-    if isinstance(found, Undecodable):
+    status = names["json"] if returns is None else _read(returns, scope, names, describe_response)
+    if isinstance(status, Undecodable):
         raise ProbeFailed(describe_response())
-    if found is None and _is_no_json(names):
+    if status is None and _is_not_json(names):
         raise ProbeFailed(f"{describe_response()}: that is not JSON")
-    return found
+    return status
 
 
 def _read(
@@ -94,7 +94,7 @@ def _read(
         raise ProbeFailed(f"{describe_response()}: {missing.message}") from None
 
 
-def _is_no_json(names: dict[str, Any]) -> bool:
+def _is_not_json(names: dict[str, Any]) -> bool:
     return names["json"] is None and names["text"].strip("\ufeff \t\r\n") != "null"
 
 
@@ -104,12 +104,12 @@ def role_of(node: ClusterNode, status: Any) -> tuple[str | None, str]:
     A service that declares a leader has an implicit follower role.
     """
     scope = Scope({**node.names(), "status": status})
-    unclear: list[str] = []
+    role_errors: list[str] = []
     for role, condition in node.service.roles.items():
         try:
             if value_of(condition, scope):
-                return role, "; ".join(unclear)
+                return role, "; ".join(role_errors)
         except Missing as missing:
-            unclear.append(f"the role {role} could not be evaluated: {missing.message}")
+            role_errors.append(f"the role {role} could not be evaluated: {missing.message}")
     implied = "leader" in node.service.roles and "follower" not in node.service.roles
-    return ("follower" if implied else None), "; ".join(unclear)
+    return ("follower" if implied else None), "; ".join(role_errors)

@@ -21,8 +21,8 @@ BUILT_IN = {
 
 def find_backend(name: str) -> Backend:
     """Return the backend with this name. Raises CannotRun if there is none."""
-    if lack := unsupported_reason(name):
-        raise CannotRun(lack, help=REMEDY)
+    if reason := unsupported_reason(name):
+        raise CannotRun(reason, help=REMEDY)
     if name in BUILT_IN:
         module, _, attribute = BUILT_IN[name].partition(":")
         backend: Backend = getattr(import_module(module), attribute)()
@@ -37,11 +37,11 @@ def find_backend(name: str) -> Backend:
 def _load_plugin(point: EntryPoint) -> Backend:
     """Load a third-party backend, which may raise any exception."""
     try:
-        found: Backend = point.load()()
+        backend: Backend = point.load()()
     except Exception as error:
         package = f" of {point.dist.name} {point.dist.version}" if point.dist else ""
         raise CannotRun(
             f"the backend {point.name!r}{package} cannot be loaded: {error}",
             help=f"its entry point is {point.value}",
         ) from error
-    return found
+    return backend

@@ -35,10 +35,10 @@ async def apply_normal_links(
         return
     if cluster.retransmit is not None and "retransmit" not in world.capabilities:
         reason = world.missing.get("retransmit") if isinstance(world, ReportsMissing) else None
-        lack = "limit the pauses of TCP's retransmission"
+        feature = "limit the pauses of TCP's retransmission"
         raise NotSupported(
             world.name,
-            f"{lack} here: {reason}" if reason else lack,
+            f"{feature} here: {reason}" if reason else feature,
             help=f"without `retransmit` in cluster {cluster.name!r} it runs, and heals later",
         )
     rule = LinkRule(

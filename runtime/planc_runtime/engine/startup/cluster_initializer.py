@@ -39,23 +39,29 @@ class ClusterStarter:
             for service in dict.fromkeys(node.service for node in started)
         ]
         owners.append((cluster.after_ready, started))
-        wanted = [(steps, home) for steps, home in owners if steps is not None and home]
-        await self.node_starter.start_nodes(nodes, usable=not wanted)
-        for steps, home in wanted:
+        setups = [
+            (steps, default_nodes)
+            for steps, default_nodes in owners
+            if steps is not None and default_nodes
+        ]
+        await self.node_starter.start_nodes(nodes, usable=not setups)
+        for steps, default_nodes in setups:
             await self.observer.wait_for_first_status(nodes)
-            DEFAULT_NODES.set(home)
-            await self._take(steps(NamedValue(NodeSet((home[0],), single=True), "node")), cluster)
+            DEFAULT_NODES.set(default_nodes)
+            await self._run_steps(
+                steps(NamedValue(NodeSet((default_nodes[0],), single=True), "node")), cluster
+            )
         for node in started:
             node.usable.set()
 
-    async def _take(self, steps: Action, cluster: Cluster) -> None:
-        what = f"`after ready` of the cluster {cluster.name}"
+    async def _run_steps(self, steps: Action, cluster: Cluster) -> None:
+        description = f"`after ready` of the cluster {cluster.name}"
         try:
             async with asyncio.timeout(AFTER_READY_TIMEOUT):
                 await self.injectors().perform(steps)
         except TimeoutError:
-            raise CannotRun(f"{what} did not end within {AFTER_READY_TIMEOUT:g} s") from None
+            raise CannotRun(f"{description} did not end within {AFTER_READY_TIMEOUT:g} s") from None
         except (StepFailed, Missing) as cause:
-            error = CannotRun(f"{what}: {cause.message}", help=cause.help)
+            error = CannotRun(f"{description}: {cause.message}", help=cause.help)
             error.location = cause.location
             raise error from None

@@ -10,13 +10,13 @@ from planc_runtime.plan.entities import Service
 
 def copies_of(service: Service, root: Path) -> dict[str, str]:
     """Return the contents of a service's copied files by name. Raises CannotRun."""
-    found = {}
+    contents = {}
     for name, path in service.copies.items():
         try:
-            found[name] = (root / path).read_bytes().decode("utf-8", "surrogateescape")
+            contents[name] = (root / path).read_bytes().decode("utf-8", "surrogateescape")
         except OSError as error:
             raise CannotRun(
                 f"the file {name!r} of {service.name} cannot be copied from {path}: "
                 f"{error.strerror}"
             ) from None
-    return found
+    return contents

@@ -129,10 +129,14 @@ def _host(placement: Placement, launch: Launch) -> str:
     IPv4.
     """
     settings = "\n".join([*(launch.argv or ()), *launch.env.values(), *launch.files.values()])
-    six = placement.address6
-    if six is None or not _is_named(six, settings) or _is_named(placement.address, settings):
+    address6 = placement.address6
+    if (
+        address6 is None
+        or not _is_named(address6, settings)
+        or _is_named(placement.address, settings)
+    ):
         return placement.address
-    return six
+    return address6
 
 
 def _is_named(address: str, text: str) -> bool:
@@ -142,8 +146,8 @@ def _is_named(address: str, text: str) -> bool:
 
 
 def _peer(node: ClusterNode) -> Peer:
-    place = node.placement
-    return Peer(node.name, place.address, dict(place.ports), node.zone, place.address6)
+    placement = node.placement
+    return Peer(node.name, placement.address, dict(placement.ports), node.zone, placement.address6)
 
 
 def _cwd(path: str, folder: Path, root: Path) -> Path:

@@ -35,7 +35,7 @@ from planc_runtime.plan.scope import Missing, Scope
 
 PORT = 8080
 """The default port on a simulated host. Real backends choose a free port."""
-_LONGEST_HEAD = 64 * 1024
+_MAX_HEADER_BYTES = 64 * 1024
 
 
 class MockServer:
@@ -59,7 +59,7 @@ class MockServer:
         self._faults = faults
         self._rng: Random = self._context.rng("mock", mock.name)
         self._server: asyncio.Server | None = None
-        self._turns: dict[int, int] = {}
+        self._reply_counts: dict[int, int] = {}
         self.address = ""
         self.port = 0
         self.requests: list[dict[str, Any]] = []
@@ -105,20 +105,22 @@ class MockServer:
             self._server.close()
 
     async def _open(self, host: str) -> None:
-        wanted = self._mock.port or 0
+        requested_port = self._mock.port or 0
         try:
-            found = await asyncio.get_running_loop().getaddrinfo(host, wanted or PORT)
-            self.address, self.port = str(found[0][4][0]), wanted or PORT
+            found = await asyncio.get_running_loop().getaddrinfo(host, requested_port or PORT)
+            self.address, self.port = str(found[0][4][0]), requested_port or PORT
         except socket.gaierror:
-            placement = (await self._topology.world.create_node(host, {"http": wanted})).placement
+            placement = (
+                await self._topology.world.create_node(host, {"http": requested_port})
+            ).placement
             self.address, self.port = placement.address, placement.ports["http"]
         try:
             self._server = await asyncio.start_server(
-                self._serve, self.address, self.port, limit=_LONGEST_HEAD
+                self._serve, self.address, self.port, limit=_MAX_HEADER_BYTES
             )
-        except OSError as taken:
+        except OSError as error:
             where = f"{self.address}:{self.port}"
-            raise CannotRun(f"mock {self._mock.name!r} cannot listen on {where}: {taken}") from None
+            raise CannotRun(f"mock {self._mock.name!r} cannot listen on {where}: {error}") from None
 
     async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         with contextlib.suppress(OSError, EOFError, ValueError):
@@ -129,7 +131,7 @@ class MockServer:
 
     async def _exchange(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> bool:
         try:
-            request, keeps = await read_request(reader)
+            request, keep_alive = await read_request(reader)
         except asyncio.IncompleteReadError:
             return False
         request["at"] = self._context.now()
@@ -137,23 +139,23 @@ class MockServer:
         try:
             answer = await self._answer(request)
         except Missing as missing:
-            asked = f"{request['method']} {request['path']}"
-            message = f"the mock {self.name} cannot answer {asked}: {missing.message}"
+            request_line = f"{request['method']} {request['path']}"
+            message = f"the mock {self.name} cannot answer {request_line}: {missing.message}"
             self._recorder.note(message)
-            answer = _refusal(500, message)
+            answer = _error_response(500, message)
         if answer is None:
             writer.transport.abort()
             return False
-        status, headers, body, whole = answer
+        status, headers, body, content_length = answer
         lines = [f"HTTP/1.1 {status} {'OK' if status < 400 else 'Error'}"]
         lines += [f"{name}: {value}" for name, value in headers.items()]
         lines += [
-            f"content-length: {whole}",
-            f"connection: {'keep-alive' if keeps else 'close'}",
+            f"content-length: {content_length}",
+            f"connection: {'keep-alive' if keep_alive else 'close'}",
         ]
         writer.write("\r\n".join([*lines, "", ""]).encode("latin-1", "replace") + body)
         await writer.drain()
-        return keeps and len(body) == whole
+        return keep_alive and len(body) == content_length
 
     async def _answer(
         self, request: Mapping[str, Any]
@@ -176,7 +178,7 @@ class MockServer:
                 end = None if reply.cut is None else min(int(len(body) * reply.cut), len(body) - 1)
                 return status, headers, body[:end], len(body)
         message = f"the mock {self._mock.name} has no {request['method']} {request['path']}"
-        return _refusal(404, message)
+        return _error_response(404, message)
 
     def _choose(self, replies: Sequence[MockReply], scope: Scope) -> MockReply:
         """Choose a reply at random by probability, or else the next of the remaining replies."""
@@ -186,13 +188,13 @@ class MockServer:
                 drawn -= number(reply.probability, scope)
                 if drawn < 0:
                     return reply
-        certain = [reply for reply in replies if reply.probability is None] or list(replies)
-        turn = self._turns.get(id(replies), 0)
-        self._turns[id(replies)] = turn + 1
-        return certain[min(turn, len(certain) - 1)]
+        unweighted = [reply for reply in replies if reply.probability is None] or list(replies)
+        turn = self._reply_counts.get(id(replies), 0)
+        self._reply_counts[id(replies)] = turn + 1
+        return unweighted[min(turn, len(unweighted) - 1)]
 
 
-def _refusal(status: int, message: str) -> tuple[int, dict[str, str], bytes, int]:
+def _error_response(status: int, message: str) -> tuple[int, dict[str, str], bytes, int]:
     body = message.encode()
     return status, {"content-type": "text/plain"}, body, len(body)
 

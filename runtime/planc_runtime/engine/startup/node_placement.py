@@ -34,7 +34,7 @@ class NodePlacer:
     async def place_cluster(self, cluster: Cluster) -> list[ClusterNode]:
         """Reserve an address and directories for every node of a cluster, including spare nodes."""
         placed: list[ClusterNode] = []
-        for name, members in _named(cluster, self.context.scope()):
+        for name, members in _node_names(cluster, self.context.scope()):
             taken = (
                 name in self.topology.node_hosts
                 or name in self.topology.hosts
@@ -65,11 +65,13 @@ def _ip6(placement: Placement, world: World) -> Any:
     if placement.address6 is not None:
         return placement.address6
     reason = world.missing.get("ipv6") if isinstance(world, ReportsMissing) else None
-    lack = "give nodes an IPv6 address"
-    return ErrorExpr("ip6", NotSupported(world.name, f"{lack} here: {reason}" if reason else lack))
+    feature = "give nodes an IPv6 address"
+    return ErrorExpr(
+        "ip6", NotSupported(world.name, f"{feature} here: {reason}" if reason else feature)
+    )
 
 
-def _named(cluster: Cluster, scope: Scope) -> Iterator[tuple[str, Nodes]]:
+def _node_names(cluster: Cluster, scope: Scope) -> Iterator[tuple[str, Nodes]]:
     """Yield names in order: n1, n2, ... without `as`; gw, or gw1, gw2, ... with `as gw`."""
     numbered = 0
     for members in cluster.members:

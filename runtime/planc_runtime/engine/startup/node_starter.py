@@ -76,15 +76,15 @@ class NodeStarter:
             program, *rest = render_argv(node.service.setup, scope)
             argv = (program_of(node.service, program, self.config.root), *rest)
             argv = with_user(node.service, argv, node, scope, self.topology.world) or argv
-            done = await self.commands.run_on_node(node, argv)
+            result = await self.commands.run_on_node(node, argv)
         except StepFailed as error:
             raise CannotRun(f"the setup command of node {node.name}: {error.message}") from None
-        if done["exit"] != 0:
-            output = (done["errors"] or done["output"]).strip()
-            early = next((name for name in node.launch.files if name in output), "")
+        if result["exit"] != 0:
+            output = (result["errors"] or result["output"]).strip()
+            late_file = next((name for name in node.launch.files if name in output), "")
             raise CannotRun(
-                f"the setup command of node {node.name} ended with {done['exit']}: {output}",
-                help=early
-                and f"{self.config.line(node.service.location)}: {early} is written after `setup`; "
+                f"the setup command of node {node.name} ended with {result['exit']}: {output}",
+                help=late_file
+                and f"{self.config.line(node.service.location)}: {late_file} is written after `setup`; "
                 "work on it in `command`: sh -c 'PREPARE && exec SERVER'",
             )

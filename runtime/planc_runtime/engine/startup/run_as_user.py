@@ -22,16 +22,16 @@ def as_user(user: str, argv: tuple[str, ...], data: Path, files: NodeFiles) -> t
     if not user or os.geteuid() != 0:
         return argv
     try:
-        who = pwd.getpwnam(user)
+        account = pwd.getpwnam(user)
     except KeyError:
         raise CannotRun(
             f"there is no user {user!r} on this host",
             help="install the database's package, which creates it, or change `user` in the "
             "service",
         ) from None
-    files.set_owner(who.pw_uid, who.pw_gid)
-    become = ("setpriv", f"--reuid={who.pw_uid}", f"--regid={who.pw_gid}", "--init-groups")
-    return (*become, *_access_options(user, data), *argv)
+    files.set_owner(account.pw_uid, account.pw_gid)
+    setpriv = ("setpriv", f"--reuid={account.pw_uid}", f"--regid={account.pw_gid}", "--init-groups")
+    return (*setpriv, *_access_options(user, data), *argv)
 
 
 def _access_options(user: str, data: Path) -> tuple[str, ...]:

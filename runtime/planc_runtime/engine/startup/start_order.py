@@ -34,14 +34,16 @@ def prerequisites(name: str, references: Mapping[str, Set[str]]) -> list[str]:
 
     The mapping gives the clusters that each cluster refers to. Clusters in a cycle start together.
     """
-    return [other for other in sorted(references[name]) if name not in _reached(other, references)]
+    return [
+        other for other in sorted(references[name]) if name not in _reachable(other, references)
+    ]
 
 
-def _reached(name: str, references: Mapping[str, Set[str]]) -> set[str]:
+def _reachable(name: str, references: Mapping[str, Set[str]]) -> set[str]:
     """Return a cluster and all clusters that it refers to, directly or indirectly."""
-    found, ahead = set[str](), [name]
-    while ahead:
-        if (next_one := ahead.pop()) not in found:
-            found.add(next_one)
-            ahead += references.get(next_one, ())
-    return found
+    visited, pending = set[str](), [name]
+    while pending:
+        if (current := pending.pop()) not in visited:
+            visited.add(current)
+            pending += references.get(current, ())
+    return visited

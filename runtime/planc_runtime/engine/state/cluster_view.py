@@ -52,14 +52,14 @@ class ClusterView:
 
         With `by`, also return the nodes that have the role but do not report that field.
         """
-        observations, found = self._observations, {}
+        observations, reasons = self._observations, {}
         for node in self._topology.nodes_of(cluster):
             why = observations.unknown_reason(node, role)
             if why is None and by is not None and node.role == role:
                 why = _missing_field(node, by)
             if why is not None:
-                found[node] = f"{node.name}: {why}"
-        return found
+                reasons[node] = f"{node.name}: {why}"
+        return reasons
 
     def most_seen(self, cluster: str, role: str, by: str, since: float) -> tuple[Any, NodeSet]:
         return self._observations.most_seen(

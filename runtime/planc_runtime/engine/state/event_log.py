@@ -28,7 +28,7 @@ class EventLog:
     ) -> None:
         self._clock = clock
         self._path = path
-        self._begun = False
+        self._version_written = False
         self._listener = listener
         with writing(path):
             # Line buffering preserves the last events if the run is killed.
@@ -39,8 +39,8 @@ class EventLog:
     def add(self, kind: str, **fields: Any) -> None:
         """Write an event. Raises CannotRun if the file cannot be written."""
         event = {"t": round(self._clock(), 6), "kind": kind, **fields}
-        if not self._begun:
-            event["version"], self._begun = EVENTS, True
+        if not self._version_written:
+            event["version"], self._version_written = EVENTS, True
         with writing(self._path):
             self._write(_encode(event))
         if self._listener is not None:
@@ -54,11 +54,11 @@ class EventLog:
         self._file.write(line + "\n")
 
 
-def _plain(value: object) -> object:
+def _json_default(value: object) -> object:
     """Encode a value that JSON cannot represent, without memory addresses or hash order."""
     if isinstance(value, set | frozenset):
         return sorted(value, key=repr)
     return as_text(value) if isinstance(value, bytes) else f"<{type(value).__name__}>"
 
 
-_encode = json.JSONEncoder(ensure_ascii=False, sort_keys=True, default=_plain).encode
+_encode = json.JSONEncoder(ensure_ascii=False, sort_keys=True, default=_json_default).encode

@@ -42,8 +42,8 @@ class VisibleTime:
         """The fraction of time in which the node was known, excluding the time in which it was
         away.
         """
-        whole = self.known + self.silent
-        return self.known / whole if whole else 1.0
+        total = self.known + self.silent
+        return self.known / total if total else 1.0
 
 
 @dataclass(slots=True)
@@ -120,8 +120,8 @@ class Observations:
     def _is_starting(self, node: ClusterNode) -> bool:
         """Return whether a node has only just started and need not have a status yet."""
         record = self._of(node)
-        young = record.answered != node.starts and self._clock() - record.began < STARTING
-        return young and node.service.status is not None
+        just_started = record.answered != node.starts and self._clock() - record.began < STARTING
+        return just_started and node.service.status is not None
 
     def role_seen(self, cluster: str, role: str) -> bool:
         """Return whether any node of a cluster was ever seen in a role."""

@@ -83,8 +83,8 @@ class Recorder:
         inside = [
             frame for frame in stack if frame.f_code is self._config.declaration.body.__code__
         ]
-        where = (inside or stack)[-1]
-        inspect_frame(where, f"planc: {self.summary.because}; c goes on, q ends the run")
+        target_frame = (inside or stack)[-1]
+        inspect_frame(target_frame, f"planc: {self.summary.because}; c goes on, q ends the run")
 
     def _debug_here(self, message: str) -> None:
         """Open a debugger in the scenario body, or here if the body has already returned."""

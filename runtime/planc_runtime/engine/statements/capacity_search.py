@@ -65,18 +65,18 @@ class LargestSearch(AsyncIterator[Expr]):
         self._phases = phases
         self._inconclusive = inconclusive
         self._backlog_drain = backlog
-        self._spot = location
+        self._location = location
         self._name = name
         self._unit = unit
-        self._words = f"for {name} in {describe(values)} find largest"
-        self._values = _ordered(value_of(values, self._context.scope()), self._words)
-        self._holds = -1
+        self._statement_text = f"for {name} in {describe(values)} find largest"
+        self._values = _ordered(value_of(values, self._context.scope()), self._statement_text)
+        self._passing_index = -1
         """The index of the largest value that has passed, or -1."""
-        self._beyond = len(self._values)
+        self._failing_index = len(self._values)
         """The index of the smallest value that has not passed."""
         self._trials: dict[int, SearchTrial] = {}
-        self._trying: int | None = None
-        self._first = 0
+        self._current_index: int | None = None
+        self._first_expectation = 0
         """The index of this trial's first entry in the scenario's expectations."""
         self._first_workload = 0
         self._backlog = ""
@@ -87,28 +87,28 @@ class LargestSearch(AsyncIterator[Expr]):
 
     async def __anext__(self) -> Expr:
         began = self._phases.since
-        if self._trying is not None and self._evaluate(self._trying):
+        if self._current_index is not None and self._evaluate(self._current_index):
             raise StopAsyncIteration
-        if self._beyond - self._holds == 1:
+        if self._failing_index - self._passing_index == 1:
             self._conclude()
             raise StopAsyncIteration
-        if self._trying is not None:
+        if self._current_index is not None:
             workloads = list(dict.fromkeys(self._phases.workloads[self._first_workload :]))
             self._backlog = await self._backlog_drain.drain_backlog(workloads, began)
         self._first_workload = len(self._phases.workloads)
-        self._trying = (self._holds + self._beyond) // 2
-        value = self._values[self._trying]
-        self._first = len(self._recorder.summary.expectations)
+        self._current_index = (self._passing_index + self._failing_index) // 2
+        value = self._values[self._current_index]
+        self._first_expectation = len(self._recorder.summary.expectations)
         self._phases.since = self._context.now()
-        self._recorder.emit_step(self._spot, f"{self._name} = {self._shown(value)}")
+        self._recorder.emit_step(self._location, f"{self._name} = {self._format_value(value)}")
         return NamedValue(value, self._name)
 
-    def _evaluate(self, place: int) -> bool:
+    def _evaluate(self, index: int) -> bool:
         """Evaluate a trial and narrow the search. Return whether it violated a safety property."""
         expectations = self._recorder.summary.expectations
-        results = expectations[self._first :]
-        late = next(self._inconclusive.slow_generators(self._phases.measured_blocks), "")
-        del expectations[self._first :]
+        results = expectations[self._first_expectation :]
+        lag_reason = next(self._inconclusive.slow_generators(self._phases.measured_blocks), "")
+        del expectations[self._first_expectation :]
         for block in self._phases.measured_blocks:
             block.lag_checked = True
         self._phases.since = -math.inf
@@ -122,64 +122,72 @@ class LargestSearch(AsyncIterator[Expr]):
             and id(each) not in thresholds
         ]
         for each in violations:
-            each.measured = f"at {self._name} = {self._shown(self._values[place])}: {each.measured}"
+            each.measured = (
+                f"at {self._name} = {self._format_value(self._values[index])}: {each.measured}"
+            )
         expectations += violations
-        result, because = _result(results, late)
+        result, because = _result(results, lag_reason)
         if result is Result.FAILED and self._backlog:
             result, because = Result.INCONCLUSIVE, f"{because}, but {self._backlog}"
-        self._trials[place] = SearchTrial(self._values[place], result, because, results)
+        self._trials[index] = SearchTrial(self._values[index], result, because, results)
         if result is Result.PASSED:
-            self._holds = place
+            self._passing_index = index
         else:
-            self._beyond = place
+            self._failing_index = index
         return bool(violations)
 
     def _conclude(self) -> None:
-        beyond = self._trials.get(self._beyond)
-        best = None if self._holds < 0 else self._values[self._holds]
-        found = "none holds" if best is None else f"the largest {self._name} is {self._shown(best)}"
+        failing_trial = self._trials.get(self._failing_index)
+        best = None if self._passing_index < 0 else self._values[self._passing_index]
+        found = (
+            "none holds"
+            if best is None
+            else f"the largest {self._name} is {self._format_value(best)}"
+        )
         result = Result.PASSED if best is not None else Result.FAILED
-        if beyond is None:
+        if failing_trial is None:
             found += ", the last there is to try"
-        elif beyond.result is Result.FAILED:
-            found += f"; at {self._shown(beyond.value)} {beyond.because}"
+        elif failing_trial.result is Result.FAILED:
+            found += f"; at {self._format_value(failing_trial.value)} {failing_trial.because}"
         else:
             result = Result.INCONCLUSIVE
-            passing = "" if best is None else f"{self._shown(best)} holds, but "
-            found = f"inconclusive: {passing}at {self._shown(beyond.value)} {beyond.because}"
+            passing = "" if best is None else f"{self._format_value(best)} holds, but "
+            found = f"inconclusive: {passing}at {self._format_value(failing_trial.value)} {failing_trial.because}"
         data = {
             "value": best,
             "unit": self._unit,
             "samples": len(self._trials),
             "better": "higher",
             "name": self._name,
-            "tried": [self._trials[place].data() for place in sorted(self._trials)],
+            "tried": [self._trials[index].data() for index in sorted(self._trials)],
         }
         wanted = f"one of {len(self._values):,} values for which the block holds"
         verdict = Verdict(result, found, wanted, (), data)
-        self._recorder.record_expectation(self._spot, self._words, verdict, Concern.SERVICE)
+        self._recorder.record_expectation(
+            self._location, self._statement_text, verdict, Concern.SERVICE
+        )
         results = self._recorder.summary.expectations[-1]
         results.text = results.text.removesuffix("{").rstrip()
 
-    def _shown(self, value: float) -> str:
+    def _format_value(self, value: float) -> str:
         return show_literal(value, self._unit) if self._unit else scalar_text(value)
 
 
-def _ordered(found: Any, words: str) -> Sequence[float]:
+def _ordered(found: Any, statement_text: str) -> Sequence[float]:
     """Return the values from the smallest to the largest."""
     if isinstance(found, Range):
         return range(math.ceil(found.low), math.floor(found.high) + 1)
     values = list(found)
     if invalid := [v for v in values if isinstance(v, bool) or not isinstance(v, int | float)]:
-        raise StepFailed(f"{words}: {invalid[0]!r} is not a number")
+        raise StepFailed(f"{statement_text}: {invalid[0]!r} is not a number")
     return sorted(set(values))
 
 
-def _result(results: Sequence[ExpectationSummary], late: str) -> tuple[Result, str]:
+def _result(results: Sequence[ExpectationSummary], lag_reason: str) -> tuple[Result, str]:
     """Return the combined result of a trial's expectations, with the reason unless it passed."""
     for result in (Result.FAILED, Result.INCONCLUSIVE):
-        if result is Result.INCONCLUSIVE and late:
-            return result, late
+        if result is Result.INCONCLUSIVE and lag_reason:
+            return result, lag_reason
         if found := next((each for each in results if each.result is result), None):
             return result, found.measured
     if not results:

@@ -178,8 +178,8 @@ class Interpreter:
             return NamedValue(
                 value_of(value, self._context.scope(self._context.rng("let", name))), name
             )
-        except Missing as nothing:
-            raise StepFailed(f"{describe(value)} has no value: {nothing}") from None
+        except Missing as missing:
+            raise StepFailed(f"{describe(value)} has no value: {missing}") from None
 
     async def each(self, values: Any) -> Sequence[Expr]:
         location = caller_location()
@@ -254,10 +254,10 @@ class Interpreter:
         self, schedule: Schedule, client: Client, at: Any = None, showing: Any = None
     ) -> None:
         location = caller_location()
-        words = f"play {schedule.name} over {client.name}"
-        self._recorder.emit_step(location, words)
+        text = f"play {schedule.name} over {client.name}"
+        self._recorder.emit_step(location, text)
         verdict = await self._executor.play(schedule, client, at, showing)
-        self._recorder.record_expectation(location, words, verdict)
+        self._recorder.record_expectation(location, text, verdict)
 
     def _watch(self, monitor: InvariantMonitor) -> None:
         self._monitors.append((monitor, asyncio.create_task(monitor.watch())))

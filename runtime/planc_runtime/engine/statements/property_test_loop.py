@@ -55,7 +55,7 @@ class Trials(AsyncIterator["Trial"]):
         self._world = world
         self._recorder = recorder
         self.name = name
-        self._spot = location
+        self._location = location
         self._wanted = wanted
         self._source: GeneratorClient | None = None
         self._tried = 0
@@ -64,26 +64,26 @@ class Trials(AsyncIterator["Trial"]):
         self._failed: list[Failure] = []
         self._inconclusive = ""
         """The reason why a trial was inconclusive."""
-        self._since = 0.0
+        self._first_failure_time = 0.0
         """The time of the first failure."""
-        self._checks = 0
+        self._retry_count = 0
         """The number of times that a passing value was retried."""
-        self._checking = False
-        self._changed: Failure | None = None
+        self._retrying = False
+        self._retry_failure: Failure | None = None
         """The failure of the retried value."""
-        self._over = False
+        self._finished = False
 
     def __aiter__(self) -> AsyncIterator[Trial]:
         return self
 
     async def __anext__(self) -> Trial:
-        if self._failed and self._passed and not self._checks:
-            return self._check()
-        if not self._over and (found := await self._next()):
+        if self._failed and self._passed and not self._retry_count:
+            return self._retry_passing_value()
+        if not self._finished and (found := await self._next()):
             return Trial(self, self._recorder, found[0])
-        self._over = True
-        if len(self._failed) > 1 and self._checks == 1 and self._changed is None:
-            return self._check()
+        self._finished = True
+        if len(self._failed) > 1 and self._retry_count == 1 and self._retry_failure is None:
+            return self._retry_passing_value()
         self._conclude()
         raise StopAsyncIteration
 
@@ -91,7 +91,7 @@ class Trials(AsyncIterator["Trial"]):
         if self._source is None:
             self._source = GeneratorClient(self.name, self._wanted, self._config, self._world)
         try:
-            return [] if self._is_enough() else await self._source.next()
+            return [] if self._shrink_budget_exhausted() else await self._source.next()
         except BaseException as error:
             # An error while shrinking does not invalidate the failure.
             if self._failed and isinstance(error, CannotRun):
@@ -99,24 +99,28 @@ class Trials(AsyncIterator["Trial"]):
             self._source.close()
             raise
 
-    def _check(self) -> Trial:
-        self._checks, self._checking = self._checks + 1, True
+    def _retry_passing_value(self) -> Trial:
+        self._retry_count, self._retrying = self._retry_count + 1, True
         return Trial(self, self._recorder, self._passed[0])
 
     def note(self, value: Any, failure: Failure | None, inconclusive: str) -> None:
         """Record the result of a trial."""
         assert self._source is not None
-        if self._checking:
-            self._checking, self._changed = False, failure
-            if failure is not None and (self._over or failure.message == self._failed[0].message):
-                self._over = True
+        if self._retrying:
+            self._retrying, self._retry_failure = False, failure
+            if failure is not None and (
+                self._finished or failure.message == self._failed[0].message
+            ):
+                self._finished = True
                 del self._failed[1:]
             return
-        if failure and self._changed and failure.message != self._failed[0].message:
+        if failure and self._retry_failure and failure.message != self._failed[0].message:
             failure = None
         self._tried += 1
         if failure is not None:
-            self._since = self._since if self._failed else self._world.now()
+            self._first_failure_time = (
+                self._first_failure_time if self._failed else self._world.now()
+            )
             self._failed.append(failure)
         elif not self._failed and not inconclusive:
             self._passed.append(value)
@@ -131,11 +135,11 @@ class Trials(AsyncIterator["Trial"]):
         if self._failed:
             self._conclude()
 
-    def _is_enough(self) -> bool:
+    def _shrink_budget_exhausted(self) -> bool:
         """Return whether the budget for shrinking is exhausted."""
         return bool(self._failed) and (
             self._tried > self._wanted["count"] + MAX_SHRINKS
-            or self._world.now() - self._since > MAX_SHRINK_SECONDS
+            or self._world.now() - self._first_failure_time > MAX_SHRINK_SECONDS
         )
 
     def _conclude(self) -> None:
@@ -156,7 +160,7 @@ class Trials(AsyncIterator["Trial"]):
             data |= {"simplest": simplest.value, "first": self._failed[0].value}
         wanted = f"what the block expects, for each of {self._wanted['count']:,} values"
         verdict = Verdict(result, message, wanted, tuple(evidence), data)
-        self._recorder.record_expectation(self._spot, f"for {self.name} in values", verdict)
+        self._recorder.record_expectation(self._location, f"for {self.name} in values", verdict)
         line = self._recorder.summary.expectations[-1]
         line.text = line.text.removesuffix("{").rstrip()
 
@@ -165,10 +169,10 @@ class Trials(AsyncIterator["Trial"]):
         if len(self._failed) > 1:
             first = self._describe(self._failed[0])
             found = [f"the simplest of {len(self._failed):,} that fail", f"the first: {first}"]
-        if self._changed is not None:
+        if self._retry_failure is not None:
             found.append(
                 "answers depend on what was sent before; a value that held was tried again:"
-                f" {self._describe(self._changed)}"
+                f" {self._describe(self._retry_failure)}"
             )
         return found
 
@@ -209,7 +213,7 @@ class Trial:
         inconclusive = (
             error.message
             if isinstance(error, Inconclusive)
-            else _first(message, Result.INCONCLUSIVE)
+            else _first_measured(message, Result.INCONCLUSIVE)
         )
         self._trials.note(self._value, self._failure(message, error), inconclusive)
         return True
@@ -217,13 +221,13 @@ class Trial:
     def _failure(
         self, message: list[ExpectationSummary], error: BaseException | None
     ) -> Failure | None:
-        broken = next((each for each in message if each.result is Result.FAILED), None)
-        if broken is not None:
-            return Failure(self._value, broken.measured, [broken.text, *broken.evidence])
+        failed = next((each for each in message if each.result is Result.FAILED), None)
+        if failed is not None:
+            return Failure(self._value, failed.measured, [failed.text, *failed.evidence])
         if isinstance(error, StepFailed):
             return Failure(self._value, error.message, [])
         return None
 
 
-def _first(message: list[ExpectationSummary], result: Result) -> str:
+def _first_measured(message: list[ExpectationSummary], result: Result) -> str:
     return next((each.measured for each in message if each.result is result), "")

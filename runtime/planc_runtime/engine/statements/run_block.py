@@ -144,7 +144,7 @@ class BlockRunner:
         does.
         """
         values = {w: await self._workload_values.values_for(w, seconds, rate) for w in workloads}
-        begun = len(self._oplog.history)
+        first_operation = len(self._oplog.history)
         monitors = [self._conditions.monitor(*each) for each in block.conditions]
         running = BlockTasks(
             self._recorder,
@@ -153,7 +153,7 @@ class BlockRunner:
         )
         self._phases.workloads += workloads
         reached = None if until is None else asyncio.get_running_loop().create_future()
-        missed: PlancError | None = None
+        timeout_error: PlancError | None = None
         record = BlockRecord(self._context.now(), 0.0, [], driven=bool(workloads))
         try:
             async with asyncio.TaskGroup() as group:
@@ -172,9 +172,9 @@ class BlockRunner:
                     for w in workloads
                 ]
                 if reached is None:
-                    await self._until_over(block, running, loads, seconds)
+                    await self._wait_for_end(block, running, loads, seconds)
                 else:
-                    missed = await self._until_true(until, seconds or 0.0, reached)
+                    timeout_error = await self._until_true(until, seconds or 0.0, reached)
                 record.end = self._context.now()
                 for monitor in monitors:
                     await monitor.once()
@@ -192,13 +192,13 @@ class BlockRunner:
             self._oplog.unmerged.clear()
             for workload in filter(values.get, workloads):
                 self._recorder.summary.remarks += remarks(
-                    workload, self._oplog.history.operations[begun:]
+                    workload, self._oplog.history.operations[first_operation:]
                 )
             for monitor in monitors:
                 monitor.record_verdict()
             await uninterruptible(running.injector.heal_injected())
-        if missed is not None:
-            raise missed
+        if timeout_error is not None:
+            raise timeout_error
 
     def _cut_off(self, injector: FaultInjector, record: BlockRecord, *, early: bool) -> None:
         """Report the statements that the end of the block leaves unexecuted."""
@@ -217,13 +217,13 @@ class BlockRunner:
     ) -> PlancError | None:
         """Wait until a condition holds and stop the load. Return the error if it never holds."""
         since = self._context.now()
-        after, last = await self._conditions.becomes_true(condition, seconds, since)
+        after, last_sample = await self._conditions.becomes_true(condition, seconds, since)
         if after is None:
-            return self._conditions.not_in_time(last, seconds, since)
+            return self._conditions.not_in_time(last_sample, seconds, since)
         reached.set_result(self._context.now())
         return None
 
-    async def _until_over(
+    async def _wait_for_end(
         self,
         block: Block,
         running: BlockTasks,

@@ -87,9 +87,9 @@ class StepRunner:
         await asyncio.sleep(check_limit(limits.DURATION, number(seconds, self._context.scope())))
 
     def mark(self, name: Any) -> None:
-        word = render_template(name, self._context.scope())
-        self._phases.marks[word] = self._context.now()
-        self._recorder.emit("mark", name=word)
+        mark_name = render_template(name, self._context.scope())
+        self._phases.marks[mark_name] = self._context.now()
+        self._recorder.emit("mark", name=mark_name)
 
     async def request(self, step: Step, *, must: bool) -> Expr:
         """Execute a `call`, `http` or `exec` step on every node that it names."""
@@ -102,45 +102,45 @@ class StepRunner:
     async def _request_one(self, step: Step, *, must: bool) -> Expr:
         first, *rest = step.arguments
         if step.kind == "exec":
-            done = await self._executor.exec(first, step.options["on"], must=must)
-            return NamedValue(done, None, step.location)
+            result = await self._executor.exec(first, step.options["on"], must=must)
+            return NamedValue(result, None, step.location)
         if step.kind == "http":
             options = {"headers": None, "json": NOTHING, "body": None, "timeout": None}
-            found = await self._executor.http(
+            response = await self._executor.http(
                 first, rest[0], **{**options, **step.options}, must=must
             )
-            return NamedValue(found, None, step.location)
+            return NamedValue(response, None, step.location)
         on, origin = step.options["on"], step.options.get("origin")
         reply = await self._executor.call(first, rest[0], rest[1:], on, must=must, origin=origin)
-        beside = {**reply.fields, "outcome": reply.outcome.value, "error": reply.error}
+        fields = {**reply.fields, "outcome": reply.outcome.value, "error": reply.error}
         if why := why_unsent(first, reply, self._faults):
             pending, text = self._recorder.pending, step.describe()
             entry = pending.omit(
                 step.location, text, f"`{text}` was never sent: {why}; {UNSENT_HELP}"
             )
             acknowledge = partial(pending.discard, entry)
-            return UnsentResult(None, None, step.location, beside, acknowledge=acknowledge)
+            return UnsentResult(None, None, step.location, fields, acknowledge=acknowledge)
         if is_not_found(first, rest[0], reply):
             assume = partial(self._executor.assume_absent, first, rest[0], reply)
-            return AbsentResult(None, None, step.location, beside, assume=assume)
+            return AbsentResult(None, None, step.location, fields, assume=assume)
         is_data = reply.value is not None and first.operations[rest[0]].meaning.verb == "read"
-        return (DataResult if is_data else CallResult)(reply.value, None, step.location, beside)
+        return (DataResult if is_data else CallResult)(reply.value, None, step.location, fields)
 
     async def wait_until(self, condition: Any, within: Any) -> None:
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
         since = self._context.now()
-        after, last = await self._conditions.becomes_true(condition, seconds, since)
+        after, last_sample = await self._conditions.becomes_true(condition, seconds, since)
         if after is None:
-            raise self._conditions.not_in_time(last, seconds, since)
+            raise self._conditions.not_in_time(last_sample, seconds, since)
 
     async def eventually(
         self, location: SourceLocation | None, condition: Any, within: Any
     ) -> None:
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
-        words = f"eventually within {seconds:g}s {describe(condition)}"
+        statement_text = f"eventually within {seconds:g}s {describe(condition)}"
         with self._controls.check(location, condition):
             verdict = await self._conditions.eventually(condition, seconds)
-            self._recorder.record_expectation(location, words, verdict, Concern.LIVENESS)
+            self._recorder.record_expectation(location, statement_text, verdict, Concern.LIVENESS)
 
     async def stays(self, location: SourceLocation | None, condition: Any, seconds: Any) -> None:
         length = check_limit(limits.DURATION, number(seconds, self._context.scope()))
@@ -157,12 +157,14 @@ class StepRunner:
     ) -> None:
         if self._controls.can_skip(expectation):
             return
-        words = f"expect {describe(expectation)}"
-        words = words if window is None else f"{words} {window}"
+        statement_text = f"expect {describe(expectation)}"
+        statement_text = statement_text if window is None else f"{statement_text} {window}"
         earlier = {name: len(each.history) for name, each in self._oplog.call_histories.items()}
         with self._controls.check(location, expectation, window):
             verdict = await self._evaluator.evaluate_expectation(expectation, window)
-            self._recorder.record_expectation(location, words, verdict, concern_of(expectation))
+            self._recorder.record_expectation(
+                location, statement_text, verdict, concern_of(expectation)
+            )
         if self._phases.since == -math.inf or is_invariant(expectation):
             return
         calls = [

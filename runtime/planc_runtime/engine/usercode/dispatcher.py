@@ -37,7 +37,7 @@ from planc_runtime.plan.scenario_requirements import requirements_of
 
 _WORKER_ENV = {"PYTHONUNBUFFERED": "1", "PYTHONFAULTHANDLER": "1"}
 """These settings preserve the worker's output and stack trace if it crashes."""
-_START = (
+_BOOTSTRAP_CODE = (
     "import json, sys; sys.path[:] = json.loads(sys.argv.pop(1));"
     "from planc_runtime.engine.usercode.worker import main; main()"
 )
@@ -74,20 +74,20 @@ class UserCode:
 
     async def import_all(self, services: Iterable[Service]) -> None:
         """Import all user code that a scenario and its services name. Raises CannotRun."""
-        named = requirements_of(self._config.declaration.body)
-        for client in named.clients:
+        requirements = requirements_of(self._config.declaration.body)
+        for client in requirements.clients:
             assert client.python is not None
-            places = self.folders(client.folder)
+            search_path = self.folders(client.folder)
             operations = None if client.over == "sql" else list(client.operations)
             try:
-                await self._find(client.python, places, TESTER, operations)
+                await self._find(client.python, search_path, TESTER, operations)
             except CannotRun as missing:
                 if client.over == "sql":
                     driver = client.python.partition(":")[0].partition(".")[0]
                     missing.location = client.location
                     missing.help = f"client {client.name!r} needs it: pip install {driver}"
                 raise
-        for reference in named.functions:
+        for reference in requirements.functions:
             await self._find(reference, self.folders(), TESTER)
         for service in dict.fromkeys(services):
             for reference in probe_functions(service):
@@ -99,7 +99,7 @@ class UserCode:
         """Import one reference in the process that will run it."""
         if isinstance(self._topology.world, CanExec):
             worker = await self._worker(host)
-            await worker.ask("find", reference, _texts(folders), operations, doing=reference)
+            await worker.ask("find", reference, _path_strings(folders), operations, doing=reference)
             return
         self._prepare_in_process()
         if operations is None:
@@ -118,9 +118,9 @@ class UserCode:
             self._prepare_in_process()
             return await call_function(reference, arguments, folders)
         worker = await self._worker(host)
-        what = (reference, list(arguments), _texts(folders))
+        request_args = (reference, list(arguments), _path_strings(folders))
         try:
-            return await worker.ask("call", HOST.get(), *what, doing=f"python {reference}")
+            return await worker.ask("call", HOST.get(), *request_args, doing=f"python {reference}")
         except NoResponse as cancelled:
             raise StepFailed(f"python {reference}: {cancelled}") from None
 
@@ -135,8 +135,10 @@ class UserCode:
             return None
         worker = await self._worker(TESTER)
         seed = self._config.rng("power", prop).getrandbits(64)
-        what = (prop, history, reference, _texts(folders), seed)
-        verdict: Verdict = await worker.ask("check_history", *what, doing=f"the model {reference}")
+        request_args = (prop, history, reference, _path_strings(folders), seed)
+        verdict: Verdict = await worker.ask(
+            "check_history", *request_args, doing=f"the model {reference}"
+        )
         return verdict
 
     def client(
@@ -153,39 +155,40 @@ class UserCode:
         """
         if not isinstance(self._topology.world, CanExec):
             if spec.over == "sql":
-                lacking = "its network is simulated, and a SQL driver opens real connections"
-                raise NotSupported(self._topology.world.name, "run SQL", help=lacking)
+                reason = "its network is simulated, and a SQL driver opens real connections"
+                raise NotSupported(self._topology.world.name, "run SQL", help=reason)
             self._prepare_in_process()
             return replace(spec, python=load_client(reference, folders, spec.operations))
         worker = partial(self._worker, host, part)
         if spec.over != "sql":
             return replace(
-                spec, transport=lambda of: RemoteTransport(of, reference, _texts(folders), worker)
+                spec,
+                transport=lambda of: RemoteTransport(of, reference, _path_strings(folders), worker),
             )
         worker = partial(self._worker_with, reference, folders, host, part)
         return replace(
             spec,
             driver=reference.partition(":")[0],
             transport=lambda of: SqlTransport(
-                of, RemoteTransport(driver_of(of), DRIVER, _texts(folders), worker)
+                of, RemoteTransport(driver_of(of), DRIVER, _path_strings(folders), worker)
             ),
         )
 
     async def close(self) -> None:
         """Stop the worker processes, including any calls in progress."""
         workers, self._workers = self._workers, {}
-        for opening in workers.values():
-            if opening.done() and opening.exception() is None:
-                await opening.result().close()
+        for start_task in workers.values():
+            if start_task.done() and start_task.exception() is None:
+                await start_task.result().close()
             else:
-                opening.cancel()
+                start_task.cancel()
 
     async def _worker(self, host: str, part: int = 0) -> WorkerClient:
         """Return the client of a worker process, starting the process on first use."""
-        opening = self._workers.get((host, part))
-        if opening is None or (opening.done() and _is_lost(opening)):
-            opening = self._workers[host, part] = asyncio.create_task(self._open(host, part))
-        return await asyncio.shield(opening)
+        start_task = self._workers.get((host, part))
+        if start_task is None or (start_task.done() and _is_lost(start_task)):
+            start_task = self._workers[host, part] = asyncio.create_task(self._open(host, part))
+        return await asyncio.shield(start_task)
 
     async def _worker_with(
         self, driver: str, folders: Sequence[Path], host: str, part: int
@@ -193,7 +196,7 @@ class UserCode:
         """Return the client of a worker process that has imported a SQL driver."""
         worker = await self._worker(host, part)
         if (worker, driver) not in self._drivers:
-            await worker.ask("find", driver, _texts(folders), None, doing=driver)
+            await worker.ask("find", driver, _path_strings(folders), None, doing=driver)
             self._drivers.add((worker, driver))
         return worker
 
@@ -212,9 +215,9 @@ class UserCode:
         )
 
         async def begin(path: str) -> WorkerProcess:
-            argv = (sys.executable, "-P", "-c", _START, json.dumps(sys.path), path)
-            place = str((self._config.folder / FILES).absolute())
-            env = {**_WORKER_ENV, FILES_VARIABLE: place}
+            argv = (sys.executable, "-P", "-c", _BOOTSTRAP_CODE, json.dumps(sys.path), path)
+            files_folder = str((self._config.folder / FILES).absolute())
+            env = {**_WORKER_ENV, FILES_VARIABLE: files_folder}
             return await world.exec_command(host, HostCommand(argv, log, env=env))
 
         await worker.open(self._config.folder, begin, world.open_socket_channel())
@@ -228,10 +231,10 @@ class UserCode:
         services = tuple(dict.fromkeys(node.service.folder for node in self._topology.nodes()))
         key = (first, services, *sys.path)
         if key not in self._folders:
-            self._folders[key] = self._found_folders(first, services)
+            self._folders[key] = self._build_search_path(first, services)
         return self._folders[key]
 
-    def _found_folders(self, first: str, services: Sequence[str]) -> list[Path]:
+    def _build_search_path(self, first: str, services: Sequence[str]) -> list[Path]:
         # Clusters that the scenario starts itself are not in the topology at its beginning.
         services = [*services, *filter(None, folders_of(self._config.declaration.body.__globals__))]
         found = [self._config.root / first] if first else []
@@ -240,9 +243,9 @@ class UserCode:
         return list(dict.fromkeys(found))
 
 
-def _is_lost(opening: asyncio.Task[WorkerClient]) -> bool:
-    return opening.exception() is not None or opening.result().lost is not None
+def _is_lost(start_task: asyncio.Task[WorkerClient]) -> bool:
+    return start_task.exception() is not None or start_task.result().lost is not None
 
 
-def _texts(folders: Sequence[Path]) -> list[str]:
+def _path_strings(folders: Sequence[Path]) -> list[str]:
     return [str(folder) for folder in folders]

@@ -82,8 +82,8 @@ def _import(name: str, folders: Sequence[Path]) -> ModuleType:
     top = name.partition(".")[0]
     loaded = sys.modules.get(top)
     if loaded is not None and _belongs_elsewhere(loaded, top, folders):
-        for known in [k for k in sys.modules if k == top or k.startswith(f"{top}.")]:
-            del sys.modules[known]
+        for loaded_name in [k for k in sys.modules if k == top or k.startswith(f"{top}.")]:
+            del sys.modules[loaded_name]
         importlib.invalidate_caches()
     sys.path[:0] = paths
     try:
@@ -109,7 +109,7 @@ def _import_failure(name: str, error: BaseException) -> str:
 
 def _belongs_elsewhere(module: ModuleType, top: str, folders: Sequence[Path]) -> bool:
     """Return whether a folder of the plan has this module and a different one is loaded."""
-    own = [f / f"{top}.py" for f in folders] + [f / top / "__init__.py" for f in folders]
-    mine = next((path for path in own if path.is_file()), None)
+    candidates = [f / f"{top}.py" for f in folders] + [f / top / "__init__.py" for f in folders]
+    plan_file = next((path for path in candidates if path.is_file()), None)
     file = getattr(module, "__file__", None)
-    return mine is not None and (file is None or Path(file).resolve() != mine)
+    return plan_file is not None and (file is None or Path(file).resolve() != plan_file)

@@ -36,15 +36,15 @@ class HostContexts:
     """Factory of host contexts. Without a descriptor for the test network, all share one host."""
 
     def __init__(self, own: str, descriptor: int | None) -> None:
-        self._own = own
+        self._own_host = own
         self._netns = None if descriptor is None else NetnsClient(socket.socket(fileno=descriptor))
         if self._netns is not None:
             socket_factory.SocketPatch().__enter__()
 
     def of(self, host: str) -> HostContext:
-        if self._netns is None or host in ("", self._own):
+        if self._netns is None or host in ("", self._own_host):
             return HostContext(host)
         factory = socket_factory.NetnsSocketFactory(self._netns, host)
-        place = HostContext(host, factory.redirect_thread)
-        place.context.run(socket_factory.use_factory, factory)
-        return place
+        host_context = HostContext(host, factory.redirect_thread)
+        host_context.context.run(socket_factory.use_factory, factory)
+        return host_context

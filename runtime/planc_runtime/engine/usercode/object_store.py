@@ -50,19 +50,19 @@ class ObjectStore:
         if thing is self._history:
             return history_ref, ()
         match thing:
-            case Operation() if self._is_ours(thing):
+            case Operation() if self._is_in_history(thing):
                 return operation_ref, (thing.index,)
             case NodeSnapshot():
                 return node_ref, (thing.machine,)
         if serialization.is_data(thing):
             return serialization.reduce_data(thing)
-        if (same := serialization.reduce_to_builtin(thing)) is not None:
-            return same
+        if (reduction := serialization.reduce_to_builtin(thing)) is not None:
+            return reduction
         self._objects.append(thing)
         kind = type(thing).__name__
         return RemoteObject, (len(self._objects) - 1, kind, _safe_repr(thing))
 
-    def _is_ours(self, operation: Operation) -> bool:
+    def _is_in_history(self, operation: Operation) -> bool:
         known = 0 <= operation.index < len(self._history)
         return known and self._history[operation.index] is operation
 

@@ -44,7 +44,7 @@ class RemoteTransport:
         outcome, value, error = await worker.ask(
             "ask",
             self._number,
-            _plain(endpoint),
+            _endpoint_fields(endpoint),
             operation.name,
             arguments,
             doing=f"{self._spec.name}.{operation.name}",
@@ -54,11 +54,11 @@ class RemoteTransport:
     async def prepare(self, endpoint: Endpoint) -> None:
         """Create the client object for a node ahead of its first operation."""
         worker = self._worker or await self._register()
-        await worker.ask("prepare", self._number, _plain(endpoint), doing=self._spec.name)
+        await worker.ask("prepare", self._number, _endpoint_fields(endpoint), doing=self._spec.name)
 
     async def drop(self, endpoint: Endpoint) -> None:
         if self._worker is not None:
-            await self._worker.ask("drop", self._number, _plain(endpoint))
+            await self._worker.ask("drop", self._number, _endpoint_fields(endpoint))
 
     async def close(self) -> None:
         worker, self._worker = self._worker, None
@@ -68,13 +68,16 @@ class RemoteTransport:
     async def _register(self) -> WorkerClient:
         """Register this client with the worker, on the host of the current context."""
         worker = await self._get_worker()
-        shapes = {name: shape.parameters for name, shape in self._spec.operations.items()}
+        signatures = {
+            name: operation_spec.parameters
+            for name, operation_spec in self._spec.operations.items()
+        }
         where = (HOST.get(), self._reference, self._folders)
-        await worker.ask("client", self._number, self._spec.name, *where, shapes)
+        await worker.ask("client", self._number, self._spec.name, *where, signatures)
         self._worker = worker
         return worker
 
 
-def _plain(endpoint: Endpoint) -> tuple[Any, ...]:
-    six = endpoint.address6 if isinstance(endpoint.address6, str) else None
-    return endpoint.node, endpoint.address, endpoint.port, six, None, endpoint.tls
+def _endpoint_fields(endpoint: Endpoint) -> tuple[Any, ...]:
+    address6 = endpoint.address6 if isinstance(endpoint.address6, str) else None
+    return endpoint.node, endpoint.address, endpoint.port, address6, None, endpoint.tls

@@ -15,7 +15,7 @@ from types import FunctionType
 from typing import Any
 
 _LENGTH = struct.Struct("!I")
-_DATA = frozenset(
+_DATA_CLASSES = frozenset(
     {
         *(
             ("builtins", name)
@@ -73,8 +73,8 @@ def pack(message: Any, reduce: Reduce) -> bytes:
     file = io.BytesIO()
     file.write(bytes(_LENGTH.size))
     _Pickler(file, reduce).dump(message)
-    with file.getbuffer() as whole:
-        _LENGTH.pack_into(whole, 0, len(whole) - _LENGTH.size)
+    with file.getbuffer() as buffer:
+        _LENGTH.pack_into(buffer, 0, len(buffer) - _LENGTH.size)
     return file.getvalue()
 
 
@@ -87,24 +87,24 @@ class Frames:
     """Splitter of a byte stream into messages."""
 
     def __init__(self) -> None:
-        self._rest = bytearray()
+        self._buffer = bytearray()
 
     def feed(self, chunk: bytes) -> list[bytes]:
-        self._rest += chunk
-        found, at = [], 0
-        while len(self._rest) - at >= _LENGTH.size:
-            (size,) = _LENGTH.unpack_from(self._rest, at)
-            if len(self._rest) - at - _LENGTH.size < size:
+        self._buffer += chunk
+        frames, offset = [], 0
+        while len(self._buffer) - offset >= _LENGTH.size:
+            (size,) = _LENGTH.unpack_from(self._buffer, offset)
+            if len(self._buffer) - offset - _LENGTH.size < size:
                 break
-            at += _LENGTH.size
-            found.append(bytes(self._rest[at : at + size]))
-            at += size
-        del self._rest[:at]
-        return found
+            offset += _LENGTH.size
+            frames.append(bytes(self._buffer[offset : offset + size]))
+            offset += size
+        del self._buffer[:offset]
+        return frames
 
 
 def _is_known(module: str, name: str) -> bool:
-    return (module, name) in _DATA or module.startswith(_OWN_PACKAGES)
+    return (module, name) in _DATA_CLASSES or module.startswith(_OWN_PACKAGES)
 
 
 def is_data(thing: Any) -> bool:

@@ -69,22 +69,22 @@ class Worker(asyncio.Protocol):
 
     def data_received(self, data: bytes) -> None:
         for frame in self._frames.feed(data):
-            number, what, *arguments = serialization.unpack(frame, self._store.names)
-            if what == "cancel":
+            number, method, *arguments = serialization.unpack(frame, self._store.names)
+            if method == "cancel":
                 if (task := self._tasks.get(number)) is not None:
                     task.cancel()
-            elif what == "history":
+            elif method == "history":
                 self._store.learn(*arguments)
             else:
-                self._begin(number, what, arguments)
+                self._begin(number, method, arguments)
 
-    def _begin(self, number: int, what: str, arguments: Sequence[Any]) -> None:
+    def _begin(self, number: int, method: str, arguments: Sequence[Any]) -> None:
         context = None
-        if what in ("ask", "prepare", "drop", "close"):
+        if method in ("ask", "prepare", "drop", "close"):
             context = self._clients[arguments[0]].context
-        elif what == "call":
+        elif method == "call":
             context = self._executor(arguments[0]).context
-        work = getattr(self, f"_{what}")(*arguments)
+        work = getattr(self, f"_{method}")(*arguments)
         task = asyncio.get_running_loop().create_task(self._answer(number, work), context=context)
         self._tasks[number] = task
 
@@ -135,8 +135,10 @@ class Worker(asyncio.Protocol):
 
     def _executor(self, host: str) -> HostExecutor:
         if host not in self._executors:
-            place = self._hosts.of(host)
-            self._executors[host] = HostExecutor(place.context, place.threads(_MAX_THREADS))
+            host_context = self._hosts.of(host)
+            self._executors[host] = HostExecutor(
+                host_context.context, host_context.threads(_MAX_THREADS)
+            )
         return self._executors[host]
 
     async def _call(
@@ -181,23 +183,27 @@ class Worker(asyncio.Protocol):
         operations: dict[str, tuple[str, ...]],
     ) -> None:
         """Register a client. It opens no connection before its first operation."""
-        shapes = {op: OperationSpec(op, parameters) for op, parameters in operations.items()}
-        factory = load_client(reference, list(map(Path, folders)), shapes)
-        spec = ClientSpec(name, "python", shapes, python=factory)
-        place = self._hosts.of(host)
+        operation_specs = {
+            op: OperationSpec(op, parameters) for op, parameters in operations.items()
+        }
+        factory = load_client(reference, list(map(Path, folders)), operation_specs)
+        spec = ClientSpec(name, "python", operation_specs, python=factory)
+        host_context = self._hosts.of(host)
         self._clients[number] = HostedClient(
-            shapes,
-            PythonTransport(spec, place.thread, lambda message: self._send(0, "error", message)),
-            place.context,
+            operation_specs,
+            PythonTransport(
+                spec, host_context.thread, lambda message: self._send(0, "error", message)
+            ),
+            host_context.context,
         )
 
     async def _ask(
         self, client: int, node: tuple[Any, ...], operation: str, arguments: Sequence[Any]
     ) -> tuple[str, Any, str | None]:
         hosted = self._clients[client]
-        shape = hosted.operations[operation]
-        scope = dict(zip(shape.parameters, arguments, strict=True))
-        reply = await hosted.wire.ask(Endpoint(*node), shape, scope)
+        operation_spec = hosted.operations[operation]
+        scope = dict(zip(operation_spec.parameters, arguments, strict=True))
+        reply = await hosted.wire.ask(Endpoint(*node), operation_spec, scope)
         return reply.outcome.value, reply.value, reply.error
 
     async def _prepare(self, client: int, node: tuple[Any, ...]) -> None:
@@ -221,13 +227,16 @@ async def _serve(connection: socket.socket, hosts: HostContexts) -> None:
 
 def main() -> None:
     folder, _, name = sys.argv[1].rpartition("/")
-    here = os.getcwd()
+    original_cwd = os.getcwd()
     # A socket address is limited to 107 bytes, so connect by a relative name.
     os.chdir(folder)
     connection = socket.socket(socket.AF_UNIX)
     connection.connect(name)
-    os.chdir(here)
-    _, passed, _, _ = socket.recv_fds(connection, 1, 1)
+    os.chdir(original_cwd)
+    _, descriptors, _, _ = socket.recv_fds(connection, 1, 1)
     asyncio.run(
-        _serve(connection, HostContexts(name.removesuffix(".sock"), passed[0] if passed else None))
+        _serve(
+            connection,
+            HostContexts(name.removesuffix(".sock"), descriptors[0] if descriptors else None),
+        )
     )

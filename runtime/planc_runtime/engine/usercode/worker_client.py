@@ -30,12 +30,12 @@ _CONNECT_TIMEOUT = 60.0
 
 _TIMEOUTS = {"find": 60.0, "drop": 5.0, "close": 5.0}
 """The timeouts of some requests in seconds, after which the worker's liveness is checked."""
-_STUCK = (
+_BLOCKED_MESSAGE = (
     "the plan's Python blocks its worker process: a call holds the interpreter lock, or an async "
     "function blocks"
 )
-_SHOWN = 10
-_CRASH = "Current thread 0x"
+_MAX_LOG_LINES = 10
+_CRASH_MARKER = "Current thread 0x"
 """The line with which faulthandler begins the stack of the crashed thread."""
 
 
@@ -75,11 +75,11 @@ class HistorySync:
             # Operations of other processes have been merged in, so send everything again.
             self._known, self._open = 0, []
         self._last = operations[-1] if operations else None
-        found = [i for i in self._open if operations[i].ended >= 0]
+        completed = [i for i in self._open if operations[i].ended >= 0]
         fresh = range(self._known, len(operations))
         self._open = [i for i in [*self._open, *fresh] if operations[i].ended < 0]
         self._known = len(operations)
-        return [_fields(operations[i]) for i in [*found, *fresh]]
+        return [_fields(operations[i]) for i in [*completed, *fresh]]
 
 
 class WorkerClient(asyncio.Protocol):
@@ -108,7 +108,7 @@ class WorkerClient(asyncio.Protocol):
         self._frames = serialization.Frames()
         self._numbers = itertools.count(1)
         self._responses: dict[int, asyncio.Future[Any]] = {}
-        self._doing: dict[int, str] = {}
+        self._descriptions: dict[int, str] = {}
         self._references_history = False
         self._transport: asyncio.Transport | None = None
         self._process: WorkerProcess | None = None
@@ -162,7 +162,7 @@ class WorkerClient(asyncio.Protocol):
         if what == "find":
             await self._kill(f"the import of {doing} did not end within {_TIMEOUTS[what]:g} s")
         # A client object may block on the network while closing, which need not delay others.
-        return None if await self._is_responsive() else await self._kill(_STUCK)
+        return None if await self._is_responsive() else await self._kill(_BLOCKED_MESSAGE)
 
     async def _ask(self, what: str, arguments: Sequence[Any], doing: str) -> Any:
         if self.lost is not None:
@@ -170,7 +170,7 @@ class WorkerClient(asyncio.Protocol):
         number = next(self._numbers)
         self._send(number, what, arguments)
         answer = self._responses[number] = asyncio.get_running_loop().create_future()
-        self._doing[number] = doing
+        self._descriptions[number] = doing
         try:
             kind, value = await answer
         except asyncio.CancelledError:
@@ -178,7 +178,7 @@ class WorkerClient(asyncio.Protocol):
                 self._send(number, "cancel", ())
             raise
         finally:
-            del self._responses[number], self._doing[number]
+            del self._responses[number], self._descriptions[number]
         return value if kind == "done" else _raise(kind, value)
 
     async def _is_responsive(self) -> bool:
@@ -235,33 +235,33 @@ class WorkerClient(asyncio.Protocol):
             raise StepFailed(f"this cannot be passed to the plan's Python: {error}") from None
         self._transport.write(data)
 
-    def _reduce(self, thing: Any) -> Any:
+    def _reduce(self, obj: Any) -> Any:
         """Return how an object is pickled for the worker. See `Pickler.reducer_override`."""
         history = self._sync.history
-        if thing is history:
+        if obj is history:
             self._references_history = True
             return history_ref, ()
-        if isinstance(thing, Operation) and _is_in(history, thing):
+        if isinstance(obj, Operation) and _is_in(history, obj):
             self._references_history = True
-            return operation_ref, (thing.index,)
-        if isinstance(thing, RemoteObject):
-            return object_ref, (thing.number,)
-        if isinstance(thing, HasSnapshot):
-            return serialization.identity, (thing.seen(),)
-        if serialization.is_data(thing):
-            return serialization.reduce_data(thing)
-        if (same := serialization.reduce_to_builtin(thing)) is not None:
-            return same
-        raise pickle.PicklingError(f"a {type(thing).__name__} is not plain data")
+            return operation_ref, (obj.index,)
+        if isinstance(obj, RemoteObject):
+            return object_ref, (obj.number,)
+        if isinstance(obj, HasSnapshot):
+            return serialization.identity, (obj.seen(),)
+        if serialization.is_data(obj):
+            return serialization.reduce_data(obj)
+        if (reduction := serialization.reduce_to_builtin(obj)) is not None:
+            return reduction
+        raise pickle.PicklingError(f"a {type(obj).__name__} is not plain data")
 
     async def _watch(self, process: WorkerProcess) -> None:
         """Fail all pending requests when the worker exits, naming the calls that were in
         progress.
         """
         status = await process.wait()
-        busy = ", ".join(dict.fromkeys(filter(None, self._doing.values())))
-        how = f"signal {-status}" if status < 0 else f"status {status}"
-        self.lost = self.lost or f"the plan's Python ended its process with {how}" + (
+        busy = ", ".join(dict.fromkeys(filter(None, self._descriptions.values())))
+        exit_text = f"signal {-status}" if status < 0 else f"status {status}"
+        self.lost = self.lost or f"the plan's Python ended its process with {exit_text}" + (
             f" during {busy}" if busy else ""
         )
         for answer in self._responses.values():
@@ -275,8 +275,8 @@ class WorkerClient(asyncio.Protocol):
         except OSError:
             lines = []
         # The innermost call comes first.
-        crash = next((n for n, line in enumerate(lines) if line.startswith(_CRASH)), None)
-        selected = lines[-_SHOWN:] if crash is None else lines[crash:][:_SHOWN]
+        crash = next((n for n, line in enumerate(lines) if line.startswith(_CRASH_MARKER)), None)
+        selected = lines[-_MAX_LOG_LINES:] if crash is None else lines[crash:][:_MAX_LOG_LINES]
         shown = "".join(f"\n    {line}" for line in selected)
         return f"its output is in {self._log}{':' if shown else ''}{shown}" if lines else ""
 

@@ -137,24 +137,32 @@ class Baselines:
     ) -> Verdict:
         store = store_for(self.config, self.world, self.recorder, text)
         runs = store.read()
-        cut = block_length([after.size], comparison.min_operations)
-        length = runs.length if runs.values else cut.length
-        if cut.reason or not fits(length, cut.length):
-            reason = cut.reason or "the baseline's blocks hold too few operations for this measure"
+        sizing = block_length([after.size], comparison.min_operations)
+        length = runs.length if runs.values else sizing.length
+        if sizing.reason or not fits(length, sizing.length):
+            reason = (
+                sizing.reason or "the baseline's blocks hold too few operations for this measure"
+            )
             return Verdict(Result.INCONCLUSIVE, f"inconclusive: {reason}", comparison.wanted)
-        now = comparison.blocks(after, length)
+        current_values = comparison.blocks(after, length)
         bounds = comparison.intervals(after, length)
-        if not now:
+        if not current_values:
             return Verdict(Result.INCONCLUSIVE, "no block could be measured", comparison.wanted)
         if not runs.enough:
             if caveat or not all(each.is_exact for each in bounds):
                 why = caveat or comparison.whole(after).reason or "some requests were not served"
                 reason = f"this run is not kept as a baseline, because {why}"
                 return Verdict(Result.INCONCLUSIVE, reason, comparison.wanted)
-            return _collect(comparison, after, store, Runs(length, (*runs.values, tuple(now))))
+            return _collect(
+                comparison, after, store, Runs(length, (*runs.values, tuple(current_values)))
+            )
         ratios = [
-            widened(compare(then, now), [*map(Bounds.exactly, then)], bounds)
-            for then in runs.values
+            widened(
+                compare(baseline_values, current_values),
+                [*map(Bounds.exactly, baseline_values)],
+                bounds,
+            )
+            for baseline_values in runs.values
         ]
         answers = {
             each.answer(comparison.by, higher_is_better=comparison.higher_is_better)
@@ -166,9 +174,13 @@ class Baselines:
         else:
             low, high = min(each.low for each in ratios), max(each.high for each in ratios)
             nearest = Ratio(sorted(each.value for each in ratios)[len(ratios) // 2], low, high)
-        then = runs.values[ratios.index(nearest)] if nearest in ratios else runs.values[0]
+        baseline_values = (
+            runs.values[ratios.index(nearest)] if nearest in ratios else runs.values[0]
+        )
         baseline = f"that of each of {len(runs.values)} runs stored on this host"
-        return _verdict(comparison, after, nearest, baseline, (then, now), length)
+        return _verdict(
+            comparison, after, nearest, baseline, (baseline_values, current_values), length
+        )
 
 
 def _inconclusive_reason(
@@ -195,15 +207,15 @@ def parts(
     """
     chosen, _ = sampled(comparison.measure.name, operations, timeline, window)
     spans = timeline.intervals(window)
-    begins = min((fault.start for fault in timeline.faults), default=inf)
+    baseline_end = min((fault.start for fault in timeline.faults), default=inf)
     if not timeline.faults and window.kind is WindowKind.BETWEEN:
-        begins = timeline.marks[window.first]
-    rest = spans.within(begins, inf) if begins < inf else Intervals()
+        baseline_end = timeline.marks[window.first]
+    rest = spans.within(baseline_end, inf) if baseline_end < inf else Intervals()
     if window.kind is WindowKind.BEFORE_FAULTS or rest.duration <= 0:
         return None, Part(chosen, spans)
-    before = [o for o in operations if _ended(o, timeline) < begins]
-    after = [o for o in chosen if _ended(o, timeline) >= begins]
-    return Part(before, Intervals(((timeline.start, begins),))), Part(after, rest)
+    before = [o for o in operations if _ended(o, timeline) < baseline_end]
+    after = [o for o in chosen if _ended(o, timeline) >= baseline_end]
+    return Part(before, Intervals(((timeline.start, baseline_end),))), Part(after, rest)
 
 
 def _ended(operation: Operation, timeline: Timeline) -> float:
@@ -211,17 +223,22 @@ def _ended(operation: Operation, timeline: Timeline) -> float:
 
 
 def within_one_run(comparison: Comparison, before: Part, after: Part) -> Verdict:
-    cut = block_length([before.size, after.size], comparison.min_operations)
-    if cut.reason:
-        return Verdict(Result.INCONCLUSIVE, f"inconclusive: {cut.reason}", comparison.wanted)
-    then, now = comparison.blocks(before, cut.length), comparison.blocks(after, cut.length)
-    if not then or not now:
+    sizing = block_length([before.size, after.size], comparison.min_operations)
+    if sizing.reason:
+        return Verdict(Result.INCONCLUSIVE, f"inconclusive: {sizing.reason}", comparison.wanted)
+    baseline_values, current_values = (
+        comparison.blocks(before, sizing.length),
+        comparison.blocks(after, sizing.length),
+    )
+    if not baseline_values or not current_values:
         reason = "inconclusive: no block of one of the two parts could be measured"
         return Verdict(Result.INCONCLUSIVE, reason, comparison.wanted)
     baseline = f"the {comparison.whole(before).text} before"
-    bounds = (comparison.intervals(part, cut.length) for part in (before, after))
-    ratio = widened(compare(then, now), *bounds)
-    return _verdict(comparison, after, ratio, baseline, (then, now), cut.length)
+    bounds = (comparison.intervals(part, sizing.length) for part in (before, after))
+    ratio = widened(compare(baseline_values, current_values), *bounds)
+    return _verdict(
+        comparison, after, ratio, baseline, (baseline_values, current_values), sizing.length
+    )
 
 
 def _verdict(
@@ -233,23 +250,29 @@ def _verdict(
     length: float,
 ) -> Verdict:
     answer = ratio.answer(comparison.by, higher_is_better=comparison.higher_is_better)
-    whole = comparison.whole(after)
-    then, now = blocks
-    counts = f"{len(now)} and {len(then)} blocks of {length:.3g} s"
-    text = f"{comparison.measure.describe()} was {whole.text}, {ratio.text} {baseline}, by {counts}"
+    overall = comparison.whole(after)
+    baseline_values, current_values = blocks
+    counts = f"{len(current_values)} and {len(baseline_values)} blocks of {length:.3g} s"
+    text = (
+        f"{comparison.measure.describe()} was {overall.text}, {ratio.text} {baseline}, by {counts}"
+    )
     if answer is Answer.UNKNOWN:
-        text = "; ".join(filter(None, (f"inconclusive: {text}", whole.reason)))
-    unit = whole.unit
+        text = "; ".join(filter(None, (f"inconclusive: {text}", overall.reason)))
+    unit = overall.unit
     evidence = [f"{name}: {' '.join(show(value, unit) for value in sorted(series))}"
-                for name, series in (("baseline", then), ("now", now))]  # fmt: skip
+                for name, series in (("baseline", baseline_values), ("now", current_values))]  # fmt: skip
     data = {
         "better": "higher" if comparison.higher_is_better else "lower",
-        "value": whole.value,
+        "value": overall.value,
         "unit": unit,
-        "samples": whole.samples,
+        "samples": overall.samples,
         "ratio": ratio.value,
         "interval": [ratio.low, ratio.high],
-        "blocks": {"seconds": length, "baseline": list(then), "now": list(now)},
+        "blocks": {
+            "seconds": length,
+            "baseline": list(baseline_values),
+            "now": list(current_values),
+        },
     }
     failed = answer is not Answer.NO_WORSE
     return Verdict(RESULT[answer], text, comparison.wanted, evidence if failed else (), data)
@@ -259,11 +282,11 @@ def _verdict(
 
 
 def _collect(comparison: Comparison, after: Part, store: BaselineStore, runs: Runs) -> Verdict:
-    whole = comparison.whole(after)
+    overall = comparison.whole(after)
     where = store.save(runs)
     reason = (
-        f"the baseline is incomplete: {comparison.measure.describe()} was {whole.text}; "
+        f"the baseline is incomplete: {comparison.measure.describe()} was {overall.text}; "
         f"this run is {where} (run {len(runs.values)} of {runs.needed})"
     )
-    data = {"value": whole.value, "unit": whole.unit, "samples": whole.samples}
+    data = {"value": overall.value, "unit": overall.unit, "samples": overall.samples}
     return Verdict(Result.INCONCLUSIVE, reason, comparison.wanted, (), data)

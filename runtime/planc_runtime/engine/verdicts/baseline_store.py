@@ -77,14 +77,14 @@ class BaselineStore:
             "length": runs.length,
             "values": runs.values,
         }
-        aside = self.path.with_suffix(f".{os.getpid()}")
+        temporary = self.path.with_suffix(f".{os.getpid()}")
         try:
             self.path.parent.mkdir(parents=True, exist_ok=True)
-            aside.write_text(json.dumps(data), encoding="utf-8")
-            aside.replace(self.path)
+            temporary.write_text(json.dumps(data), encoding="utf-8")
+            temporary.replace(self.path)
         except OSError as error:
             with contextlib.suppress(OSError):
-                aside.unlink(missing_ok=True)
+                temporary.unlink(missing_ok=True)
             return f"not kept as a baseline: {error.strerror}"
         return "kept as a baseline"
 

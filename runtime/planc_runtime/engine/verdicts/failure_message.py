@@ -15,7 +15,7 @@ from planc_vocabulary.text_sanitizer import sanitize
 
 SHOWN = 30
 """The maximum number of lines of evidence."""
-_PLACE = re.compile(r"\S+\.plan:\d+: ")
+_LOCATION_PREFIX = re.compile(r"\S+\.plan:\d+: ")
 
 
 class ScenarioFailed(Exception):
@@ -62,7 +62,7 @@ def _lines(summary: ScenarioSummary) -> Iterator[str]:
 
 def _reason(summary: ScenarioSummary) -> str:
     """Return why a scenario did not pass, prefixed with a location in the plan."""
-    if not summary.line or _PLACE.match(summary.because):
+    if not summary.line or _LOCATION_PREFIX.match(summary.because):
         return summary.because
     return f"{summary.line}: {summary.because}"
 
@@ -74,8 +74,8 @@ def _not_passed(summary: ScenarioSummary) -> Iterator[ExpectationSummary]:
 
 
 def _expectation(expectation: ExpectationSummary) -> Iterator[str]:
-    word = "" if expectation.result is Result.FAILED else f" [{expectation.result.value}]"
-    yield f"{expectation.line}: {expectation.text}{word}"
+    result_suffix = "" if expectation.result is Result.FAILED else f" [{expectation.result.value}]"
+    yield f"{expectation.line}: {expectation.text}{result_suffix}"
     yield f"    measured: {expectation.measured}"
     if expectation.wanted:
         yield f"    wanted:   {expectation.wanted}"

@@ -17,9 +17,9 @@ from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.summary import FaultSummary
 
 OF_MESSAGES = frozenset({"at-least-once", "exactly-once", "queue-total"})
-_OF_DATA = OF_MESSAGES | {"linearizable", "set-total", "counter-total"}
+_DATA_PROPERTIES = OF_MESSAGES | {"linearizable", "set-total", "counter-total"}
 """Properties that a system breaks if it forgets its data."""
-_OF_SEQUENCES = {"unique-ids": "id", "fenced": "token"}
+_SEQUENCE_PROPERTIES = {"unique-ids": "id", "fenced": "token"}
 """Properties that a system breaks if it resets a counter."""
 
 
@@ -73,7 +73,7 @@ def holds_across(prop: str, verdict: Verdict, history: History, faults: Sequence
     restarts = _restarts(faults)
     if verdict.result is not Result.PASSED or not restarts:
         return verdict
-    if prop in _OF_DATA:
+    if prop in _DATA_PROPERTIES:
         evidence = Evidence([normalize_history(history)])
         threats = [fault for fault in restarts if evidence.threatens(fault)]
         tested = {fault.line for fault in threats if evidence.spans(fault, healed=False)}
@@ -81,7 +81,7 @@ def holds_across(prop: str, verdict: Verdict, history: History, faults: Sequence
         return (
             _inconclusive(verdict, _not_read_back(untested[0], evidence)) if untested else verdict
         )
-    if noun := _OF_SEQUENCES.get(prop):
+    if noun := _SEQUENCE_PROPERTIES.get(prop):
         issued = [
             o.invoked
             for o in normalize_history(history)

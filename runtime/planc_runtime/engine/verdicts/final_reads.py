@@ -40,12 +40,12 @@ from planc_runtime.plan.entities import Client, Operation, Workload
 
 RECOVERY_TIMEOUT = 15.0
 """Seconds in which a healed cluster must serve again."""
-_SILENCE = 5.0
+_SILENCE_TIMEOUT = 5.0
 """Further seconds without an answer after which the remaining keys stay unread."""
 PAUSE = 0.1
 PROBE = "planc-probe"
-_STORES = frozenset({"write", "cas", "append"})
-_VERIFIABLE = _STORES | COUNTS | {"delete", "add", "remove"}
+_STORING_VERBS = frozenset({"write", "cas", "append"})
+_VERIFIABLE = _STORING_VERBS | COUNTS | {"delete", "add", "remove"}
 """The changes whose persistence a final read can verify."""
 _Arguments = tuple[Any, ...]
 
@@ -68,7 +68,7 @@ class FinalReads:
         Keys that could not be read are recorded as unread, and the checker leaves them undecided.
         """
         reasons = [] if self.phases.workloads else ["no workload was run"]
-        for workload in self._driven():
+        for workload in self._executed_workloads():
             reader = self._reader(workload)
             if reader is None:
                 reasons.append(_unreadable(workload.client))
@@ -88,7 +88,7 @@ class FinalReads:
 
     async def read_finals_of_calls(self, *, each_node: bool) -> None:
         """In a scenario without a load, read every key that calls changed into its history."""
-        for reader, written in self._of_calls_alone():
+        for reader, written in self._call_readers():
             for node in [each.node for each in reader.endpoints] if each_node else [None]:
                 await reader.read(written, node)
 
@@ -96,7 +96,7 @@ class FinalReads:
         """Read the data that should have survived the faults: a load's reserved keys, or else all
         keys.
         """
-        for workload in self._driven():
+        for workload in self._executed_workloads():
             if (reader := self._reader(workload)) is None:
                 continue
             written, first = self._written(workload), self.reserved_keys.first_reserved(workload)
@@ -112,8 +112,10 @@ class FinalReads:
         ]
         nodes = dict.fromkeys(o.node for o in answered)
         asked = {(canonical(o.key), o.node) for o in answered}
-        of_loads = [(self._reader(each), self._written(each)) for each in self._driven()]
-        for reader, arguments in (*of_loads, *self._of_calls_alone()):
+        load_readers = [
+            (self._reader(each), self._written(each)) for each in self._executed_workloads()
+        ]
+        for reader, arguments in (*load_readers, *self._call_readers()):
             if reader is None:
                 continue
             written = {canonical(args[0] if args else None): args for args in arguments}
@@ -129,7 +131,7 @@ class FinalReads:
         client = self.reserved_keys.reader_of(workload)
         if client is None:
             return None
-        where = self.client_factory.endpoints_of(client, workload.on.name)
+        endpoints = self.client_factory.endpoints_of(client, workload.on.name)
         return _Reader(
             self.config,
             self.world,
@@ -137,22 +139,24 @@ class FinalReads:
             self.client_factory,
             self.absent_keys,
             client,
-            where,
+            endpoints,
             self.oplog.history,
             ("final reads", workload.name),
         )
 
-    def _of_calls_alone(self) -> Iterator[tuple[_Reader, list[_Arguments]]]:
+    def _call_readers(self) -> Iterator[tuple[_Reader, list[_Arguments]]]:
         """Yield a reader for each client and the keys that it changed, if there was no load."""
-        for cluster, called in () if self.phases.workloads else self.oplog.call_histories.items():
+        for cluster, call_history in (
+            () if self.phases.workloads else self.oplog.call_histories.items()
+        ):
             written: dict[Client, dict[Hashable, _Arguments]] = {}
             for call, client in zip(
-                map(normalize_operation, called.history), called.clients, strict=True
+                map(normalize_operation, call_history.history), call_history.clients, strict=True
             ):
                 if call.f in _VERIFIABLE and _keyed_read(client):
                     written.setdefault(client, {})[canonical(call.key)] = (call.key,)
             for client, keys in written.items():
-                where, stream = (
+                endpoints, stream = (
                     self.client_factory.endpoints_of(client, cluster),
                     ("final reads", client.name),
                 )
@@ -164,7 +168,7 @@ class FinalReads:
                         self.client_factory,
                         self.absent_keys,
                         client,
-                        where,
+                        endpoints,
                         self.oplog.history,
                         stream,
                     ),
@@ -188,7 +192,7 @@ class FinalReads:
         writes = (o for o in self.oplog.history if o.workload and o.key == read.key)
         return found is not None and any(found in map(canonical, o.args) for o in writes)
 
-    def _driven(self) -> list[Workload]:
+    def _executed_workloads(self) -> list[Workload]:
         return list({w.name: w for w in self.phases.workloads}.values())
 
     def _written(self, workload: Workload) -> list[_Arguments]:
@@ -203,9 +207,9 @@ class FinalReads:
     async def read_called(self) -> list[History]:
         """Read back the keys that only calls wrote; return their history, one for each cluster."""
         found = []
-        for cluster, called in list(self.oplog.call_histories.items()):
-            loads = [each for each in self._driven() if each.on.name == cluster]
-            calls = [normalize_operation(each) for each in called.history]
+        for cluster, call_history in list(self.oplog.call_histories.items()):
+            loads = [each for each in self._executed_workloads() if each.on.name == cluster]
+            calls = [normalize_operation(each) for each in call_history.history]
             others = {
                 canonical(key) for each in loads for args in self._written(each) for key in args
             }
@@ -215,11 +219,11 @@ class FinalReads:
             }
             readers = {
                 canonical(o.key): client
-                for o, client in zip(calls, called.clients, strict=True)
+                for o, client in zip(calls, call_history.clients, strict=True)
                 if o.f != "read" and _keyed_read(client)
             }
             # Members and users are added and deleted too, by clients that read nothing.
-            data = readers.keys() | {canonical(o.key) for o in calls if o.f in _STORES}
+            data = readers.keys() | {canonical(o.key) for o in calls if o.f in _STORING_VERBS}
             checked = data - others
             last = {
                 canonical(o.key): o
@@ -233,19 +237,19 @@ class FinalReads:
             history = History(
                 [
                     replace(o)
-                    for o, client in zip(calls, called.clients, strict=True)
+                    for o, client in zip(calls, call_history.clients, strict=True)
                     if canonical(o.key) in last
                     and (o.f != "read" or readers.get(canonical(o.key)) is client)
                 ]
             )
             for index, operation in enumerate(history):
                 operation.index = index
-            history.columns.events = called.history.columns.events
+            history.columns.events = call_history.history.columns.events
             deadline = self.phases.now() + RECOVERY_TIMEOUT
             probed: set[Client] = set()
             for key, write in last.items():
                 if key in readers:
-                    where = self.client_factory.endpoints_of(readers[key], cluster)
+                    endpoints = self.client_factory.endpoints_of(readers[key], cluster)
                     stream = ("final reads of calls", write.index)
                     reader = _Reader(
                         self.config,
@@ -254,7 +258,7 @@ class FinalReads:
                         self.client_factory,
                         self.absent_keys,
                         readers[key],
-                        where,
+                        endpoints,
                         history,
                         stream,
                     ).beginning_at(write.node)
@@ -265,7 +269,7 @@ class FinalReads:
                     )
                     if unproven:
                         probed.add(reader.client)
-                        await reader.probe(_SILENCE)
+                        await reader.probe(_SILENCE_TIMEOUT)
                         await reader.read([(write.key,)], retry_for=0.0)
             found += [history] if last else []
         return found
@@ -301,9 +305,9 @@ class _Reader:
         return replace(self, endpoints=sorted(self.endpoints, key=lambda each: each.node != node))
 
     def _connect(self, node: str | None = None) -> Connection:
-        where = [each for each in self.endpoints if each.node == node] or self.endpoints
+        endpoints = [each for each in self.endpoints if each.node == node] or self.endpoints
         spec, rng = self.client_factory.client_spec(self.client), self.config.rng(*self.stream)
-        return connect(spec, where, clock=self.world.now, rng=rng)
+        return connect(spec, endpoints, clock=self.world.now, rng=rng)
 
     async def probe(self, retry_for: float = RECOVERY_TIMEOUT) -> _Probe:
         """Wait until the cluster acknowledges a write and returns it."""
@@ -355,7 +359,7 @@ class _Reader:
                 wait, answered = (
                     (retry_for, now()) if last.outcome is Outcome.OK else (0.0, answered)
                 )
-                if now() - answered > retry_for + _SILENCE:
+                if now() - answered > retry_for + _SILENCE_TIMEOUT:
                     break
                 found = found or last.value is not None
         finally:

@@ -46,7 +46,9 @@ from planc_vocabulary.simulator_versions import CURRENT
 from planc_vocabulary.windowed_properties import WINDOWED_PROPERTIES
 
 LOST = "no-acknowledged-write-lost"
-_STRETCHED = "a change from outside the window is shown as a client of its own, and may end later"
+_WINDOW_EDGE_NOTE = (
+    "a change from outside the window is shown as a client of its own, and may end later"
+)
 _NEED_EVIDENCE = OF_MESSAGES | {"linearizable", "set-total", "fenced"}
 _SURVIVOR_TIMEOUT = 5.0
 """Seconds to wait for a restarted cluster if the property itself requires no final reads."""
@@ -70,21 +72,21 @@ class HistoryChecks:
     async def history_is(self, wanted: HistoryIs, window: Window | None) -> Verdict:
         """Evaluate `history is PROPERTY`, over the whole run or a window."""
         if window is not None:
-            verdict = await self._of_a_window(wanted, window)
+            verdict = await self._check_window(wanted, window)
         elif _has_own_model(wanted):
             if wanted.prop in NEED_FINAL_READS:
                 await self.final_reads.read_finals()
-            verdict = await self._checked(wanted, self._history(wanted))
+            verdict = await self._run_checker(wanted, self._history(wanted))
         else:
             with self.time_limit.suspended():
-                verdict = await self._of_the_run(wanted)
+                verdict = await self._check_whole_run(wanted)
             if wanted.prop in _NEED_EVIDENCE:
                 verdict = self._with_seed_hint(verdict)
         if _may_be_leased(wanted):
             verdict = with_lease_hint(verdict, self._history(wanted))
         return verdict if wanted.holds else _inverted(verdict, f"not {wanted.prop}")
 
-    async def _of_the_run(self, wanted: HistoryIs) -> Verdict:
+    async def _check_whole_run(self, wanted: HistoryIs) -> Verdict:
         prop, options = wanted.prop, {} if wanted.model is None else {"model": wanted.model}
 
         def check() -> Verdict:
@@ -106,22 +108,24 @@ class HistoryChecks:
             verdict = check()
         return holds_across(prop, verdict, self._history(wanted), faults)
 
-    async def _of_a_window(self, wanted: HistoryIs, window: Window) -> Verdict:
-        prop, whole = wanted.prop, self._history(wanted)
+    async def _check_window(self, wanted: HistoryIs, window: Window) -> Verdict:
+        prop, full_history = wanted.prop, self._history(wanted)
         if prop not in WINDOWED_PROPERTIES:
             return Verdict(Result.INCONCLUSIVE, f"{prop} needs the whole run", prop)
         # Calls before and after the load belong to a window as well.
         timeline = self.phases.whole_run()
         try:
-            history = windowed(whole, timeline, window, prop, own_model=_has_own_model(wanted))
+            history = windowed(
+                full_history, timeline, window, prop, own_model=_has_own_model(wanted)
+            )
         except KeyError as missing:
             return Verdict(Result.INCONCLUSIVE, no_mark(missing), prop)
         if not len(history):
             return Verdict(Result.INCONCLUSIVE, f"no operation was made {window}", prop)
-        verdict = await self._checked(wanted, history)
+        verdict = await self._run_checker(wanted, history)
         if verdict.result is Result.FAILED:
-            verdict = replace(verdict, evidence=[*verdict.evidence, _STRETCHED])
-        return unless_silent(verdict, whole, window, self.phases)
+            verdict = replace(verdict, evidence=[*verdict.evidence, _WINDOW_EDGE_NOTE])
+        return unless_silent(verdict, full_history, window, self.phases)
 
     def _history(self, wanted: HistoryIs) -> History:
         """Return the operations that an expectation is about."""
@@ -140,7 +144,7 @@ class HistoryChecks:
     def _faults(self) -> list[Fault]:
         return faults_of([each.record for each in self.faults.all], len(self.topology.nodes()))
 
-    async def _checked(self, wanted: HistoryIs, history: History) -> Verdict:
+    async def _run_checker(self, wanted: HistoryIs, history: History) -> Verdict:
         """Run a checker. A user-defined model (`module:function`) runs wherever user code runs."""
         prop, model = wanted.prop, wanted.model
         if model is None or not _has_own_model(wanted):
@@ -178,19 +182,19 @@ class HistoryChecks:
 
     async def _durability(self, wanted: AcknowledgedWrites) -> Verdict:
         unavailable = await self.final_reads.read_finals()
-        called = (
+        call_histories = (
             [] if unavailable and self.phases.workloads else await self.final_reads.read_called()
         )
-        if unavailable is not None and not called:
+        if unavailable is not None and not call_histories:
             return Verdict(Result.INCONCLUSIVE, unavailable, wanted.describe())
-        verdicts = [self._of_calls(each) for each in called]
+        verdicts = [self._check_call_durability(each) for each in call_histories]
         if any(verdict.result is Result.FAILED for verdict in verdicts):
             async for _ in retries(self.topology):
-                called = await self.final_reads.read_called()
-                verdicts = [self._of_calls(each) for each in called]
+                call_histories = await self.final_reads.read_called()
+                verdicts = [self._check_call_durability(each) for each in call_histories]
                 if all(verdict.result is not Result.FAILED for verdict in verdicts):
                     break
-        keys = {canonical(operation.key) for each in called for operation in each}
+        keys = {canonical(operation.key) for each in call_histories for operation in each}
 
         def of_loads() -> History:
             if not keys:
@@ -207,7 +211,7 @@ class HistoryChecks:
                     lambda: run_checker(LOST, of_loads(), options, self.config)
                 ),
             )
-        histories = [of_loads(), *called]
+        histories = [of_loads(), *call_histories]
         verdict = durable_across(worst(*verdicts), histories, self._faults())
         return self._durable_in_each_cluster(verdict, histories)
 
@@ -229,7 +233,7 @@ class HistoryChecks:
                 verdict = durable_across(verdict, own, restarts)
         return verdict
 
-    def _of_calls(self, history: History) -> Verdict:
+    def _check_call_durability(self, history: History) -> Verdict:
         """Check the durability of calls. They are not in the main history, so their indices are
         dropped.
         """

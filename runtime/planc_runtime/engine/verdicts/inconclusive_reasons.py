@@ -34,7 +34,7 @@ CLOCKS = frozenset({"skew", "jump"})
 """Faults that need no effect: a system that never reads its wall clock is immune to them."""
 SILENCE = frozenset({"timeout", "connection lost", "connection refused", "no connection"})
 """The errors of an operation that got no response."""
-_EXPECTING = frozenset(
+_EXPECTATION_METHODS = frozenset(
     {"expect", "eventually", "stays", "always", "never", "explore", "play"}
     | {"do_expect", "do_eventually", "do_stays"}
 )
@@ -59,8 +59,8 @@ class InconclusiveReasons:
         yield from self._nothing_evaluated()
         yield from self._missed_faults()
         yield from self._ineffective_faults()
-        yield from self._unreached()
-        yield from self._misread()
+        yield from self._unanswered_workloads()
+        yield from self._missing_columns()
         yield from self.absent_keys.inconclusive_reasons()
         yield from undecodable_bodies(self.recorder, self.oplog, self.phases)
         yield from self.slow_generators(
@@ -76,7 +76,7 @@ class InconclusiveReasons:
     def _nothing_evaluated(self) -> Iterator[str]:
         """Yield a reason if the scenario has expectations but branched around all of them."""
         explained = self.recorder.summary.expectations or self.recorder.pending.omitted()
-        if not explained and _EXPECTING & names_in(self.config.declaration.body):
+        if not explained and _EXPECTATION_METHODS & names_in(self.config.declaration.body):
             yield (
                 "no expectation was evaluated: each one is in a branch that was not taken; "
                 "make the scenario reach one, or add an expectation outside the branches"
@@ -110,7 +110,7 @@ class InconclusiveReasons:
             statements.setdefault(key, []).append(fault)
         return statements.values()
 
-    def _unreached(self) -> Iterator[str]:
+    def _unanswered_workloads(self) -> Iterator[str]:
         for name in dict.fromkeys(
             load.name for block in self.phases.blocks for load in block.loads
         ):
@@ -121,7 +121,7 @@ class InconclusiveReasons:
                 errors = ", ".join(sorted({o.error or o.outcome.value for o in operations}))
                 yield f"no operation of the workload {name} ever reached the system: {errors}"
 
-    def _misread(self) -> Iterator[str]:
+    def _missing_columns(self) -> Iterator[str]:
         """Yield a reason if the plan reads a column that its query does not return."""
         loads = {each.name for each in self.phases.workloads if each.client.over == "sql"}
         for operation in self.oplog.history if loads else ():
@@ -131,17 +131,19 @@ class InconclusiveReasons:
 
     def slow_generators(self, blocks: Iterable[BlockRecord]) -> Iterator[str]:
         """Yield a reason for each load that planc was too slow to generate."""
-        served = any(e.concern is Concern.SERVICE for e in self.recorder.summary.expectations)
+        has_service_level = any(
+            e.concern is Concern.SERVICE for e in self.recorder.summary.expectations
+        )
         for load in (load for block in blocks for load in block.loads):
-            lag, short = lag_p99(load) or 0.0, rate_shortfall(load)
+            lag, shortfall = lag_p99(load) or 0.0, rate_shortfall(load)
             details = (
                 [f"it was {lag * 1000:.0f} ms late at the 99th percentile"] if lag > MAX_LAG else []
             )
-            details += [f"it {short}"] if short else []
+            details += [f"it {shortfall}"] if shortfall else []
             overloaded = (
-                bool(short) and self.overload_check.overloaded_share(load.name) > OVERLOAD_SHARE
+                bool(shortfall) and self.overload_check.overloaded_share(load.name) > OVERLOAD_SHARE
             )
-            if lag > MAX_LAG_FOR_SAFETY or (served and (lag > MAX_LAG or overloaded)):
+            if lag > MAX_LAG_FOR_SAFETY or (has_service_level and (lag > MAX_LAG or overloaded)):
                 yield (
                     f"the load generator of {load.name} could not keep up: "
                     f"{', and '.join(details)}; "

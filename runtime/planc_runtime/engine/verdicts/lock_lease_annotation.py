@@ -41,8 +41,11 @@ def _with_lease(operation: Operation, client: Client) -> Operation:
     meaning = client.operations[operation.f].meaning
     if client.lease is None or meaning.verb not in _VERBS:
         return operation
-    given = dict(zip(meaning.roles, operation.args, strict=False))
-    args = (given.get("key", "the lock"), given.get("client", f"client {operation.process}"))
+    args_by_role = dict(zip(meaning.roles, operation.args, strict=False))
+    args = (
+        args_by_role.get("key", "the lock"),
+        args_by_role.get("client", f"client {operation.process}"),
+    )
     length = () if meaning.verb == "release" else (client.lease,)
     return replace(operation, f=meaning.verb, args=(*args, *length), means=None, own=operation)
 

@@ -72,9 +72,9 @@ class LogChecks:
     def _logs(self, nodes: Sequence[ClusterNode]) -> list[Log]:
         for node in nodes:
             self.log_timestamps.record_size(node)
-        noted = read_arrivals(self.config.folder / "arrivals.jsonl")
+        log_sizes = read_arrivals(self.config.folder / "arrivals.jsonl")
         return [
-            Log(node.name, node.save_log(), noted.get(node.log_path.name, LogSizes()))
+            Log(node.name, node.save_log(), log_sizes.get(node.log_path.name, LogSizes()))
             for node in nodes
             # A spare that was never started has no log yet.
             if node.starts or node.log.exists()
@@ -88,13 +88,13 @@ class LogChecks:
         return [node for node in self.topology.nodes() if (node.cluster, node.name) in named]
 
 
-def _spans(chosen: Window | None, timeline: Timeline) -> Intervals | None:
+def _spans(window: Window | None, timeline: Timeline) -> Intervals | None:
     """Return the spans in which lines count, or None for all. Raises Missing if there are none."""
-    if chosen is None:
+    if window is None:
         return None
-    spans = timeline.intervals(chosen)
+    spans = timeline.intervals(window)
     if not spans.spans:
-        raise Missing(f"the run has no part that is {chosen}")
+        raise Missing(f"the run has no part that is {window}")
     return spans
 
 

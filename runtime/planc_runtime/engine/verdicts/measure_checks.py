@@ -66,14 +66,14 @@ class MeasureChecks:
         of = None if wanted.of is None else str(value_of(wanted.of, scope))
         # Node resources are measured over the whole run, and a load only while it was running.
         workload = None if wanted.on is None else wanted.on.name
-        served = timeline_of(
+        load_timeline = timeline_of(
             workload, self.phases, until_heal=MEASURES_BY_LABEL[wanted.name].of_outages
         )
         is_shared = MEASURES_BY_LABEL[wanted.name].needs_shared_history
         return measure(
             wanted.name,
             correction.history(self._of(wanted.on)),
-            correction.timeline(served) if wanted.target is None else self.phases.timeline(),
+            correction.timeline(load_timeline) if wanted.target is None else self.phases.timeline(),
             of=of,
             stat=wanted.stat,
             window=wanted.window or window,
@@ -86,26 +86,26 @@ class MeasureChecks:
     def _readings(self, wanted: Measure) -> Mapping[str, Sequence[tuple[float, float]]] | None:
         if wanted.target is None:
             return None
-        what = MEASURES_BY_LABEL[wanted.name].gauge
-        return self.gauges.readings(wanted.target, what)
+        gauge = MEASURES_BY_LABEL[wanted.name].gauge
+        return self.gauges.readings(wanted.target, gauge)
 
     def _of_metric(self, wanted: Measure, window: Window | None) -> Measurement:
         """Compute a metric from scraped pages. Raises Missing, or KeyError for an unset mark."""
         scope = self.context.scope()
         labels = value_of(wanted.labels, scope) if wanted.labels is not None else {}
-        plain = {str(name): str(value) for name, value in dict(labels).items()}
+        label_strings = {str(name): str(value) for name, value in dict(labels).items()}
         name = str(value_of(wanted.metric, scope))
         spans = self.phases.timeline().intervals(wanted.window or window or Window())
-        scraped = self.scraper.scraped(self._nodes(wanted), name, plain)
-        found = of_metric(name, wanted.stat or "", scraped, spans)
+        scraped = self.scraper.scraped(self._nodes(wanted), name, label_strings)
+        measurement = of_metric(name, wanted.stat or "", scraped, spans)
         for node in self._nodes(wanted):
-            if found.value is not None and (reason := self._unread(node, spans)):
+            if measurement.value is not None and (reason := self._unread(node, spans)):
                 # Missing samples can only raise an increase or a maximum, or lower a minimum.
-                low = found.value if wanted.stat in ("increase", "max") else -inf
-                found = found.widened(
-                    Bounds(low, found.value if wanted.stat == "min" else inf), reason
+                low = measurement.value if wanted.stat in ("increase", "max") else -inf
+                measurement = measurement.widened(
+                    Bounds(low, measurement.value if wanted.stat == "min" else inf), reason
                 )
-        return found
+        return measurement
 
     def _unread(self, node: ClusterNode, spans: Intervals) -> str:
         """Return why the end of a window is unknown, if a healthy node stopped responding."""
@@ -146,21 +146,21 @@ class MeasureChecks:
                 Binary(mirrored.get(wanted.symbol, wanted.symbol), left, right), window
             )
         if not isinstance(left, Measure) or wanted.symbol not in ("<", "<=", ">", ">=", "==", "!="):
-            words = (
+            requirement = (
                 f"`{wanted.describe()}` cannot be checked: "
                 "a measure must be one side of a comparison"
             )
-            return Verdict(Result.INCONCLUSIVE, words)
+            return Verdict(Result.INCONCLUSIVE, requirement)
         try:
             await self._refresh_metrics(left)
             await self._refresh_metrics(right)
             return self.overload_check.check_with_correction(
-                partial(self._against, wanted, left, right, window)
+                partial(self._compare_with_limit, wanted, left, right, window)
             )
         except (KeyError, Missing) as missing:
             return Verdict(Result.INCONCLUSIVE, no_mark(missing), wanted.describe())
 
-    def _against(
+    def _compare_with_limit(
         self,
         wanted: Binary,
         left: Measure,
@@ -168,85 +168,96 @@ class MeasureChecks:
         window: Window | None,
         correction: OverloadCorrection,
     ) -> Verdict:
-        found = self.take_measurement(left, window, correction)
+        measurement = self.take_measurement(left, window, correction)
         limit = self._limit(right, window, correction)
         if limit.value is None:
             return _unmeasured(right, limit)
-        words = f"{wanted.symbol} {replace(limit, unit=found.unit).text}"
+        requirement = f"{wanted.symbol} {replace(limit, unit=measurement.unit).text}"
         compare = partial(decide, symbol=wanted.symbol, right=limit.interval)
-        return _verdict(left, found, words, compare, limit.reason)
+        return _verdict(left, measurement, requirement, compare, limit.reason)
 
     def _limit(
-        self, thing: Any, window: Window | None, correction: OverloadCorrection
+        self, expression: Any, window: Window | None, correction: OverloadCorrection
     ) -> Measurement:
-        if isinstance(thing, Measure):
-            return self.take_measurement(thing, window, correction)
-        return Measurement(float(value_of(thing, self.context.scope())), "", 1)
+        if isinstance(expression, Measure):
+            return self.take_measurement(expression, window, correction)
+        return Measurement(float(value_of(expression, self.context.scope())), "", 1)
 
     async def check_near(self, wanted: Near, window: Window | None) -> Verdict:
         assert isinstance(wanted.measure, Measure)
         try:
             await self._refresh_metrics(wanted.measure)
             return self.overload_check.check_with_correction(
-                partial(self._about, wanted, wanted.measure, window)
+                partial(self._compare_with_target, wanted, wanted.measure, window)
             )
         except (KeyError, Missing) as missing:
             return Verdict(Result.INCONCLUSIVE, no_mark(missing), wanted.describe())
 
-    def _about(
+    def _compare_with_target(
         self, wanted: Near, left: Measure, window: Window | None, correction: OverloadCorrection
     ) -> Verdict:
-        found = self.take_measurement(left, window, correction)
+        measurement = self.take_measurement(left, window, correction)
         target = self._limit(wanted.target, window, correction)
         if target.value is None:
             return _unmeasured(wanted.target, target)
         share = float(value_of(wanted.share, self.context.scope()))
-        words = f"within {show(share, 'ratio')} of {replace(target, unit=found.unit).text}"
+        requirement = (
+            f"within {show(share, 'ratio')} of {replace(target, unit=measurement.unit).text}"
+        )
         compare = partial(decide_within, share=share, target=target.interval)
-        return _verdict(left, found, words, compare, target.reason)
+        return _verdict(left, measurement, requirement, compare, target.reason)
 
     def _of(self, workload: Any) -> History:
         history = self.phases.measured_history
         return history if workload is None else history.of_workload(workload.name)
 
 
-def _unmeasured(thing: Any, limit: Measurement) -> Verdict:
-    return Verdict(Result.INCONCLUSIVE, f"{describe(thing)} could not be measured: {limit.reason}")
+def _unmeasured(expression: Any, limit: Measurement) -> Verdict:
+    return Verdict(
+        Result.INCONCLUSIVE, f"{describe(expression)} could not be measured: {limit.reason}"
+    )
 
 
 def _verdict(
     wanted: Measure,
-    found: Measurement,
-    words: str,
+    measurement: Measurement,
+    requirement: str,
     compare: Callable[[Bounds], Result],
     limit_reason: str = "",
 ) -> Verdict:
     """Return the verdict on a measurement; `limit_reason` says why its limit is not exact."""
-    data = {"value": found.value, "unit": found.unit, "samples": found.samples, **found.data}
-    if better := better_when(wanted.name, found.unit):
+    data = {
+        "value": measurement.value,
+        "unit": measurement.unit,
+        "samples": measurement.samples,
+        **measurement.data,
+    }
+    if better := better_when(wanted.name, measurement.unit):
         data["better"] = better
-    if found.value is None:
-        return Verdict(Result.INCONCLUSIVE, found.reason, words, (), data)
+    if measurement.value is None:
+        return Verdict(Result.INCONCLUSIVE, measurement.reason, requirement, (), data)
     where = ""
-    if found.each:
+    if measurement.each:
         # Every node must satisfy the limit. The worst result is reported, with the greatest value.
-        nodes = {node: found.of_node(node) for node in found.each}
+        nodes = {node: measurement.of_node(node) for node in measurement.each}
         rank = {node: _WORST_FIRST.index(compare(each.interval)) for node, each in nodes.items()}
         node = min(nodes, key=lambda name: (rank[name], -(nodes[name].value or 0.0)))
-        if found.within is None or compare(nodes[node].interval) is not Result.PASSED:
-            found, where = nodes[node], f" on {node}"
-            data["value"] = found.value
-    result, (low, high) = compare(found.interval), found.interval
-    text = ", ".join(filter(None, (f"{wanted.describe()} was {found.text}{where}", found.note)))
+        if measurement.within is None or compare(nodes[node].interval) is not Result.PASSED:
+            measurement, where = nodes[node], f" on {node}"
+            data["value"] = measurement.value
+    result, (low, high) = compare(measurement.interval), measurement.interval
+    text = ", ".join(
+        filter(None, (f"{wanted.describe()} was {measurement.text}{where}", measurement.note))
+    )
     if result is Result.PASSED:
-        return Verdict(result, text, words, (), data)
+        return Verdict(result, text, requirement, (), data)
     if low < high:
         data["bounds"] = [None if isinf(bound) else bound for bound in (low, high)]
     if result is Result.INCONCLUSIVE:
         if low < high and not isinf(low) and not isinf(high):
-            text += (
-                f", and may be anything from {show(low, found.unit)} to {show(high, found.unit)}"
-            )
-        reasons = dict.fromkeys(filter(None, (found.reason if low < high else "", limit_reason)))
+            text += f", and may be anything from {show(low, measurement.unit)} to {show(high, measurement.unit)}"
+        reasons = dict.fromkeys(
+            filter(None, (measurement.reason if low < high else "", limit_reason))
+        )
         text = f"{text}: {'; '.join(reasons)}"
-    return Verdict(result, text, words, found.evidence, data)
+    return Verdict(result, text, requirement, measurement.evidence, data)

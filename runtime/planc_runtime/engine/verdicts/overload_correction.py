@@ -76,11 +76,11 @@ class OverloadCorrection:
 
     def _corrected(self, at: float) -> float:
         """Convert a recorded time to the corrected clock."""
-        place = bisect_right(self._starts, at) - 1
-        if place < 0:
+        index = bisect_right(self._starts, at) - 1
+        if index < 0:
             return at
-        start, end = self.discounted.spans[place]
-        return at - DISCOUNT * (self._lost[place] + min(at, end) - start)
+        start, end = self.discounted.spans[index]
+        return at - DISCOUNT * (self._lost[index] + min(at, end) - start)
 
     def _end(self, at: float | None) -> float | None:
         return None if at is None else self._corrected(at)
@@ -113,15 +113,15 @@ class _ContentionCorrection(OverloadCorrection):
         return self._overloaded.timed_out_in_overload(operation)
 
     def _correct(self, operation: Operation) -> Operation:
-        seen = super()._correct(operation)
-        if operation.completed is not None and seen.completed is not None:
+        corrected = super()._correct(operation)
+        if operation.completed is not None and corrected.completed is not None:
             # The timing of waits within a period is unknown, so all of them may have delayed this
             # request.
             waited = self._waits.around(operation.intended, operation.completed)
-            best = seen.intended + operation.completed - operation.intended - DISCOUNT * waited
-            seen.completed = min(seen.completed, best)
-            seen.invoked = min(seen.invoked, seen.completed)
-        return seen
+            best = corrected.intended + operation.completed - operation.intended - DISCOUNT * waited
+            corrected.completed = min(corrected.completed, best)
+            corrected.invoked = min(corrected.invoked, corrected.completed)
+        return corrected
 
 
 AS_RECORDED = OverloadCorrection()

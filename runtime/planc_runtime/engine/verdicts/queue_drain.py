@@ -26,9 +26,9 @@ from planc_runtime.plan.entities import Client, Operation, Workload
 from planc_runtime.plan.library_loader import declared
 from planc_runtime.workloads.operation_generator import explicit_meaning
 
-_LONGEST = 120.0
+_DRAIN_TIMEOUT = 120.0
 """Seconds after which draining stops even if a queue still delivers messages."""
-_REPEATS = 100
+_MAX_REDELIVERIES = 100
 """The number of consecutive redeliveries after which a queue is assumed never to become empty."""
 _CONSUMER = "planc-drain"
 
@@ -53,10 +53,10 @@ class QueueDrain:
 
     async def drain(self) -> None:
         """Dequeue until every queue is empty and no message is missing, within a time limit."""
-        deadline = self.phases.now() + _LONGEST
+        deadline = self.phases.now() + _DRAIN_TIMEOUT
         for queue, consumer in self._queues():
             if queue.missing() or not queue.drained:
-                await self._empty(consumer, consumer.endpoints, set(queue.takes), deadline)
+                await self._dequeue_all(consumer, consumer.endpoints, set(queue.takes), deadline)
         if not any(queue.missing() for queue, _ in self._queues()):
             return
         # A message may be delayed, wait for its redelivery, or be on another node.
@@ -68,7 +68,7 @@ class QueueDrain:
                 return
             for queue, consumer in incomplete:
                 for endpoint in consumer.endpoints:
-                    await self._empty(consumer, [endpoint], set(queue.takes), deadline)
+                    await self._dequeue_all(consumer, [endpoint], set(queue.takes), deadline)
 
     def _queues(self) -> list[tuple[Channel, _Consumer]]:
         found = []
@@ -106,8 +106,8 @@ class QueueDrain:
                 )
         return None
 
-    async def _empty(
-        self, consumer: _Consumer, where: list[Endpoint], seen: set[Hashable], deadline: float
+    async def _dequeue_all(
+        self, consumer: _Consumer, endpoints: list[Endpoint], seen: set[Hashable], deadline: float
     ) -> None:
         """Dequeue one message at a time, to preserve their order, until no new message arrives."""
         name, now, process = consumer.dequeue.name, self.phases.now, next(self.oplog.processes)
@@ -116,11 +116,11 @@ class QueueDrain:
             self.client_factory.client_spec(consumer.client),
             self.config.rng("drain", process),
         )
-        connection = connect(spec, where, clock=now, rng=rng)
+        connection = connect(spec, endpoints, clock=now, rng=rng)
         # These operations are not part of the load, so measures leave them out.
         self.oplog.has_steps, repeats = True, 0
         try:
-            while repeats < _REPEATS and now() <= deadline:
+            while repeats < _MAX_REDELIVERIES and now() <= deadline:
                 operation = Recorded(-1, process, name, consumer.args, now(), now(), means=means)
                 self.oplog.history.begin(operation)
                 complete_operation(

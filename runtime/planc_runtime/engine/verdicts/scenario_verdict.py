@@ -122,11 +122,11 @@ def record_error(
     """
     if summary.verdict not in (ScenarioVerdict.INTERRUPTED, ScenarioVerdict.PASSED):
         return
-    location = _body_spot(error, declaration)
+    location = _body_location(error, declaration)
     # A block executes when the body leaves it, so the error's own location is more precise.
-    own = error.location if isinstance(error, PlancError) else None
-    own = own if isinstance(own, SourceLocation) else location
-    where = None if own is None else locate(own, declaration.plan.source)
+    error_location = error.location if isinstance(error, PlancError) else None
+    error_location = error_location if isinstance(error_location, SourceLocation) else location
+    where = None if error_location is None else locate(error_location, declaration.plan.source)
     match error:
         case NotInstalled():
             _skip(summary, error, _refusal(error))
@@ -182,15 +182,15 @@ def _ended_step(summary: ScenarioSummary, error: PlancError, line: PlanLine) -> 
     )
 
 
-def _body_spot(error: BaseException, declaration: ScenarioDeclaration) -> SourceLocation | None:
+def _body_location(error: BaseException, declaration: ScenarioDeclaration) -> SourceLocation | None:
     """Return the line of the scenario body that an exception passed through."""
     code = declaration.body.__code__
     for frame, line in traceback.walk_tb(error.__traceback__):
         if frame.f_code is code:
             return SourceLocation(code.co_filename, line)
     # Before Python 3.11.4, a timeout has the cancellation as its context rather than its cause.
-    behind = error.__cause__ or error.__context__
-    return None if behind is None else _body_spot(behind, declaration)
+    cause = error.__cause__ or error.__context__
+    return None if cause is None else _body_location(cause, declaration)
 
 
 @dataclass(frozen=True, slots=True)
@@ -221,8 +221,8 @@ class ScenarioOutcome:
             _skip(summary, world.refused[0], _refusal(world.refused[0]))
             return
         self.observer.check_exits()
-        broken = any(each.result is Result.FAILED for each in summary.expectations)
-        if summary.verdict is ScenarioVerdict.SKIPPED and broken:
+        has_failure = any(each.result is Result.FAILED for each in summary.expectations)
+        if summary.verdict is ScenarioVerdict.SKIPPED and has_failure:
             # A later step that this backend cannot execute does not undo a failure.
             summary.remarks.append(f"the rest was skipped: {summary.because}")
             summary.verdict, summary.skip = ScenarioVerdict.INTERRUPTED, None
@@ -232,15 +232,15 @@ class ScenarioOutcome:
         self._fail_unexpected_exits()
         failed = [e for e in summary.expectations if e.result is Result.FAILED]
         unknown = [e for e in summary.expectations if e.result is Result.INCONCLUSIVE]
-        found = list(dict.fromkeys(self.inconclusive.reasons()))
+        reasons = list(dict.fromkeys(self.inconclusive.reasons()))
         if failed and summary.verdict is not ScenarioVerdict.FAILED:
             summary.verdict = ScenarioVerdict.FAILED
             summary.because = _because(failed)
         elif decided:
             pass  # A step has ended the scenario and set the reason.
-        elif unknown or found:
+        elif unknown or reasons:
             summary.verdict = ScenarioVerdict.INCONCLUSIVE
-            summary.because = "; ".join(found) or _because(unknown)
+            summary.because = "; ".join(reasons) or _because(unknown)
         else:
             summary.verdict, summary.because = ScenarioVerdict.PASSED, ""
         self._mention_expected_exits()
@@ -256,7 +256,7 @@ class ScenarioOutcome:
     def _fail_unexpected_exits(self) -> None:
         """Add a failed expectation for each node that exited without a cause in the plan."""
         line = str(locate_scenario(self.config.declaration))
-        blamed = [
+        exit_failures = [
             ExpectationSummary(
                 line=line,
                 text=NO_UNEXPECTED_EXIT,
@@ -270,7 +270,7 @@ class ScenarioOutcome:
             for exited in self.exits.all
             if not exited.cause
         ]
-        self.recorder.summary.expectations[:0] = blamed
+        self.recorder.summary.expectations[:0] = exit_failures
 
     def _mention_expected_exits(self) -> None:
         """List the exits that the plan caused or allowed, if the scenario did not pass."""

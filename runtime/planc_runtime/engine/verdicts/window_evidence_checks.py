@@ -78,8 +78,8 @@ def _reads_nodes(condition: Any) -> bool:
     )
 
 
-def _parts(thing: Any) -> Iterator[Expr]:
-    if isinstance(thing, Expr):
-        yield thing
-        for part in thing.parts():
+def _parts(expression: Any) -> Iterator[Expr]:
+    if isinstance(expression, Expr):
+        yield expression
+        for part in expression.parts():
             yield from _parts(part)

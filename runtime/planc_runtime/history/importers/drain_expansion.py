@@ -31,10 +31,10 @@ def with_drains_expanded(operations: list[Operation]) -> list[Operation]:
     unseen, queues = _unseen(operations), _Queues(operations)
     counts = {each.index: _count(each, unseen) for each in drains}
     # Event numbers are spread out to make room for the dequeues.
-    room = 2 * max(counts.values())
+    spacing = 2 * max(counts.values())
     expanded: list[Operation] = []
     for each in operations:
-        spread = replace(each, began=each.began * room, ended=max(-1, each.ended * room))
+        spread = replace(each, began=each.began * spacing, ended=max(-1, each.ended * spacing))
         if each.f == DRAIN:
             in_order = queues.ran_alone(each) and not isinstance(each.value, EdnSet)
             expanded += _dequeues(spread, counts[each.index], in_order=in_order)
@@ -59,16 +59,16 @@ def _queue(operation: Operation) -> str:
 
 def _unseen(operations: Sequence[Operation]) -> Counter[str]:
     """Return for each queue how many elements may have gone in and were never seen again."""
-    inside: dict[str, Counter[str]] = defaultdict(Counter)
+    queued: dict[str, Counter[str]] = defaultdict(Counter)
     for each in operations:
         verb = canonical_verb(each.f)
         if verb == "enqueue" and each.args and each.outcome is not Outcome.FAIL:
-            inside[_queue(each)][repr(each.args[-1])] += 1
+            queued[_queue(each)][repr(each.args[-1])] += 1
         elif verb in ("dequeue", DRAIN) and isinstance(each.value, list):
-            inside[_queue(each)].subtract(map(repr, each.value))
+            queued[_queue(each)].subtract(map(repr, each.value))
         elif verb == "dequeue":
-            inside[_queue(each)][repr(each.value)] -= 1
-    return Counter({queue: (+elements).total() for queue, elements in inside.items()})
+            queued[_queue(each)][repr(each.value)] -= 1
+    return Counter({queue: (+elements).total() for queue, elements in queued.items()})
 
 
 def _count(drain: Operation, unseen: Counter[str]) -> int:
@@ -82,19 +82,19 @@ def _count(drain: Operation, unseen: Counter[str]) -> int:
 
 
 def _dequeues(drain: Operation, count: int, *, in_order: bool) -> Iterator[Operation]:
-    one = replace(drain, means=Meaning("dequeue", ("key",) * len(drain.args)), value=None)
+    template = replace(drain, means=Meaning("dequeue", ("key",) * len(drain.args)), value=None)
     values = [*_elements(drain), None] if drain.outcome is Outcome.OK else [None] * count
-    for place, value in enumerate(values):
+    for position, value in enumerate(values):
         if in_order:
-            began = drain.began + 2 * place
-            last = place == count - 1
+            began = drain.began + 2 * position
+            last = position == count - 1
             ended, completed = (
                 (drain.ended, drain.completed) if last else (began + 1, drain.invoked)
             )
-            yield replace(one, value=value, began=began, ended=ended, completed=completed)
+            yield replace(template, value=value, began=began, ended=ended, completed=completed)
         else:
-            ended = drain.ended + place if drain.ended >= 0 else -1
-            yield replace(one, value=value, began=drain.began + place, ended=ended)
+            ended = drain.ended + position if drain.ended >= 0 else -1
+            yield replace(template, value=value, began=drain.began + position, ended=ended)
 
 
 class _Queues:
@@ -112,6 +112,6 @@ class _Queues:
 
     def ran_alone(self, drain: Operation) -> bool:
         """Return whether a drain succeeded and no other operation can have overlapped it."""
-        begun = bisect_left(self._began[_queue(drain)], drain.ended)
-        over = bisect_left(self._ended[_queue(drain)], drain.began)
-        return drain.outcome is Outcome.OK and begun - over == 1
+        started_count = bisect_left(self._began[_queue(drain)], drain.ended)
+        finished_count = bisect_left(self._ended[_queue(drain)], drain.began)
+        return drain.outcome is Outcome.OK and started_count - finished_count == 1

@@ -24,11 +24,11 @@ _TOKEN = re.compile(
       | (?P<wrong> . ) )""",
     re.VERBOSE | re.DOTALL,
 )
-_WORDS: dict[str, Any] = {"nil": None, "true": True, "false": False}
+_LITERALS: dict[str, Any] = {"nil": None, "true": True, "false": False}
 _NUMBER = re.compile(r"[+-]?\d[\d_]*(?:(?P<whole>N?)|(?:\.\d*)?(?:[eE][+-]?\d+)?M?)")
 _ESCAPES = {"n": "\n", "t": "\t", "r": "\r", "b": "\b", "f": "\f"}
 _ESCAPE = re.compile(r"\\(u[0-9a-fA-F]{4}|.)", re.DOTALL)
-_LETTERS = {"newline": "\n", "space": " ", "tab": "\t", "return": "\r"}
+_NAMED_CHARACTERS = {"newline": "\n", "space": " ", "tab": "\t", "return": "\r"}
 _CLOSING = {"[": "]", "(": ")", "{": "}", "#{": "}"}
 
 
@@ -38,11 +38,11 @@ class EdnSet(list[Any]):
 
 def forms(text: str) -> Iterator[Any]:
     """Yield the top-level elements of a document. Raises ValueError with the line number."""
-    around: list[tuple[str, list[Any]]] = []
-    within: list[Any] = []
-    dropping = 0
+    stack: list[tuple[str, list[Any]]] = []
+    elements: list[Any] = []
+    discard_count = 0
     """The number of following elements to discard."""
-    drops: list[int] = []
+    discard_stack: list[int] = []
     position = 0
     match = _TOKEN.match
     while (token := match(text, position)) is not None:
@@ -50,54 +50,58 @@ def forms(text: str) -> Iterator[Any]:
         if kind == "atom":
             element = _atom(token["atom"])
         elif kind == "open":
-            around.append((token["open"], within))
-            drops.append(dropping)
-            within, dropping = [], 0
+            stack.append((token["open"], elements))
+            discard_stack.append(discard_count)
+            elements, discard_count = [], 0
             continue
         elif kind == "close":
-            if not around or _CLOSING[around[-1][0]] != token["close"]:
+            if not stack or _CLOSING[stack[-1][0]] != token["close"]:
                 raise ValueError(f"line {_line(text, position)} has an unmatched closing bracket")
-            opening, outer = around.pop()
-            element, within, dropping = _collected(opening, within), outer, drops.pop()
+            opening, outer = stack.pop()
+            element, elements, discard_count = (
+                _collected(opening, elements),
+                outer,
+                discard_stack.pop(),
+            )
         elif kind == "text":
             element = _unescaped(token["text"])
         elif kind == "letter":
             name = token["letter"][1:]
-            element = _LETTERS.get(name, name)
+            element = _NAMED_CHARACTERS.get(name, name)
         elif kind == "tag":
             continue
         elif kind == "discard":
-            dropping += 1
+            discard_count += 1
             continue
         elif kind == "end":
             break
         else:
             raise ValueError(f"line {_line(text, position)} is not valid EDN")
-        if dropping:
-            dropping -= 1
-        elif around:
-            within.append(element)
+        if discard_count:
+            discard_count -= 1
+        elif stack:
+            elements.append(element)
         else:
             yield element
-    if around:
-        raise ValueError(f"it ends inside a `{around[-1][0]}`, so it may be truncated")
+    if stack:
+        raise ValueError(f"it ends inside a `{stack[-1][0]}`, so it may be truncated")
 
 
 def _line(text: str, position: int) -> int:
     return text.count("\n", 0, position) + 1
 
 
-def _atom(word: str) -> Any:
-    if word[0] == ":":
-        return word[1:]
-    if word in _WORDS:
-        return _WORDS[word]
-    number = _NUMBER.fullmatch(word)
+def _atom(token: str) -> Any:
+    if token[0] == ":":
+        return token[1:]
+    if token in _LITERALS:
+        return _LITERALS[token]
+    number = _NUMBER.fullmatch(token)
     if number is None:
-        return word
+        return token
     if number["whole"] is not None:
-        return int(word.rstrip("N"))
-    return float(word.rstrip("M"))
+        return int(token.rstrip("N"))
+    return float(token.rstrip("M"))
 
 
 def _unescaped(quoted: str) -> str:

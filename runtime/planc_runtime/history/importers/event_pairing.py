@@ -20,12 +20,12 @@ from planc_runtime.history.importers.value_decoding import Encoding, infer_encod
 from planc_runtime.history.operation import Operation, Outcome
 from planc_vocabulary.operation_verbs import VERBS, canonical_verb
 
-_ENDINGS = {"ok": Outcome.OK, "fail": Outcome.FAIL, "info": Outcome.UNKNOWN}
-TYPES = ("invoke", *_ENDINGS)
+_OUTCOMES = {"ok": Outcome.OK, "fail": Outcome.FAIL, "info": Outcome.UNKNOWN}
+TYPES = ("invoke", *_OUTCOMES)
 _NANOSECONDS = 1e9
 _STEP = 0.001
 """The interval in seconds between events that have no timestamps."""
-_NAMED = 5
+_MAX_LISTED = 5
 
 
 @dataclass(slots=True)
@@ -41,8 +41,8 @@ class Import:
 
 def name_of(f: str) -> str:
     """Return the name of an operation; `compare-and-set` is Clojure's spelling of a known one."""
-    plain = f.replace("-", "_")
-    return plain if plain == "final_read" or canonical_verb(plain) in VERBS else f
+    normalized = f.replace("-", "_")
+    return normalized if normalized == "final_read" or canonical_verb(normalized) in VERBS else f
 
 
 @dataclass(slots=True)
@@ -95,13 +95,13 @@ def history_of(
     pairs = _paired(retained, _numbers(retained, importing.notes))
     if not pairs:
         raise ValueError("it contains no operations")
-    spelling = infer_encoding([(pair.invoked, pair.completed) for pair in pairs], keyed)
-    if keyed is None and spelling.keyed:
+    encoding = infer_encoding([(pair.invoked, pair.completed) for pair in pairs], keyed)
+    if keyed is None and encoding.keyed:
         importing.notes.append(
             "values were read as pairs of a key and a value; --keyed no reads them whole"
         )
-    moments = _moments(retained)
-    operations = [_operation(n, pair, spelling, moments) for n, pair in enumerate(pairs)]
+    timestamps = _timestamps(retained)
+    operations = [_operation(n, pair, encoding, timestamps) for n, pair in enumerate(pairs)]
     return History(operations if importing.verbatim else with_drains_expanded(operations))
 
 
@@ -132,8 +132,8 @@ def _numbers(events: Sequence[Event], notes: list[str]) -> dict[Any, int]:
     others = [name for name in names if name not in numbers]
     numbers |= zip(others, count(max(numbers.values(), default=-1) + 1), strict=False)
     if others:
-        renamed = ", ".join(f"{name} is client {numbers[name]}" for name in others[:_NAMED])
-        notes.append(f"process {renamed}{', and so on' * (len(others) > _NAMED)}")
+        renamed = ", ".join(f"{name} is client {numbers[name]}" for name in others[:_MAX_LISTED])
+        notes.append(f"process {renamed}{', and so on' * (len(others) > _MAX_LISTED)}")
     return numbers
 
 
@@ -145,38 +145,38 @@ def _paired(events: Iterable[Event], numbers: Mapping[Any, int]) -> list[_Pair]:
     open_: dict[Any, _Pair] = {}
     # An operation without a process gets a client of its own.
     spare = count(max(numbers.values(), default=-1) + 1)
-    for place, event in enumerate(events):
+    for position, event in enumerate(events):
         pair = None if event.type == "invoke" else open_.pop(event.process, None)
         if pair is None:
             pair = _Pair(None, 0, next(spare) if event.process is None else numbers[event.process])
             pairs.append(pair)
         if event.type == "invoke":
-            pair.invoked, pair.began = event, place
+            pair.invoked, pair.began = event, position
             open_[event.process] = pair
         else:
-            pair.completed, pair.ended = event, place
+            pair.completed, pair.ended = event, position
     return sorted(pairs, key=lambda pair: pair.began)
 
 
-def _moments(events: list[Event]) -> list[float]:
+def _timestamps(events: list[Event]) -> list[float]:
     """Return the time of each event in seconds, made monotonic."""
     if any(event.time is None for event in events):
-        return [place * _STEP for place in range(len(events))]
-    moments, latest = [], 0.0
+        return [position * _STEP for position in range(len(events))]
+    timestamps, latest = [], 0.0
     for event in events:
         latest = max(latest, (event.time or 0.0) / _NANOSECONDS)
-        moments.append(latest)
-    return moments
+        timestamps.append(latest)
+    return timestamps
 
 
-def _operation(index: int, pair: _Pair, spelling: Encoding, moments: list[float]) -> Operation:
+def _operation(index: int, pair: _Pair, encoding: Encoding, timestamps: list[float]) -> Operation:
     invoked, completed = pair.invoked, pair.completed
-    outcome = Outcome.UNKNOWN if completed is None else _ENDINGS[completed.type]
+    outcome = Outcome.UNKNOWN if completed is None else _OUTCOMES[completed.type]
     event = invoked or completed
     assert event is not None
-    decoded = spelling.read(event, completed if outcome is Outcome.OK else None)
+    decoded = encoding.read(event, completed if outcome is Outcome.OK else None)
     error = None if completed is None or completed.error is None else str(completed.error)
-    began = moments[pair.began]
+    began = timestamps[pair.began]
     return Operation(
         index=index,
         process=pair.process,
@@ -184,7 +184,7 @@ def _operation(index: int, pair: _Pair, spelling: Encoding, moments: list[float]
         args=decoded.args,
         intended=began,
         invoked=began,
-        completed=None if completed is None else moments[pair.ended],
+        completed=None if completed is None else timestamps[pair.ended],
         outcome=outcome,
         value=decoded.value,
         error=error,

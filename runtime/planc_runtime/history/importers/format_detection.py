@@ -10,58 +10,58 @@ from typing import Any
 from planc_runtime.history.importers.edn import forms
 from planc_runtime.history.importers.event_pairing import TYPES, Event, name_of
 
-_LOGGED = re.compile(
+_LOG_LINE = re.compile(
     r"^(?:.*?\s)??:?(?P<process>\d+|nemesis)\s+:(?P<type>invoke|ok|fail|info)\s+:(?P<f>\S+)"
     r"(?:\s+(?P<rest>.*\S))?\s*$"
 )
 """A line of Jepsen's log or history.txt: process, type, operation, value and an optional error."""
 _EVENT = re.compile(r"\t:(invoke|ok|fail|info)\t")
-_WHITE = re.compile(r"\s*")
-_LOOKED_AT = 100
+_WHITESPACE = re.compile(r"\s*")
+_MAX_SNIFFED_LINES = 100
 """A log is recognized if one of this many initial lines is an operation."""
 
 
 def is_importable(head: str) -> bool:
     """Return whether a file that starts with `head` holds the events of another tool."""
-    begins = head.lstrip()
-    return _is_json(begins) or _is_edn(begins) or _is_log(begins)
+    stripped = head.lstrip()
+    return _is_json(stripped) or _is_edn(stripped) or _is_log(stripped)
 
 
 def events_in(text: str) -> Iterator[Event]:
     """Return the events of an imported file. Iteration raises ValueError for malformed input."""
-    begins = text.lstrip()
-    if _is_json(begins):
-        return _of_rows(_json(begins))
-    return _of_rows(forms(text)) if _is_edn(begins) else _logged(text)
+    stripped = text.lstrip()
+    if _is_json(stripped):
+        return _row_events(_json(stripped))
+    return _row_events(forms(text)) if _is_edn(stripped) else _log_events(text)
 
 
-def _is_json(begins: str) -> bool:
+def _is_json(stripped: str) -> bool:
     """Return whether the text is JSON with events, which have a `type`, and not a planc history."""
-    if not re.match(r'(\[\s*)?\{\s*"', begins):
+    if not re.match(r'(\[\s*)?\{\s*"', stripped):
         return False
     try:
-        row, _ = json.JSONDecoder().raw_decode(begins, begins.index("{"))
+        row, _ = json.JSONDecoder().raw_decode(stripped, stripped.index("{"))
     except ValueError:
         return False
     return "type" in row and "outcome" not in row
 
 
-def _is_edn(begins: str) -> bool:
-    return begins[:1] in {*"[({#;"} and ":type" in begins
+def _is_edn(stripped: str) -> bool:
+    return stripped[:1] in {*"[({#;"} and ":type" in stripped
 
 
-def _is_log(begins: str) -> bool:
-    return any(map(_LOGGED.match, begins.splitlines()[:_LOOKED_AT]))
+def _is_log(stripped: str) -> bool:
+    return any(map(_LOG_LINE.match, stripped.splitlines()[:_MAX_SNIFFED_LINES]))
 
 
 def _json(text: str) -> Iterator[Any]:
     decoder, position = json.JSONDecoder(), 0
-    while (position := _WHITE.match(text, position).end()) < len(text):  # type: ignore[union-attr]
+    while (position := _WHITESPACE.match(text, position).end()) < len(text):  # type: ignore[union-attr]
         element, position = decoder.raw_decode(text, position)
         yield element
 
 
-def _of_rows(elements: Iterator[Any]) -> Iterator[Event]:
+def _row_events(elements: Iterator[Any]) -> Iterator[Event]:
     """Yield events from a sequence of maps, or from a single list of maps."""
     number = 0
     for element in elements:
@@ -74,10 +74,10 @@ def _of_rows(elements: Iterator[Any]) -> Iterator[Event]:
             yield Event.of_row(row)
 
 
-def _logged(text: str) -> Iterator[Event]:
+def _log_events(text: str) -> Iterator[Event]:
     """Yield the events in a Jepsen log, skipping all other lines."""
     for number, line in enumerate(text.split("\n"), start=1):
-        if (found := _LOGGED.match(line)) is None:
+        if (found := _LOG_LINE.match(line)) is None:
             if _EVENT.search(line):
                 raise ValueError(
                     f"line {number} is an operation without a process number or an `f`"

@@ -23,7 +23,7 @@ _WORKLOADS = {
 }
 """Workloads of Jepsen and Maelstrom by an operation that only they have."""
 _KAFKA_STEPS = frozenset({"send", "poll"})
-_NAMED = 5
+_MAX_LISTED = 5
 
 
 def unknown_names(operations: Iterable[Operation]) -> Counter[str]:
@@ -44,8 +44,8 @@ def unsupported(operations: Sequence[Operation]) -> str | None:
         return f"the operation{'s' * (len(names) > 1)} {_listed(names)}"
     for each in possible:
         if not _is_well_formed(each):
-            if strange := set(_step_names(each)) - {"r", "w", "append", "read", "write"}:
-                return f"transactions with the step{'s' * (len(strange) > 1)} {_listed(strange)}"
+            if unknown_steps := set(_step_names(each)) - {"r", "w", "append", "read", "write"}:
+                return f"transactions with the step{'s' * (len(unknown_steps) > 1)} {_listed(unknown_steps)}"
             return f"`{each.f}` with the value {_shown(each.args)}"
     if _reads_all_writes(possible):
         return "the `comments` workload: it writes single values, and reads collections of them"
@@ -88,7 +88,9 @@ def _reads_all_writes(operations: Sequence[Operation]) -> bool:
 
 def _listed(names: Iterable[str]) -> str:
     ordered = sorted(names)
-    return ", ".join(f"`{name}`" for name in ordered[:_NAMED]) + ", ..." * (len(ordered) > _NAMED)
+    return ", ".join(f"`{name}`" for name in ordered[:_MAX_LISTED]) + ", ..." * (
+        len(ordered) > _MAX_LISTED
+    )
 
 
 def _shown(args: tuple[Any, ...]) -> str:

@@ -18,11 +18,13 @@ from planc_vocabulary.operation_verbs import VERBS, canonical_verb
 if TYPE_CHECKING:
     from planc_runtime.history.importers.event_pairing import Event
 
-_RETURNS = frozenset({"read", "dequeue", "pop", "acquire", "release", "read_all", "watch", "drain"})
+_RETURNING_VERBS = frozenset(
+    {"read", "dequeue", "pop", "acquire", "release", "read_all", "watch", "drain"}
+)
 """Verbs whose completion carries a result."""
 _COUNTS = frozenset({"increment", "decrement"})
 _STEPS = ("r", "w", "append", "read", "write")
-_LEAST, _MOST = 2, 3
+_MIN_STEP_LENGTH, _MAX_STEP_LENGTH = 2, 3
 """The length of a transaction step: the function, the key and an optional value."""
 
 
@@ -50,56 +52,62 @@ class Encoding:
 
     def read(self, event: Event, ok: Event | None) -> DecodedOperation:
         """Decode an invocation and its ok completion, if it has one."""
-        asked, found = event.value, None if ok is None else ok.value
-        if is_transaction(asked) or is_transaction(found):
-            steps = _steps(asked or found)
+        argument, result = event.value, None if ok is None else ok.value
+        if is_transaction(argument) or is_transaction(result):
+            steps = _steps(argument or result)
             # A completion without a value confirms the writes but gives no read results.
             written = [step for step in steps if step[0] != "r"] if is_transaction(steps) else []
             return DecodedOperation(
-                "txn", (steps,), None if ok is None else _steps(found or written)
+                "txn", (steps,), None if ok is None else _steps(result or written)
             )
         key: tuple[Any, ...] = () if event.key is None else (event.key,)
         if self.keyed:
-            key, asked = _split_pair(asked)
-            found = None if ok is None else _split_pair(found)[1]
+            key, argument = _split_pair(argument)
+            result = None if ok is None else _split_pair(result)[1]
         if self.counts and not key:
             # The amount is the second argument, so the counter needs a key.
             key = ("counter",)
-        return self._decode(event.f, key, asked, found)
+        return self._decode(event.f, key, argument, result)
 
-    def _decode(self, f: str, key: tuple[Any, ...], asked: Any, found: Any) -> DecodedOperation:
+    def _decode(self, f: str, key: tuple[Any, ...], argument: Any, result: Any) -> DecodedOperation:
         verb = canonical_verb(f)
-        if asked is None and verb not in _RETURNS and verb in VERBS:
-            asked = found  # The client chose the value, and recorded it with the completion.
+        if argument is None and verb not in _RETURNING_VERBS and verb in VERBS:
+            argument = result  # The client chose the value, and recorded it with the completion.
         if verb in _COUNTS or (f == "add" and self.counts):
             name = "increment" if f == "add" else f
-            return DecodedOperation(name, key if asked is None else (*key, asked))
+            return DecodedOperation(name, key if argument is None else (*key, argument))
         if self.lists_are_messages:
-            asked, found = _messages(verb, asked, found)
-        if verb in _RETURNS:
-            return DecodedOperation(f, key, found)
-        if verb == "cas" and _is_pair(asked):
-            return DecodedOperation(f, (*key, *asked), True if found is not None else None)
+            argument, result = _messages(verb, argument, result)
+        if verb in _RETURNING_VERBS:
+            return DecodedOperation(f, key, result)
+        if verb == "cas" and _is_pair(argument):
+            return DecodedOperation(f, (*key, *argument), True if result is not None else None)
         if verb == "cas":
-            return DecodedOperation(f, ([*key, asked] if key else asked,))
-        if verb == "transfer" and isinstance(asked, dict):
-            return DecodedOperation(f, tuple(asked.get(name) for name in ("from", "to", "amount")))
+            return DecodedOperation(f, ([*key, argument] if key else argument,))
+        if verb == "transfer" and isinstance(argument, dict):
+            return DecodedOperation(
+                f, tuple(argument.get(name) for name in ("from", "to", "amount"))
+            )
         if verb == "delete" and key:
             return DecodedOperation(f, key)
         if verb in VERBS:
-            return DecodedOperation(f, (*key, asked) if asked is not None or key else ())
-        return DecodedOperation(f, key if asked is None else (*key, asked), found)
+            return DecodedOperation(f, (*key, argument) if argument is not None or key else ())
+        return DecodedOperation(f, key if argument is None else (*key, argument), result)
 
 
-def _messages(verb: str, asked: Any, found: Any) -> tuple[Any, Any]:
+def _messages(verb: str, argument: Any, result: Any) -> tuple[Any, Any]:
     """Replace messages that are lists with their string form."""
 
     def message(value: Any) -> Any:
         return text_of(value) if isinstance(value, list) else value
 
-    if verb == "drain" and isinstance(found, list):
-        return asked, type(found)(map(message, found))
-    return (message(asked), message(found)) if verb in ("enqueue", "dequeue") else (asked, found)
+    if verb == "drain" and isinstance(result, list):
+        return argument, type(result)(map(message, result))
+    return (
+        (message(argument), message(result))
+        if verb in ("enqueue", "dequeue")
+        else (argument, result)
+    )
 
 
 def infer_encoding(
@@ -107,12 +115,12 @@ def infer_encoding(
 ) -> Encoding:
     """Infer a history's conventions. Raises ValueError if they are ambiguous."""
     events = [event for pair in pairs for event in pair if event is not None]
-    found = [
+    result = [
         each.value for each in events if each.type == "ok" and canonical_verb(each.f) == "read"
     ]
     if keyed is None:
         keyed = _keyed([invoked for invoked, _ in pairs if invoked is not None])
-        if keyed and not all(value is None or _is_pair(value) for value in found):
+        if keyed and not all(value is None or _is_pair(value) for value in result):
             raise Undecided(
                 "its requests look like pairs of a key and a value, but not its results"
             )
@@ -121,7 +129,7 @@ def infer_encoding(
         return [_split_pair(value)[1] if keyed else value for value in of]
 
     names = {event.f for event in events}
-    numbers = any(type(value) in (int, float) for value in values(found))
+    numbers = any(type(value) in (int, float) for value in values(result))
     counts = bool(names & _COUNTS) or ("add" in names and numbers)
     messages = values(event.value for event in events if canonical_verb(event.f) == "enqueue")
     lists = any(isinstance(each, list) and not _has_steps(each) for each in messages)
@@ -146,7 +154,7 @@ def _keyed(invoked: Iterable[Event]) -> bool:
         return False
     if any(verb == "txn" and isinstance(value[0], list) for verb, value in values):
         return False
-    reads = [value for verb, value in values if verb in _RETURNS]
+    reads = [value for verb, value in values if verb in _RETURNING_VERBS]
     if reads:
         return all(value[1] is None for value in reads)
     swaps = [value for verb, value in values if verb == "cas"]
@@ -168,7 +176,11 @@ def is_transaction(value: Any) -> bool:
 
 
 def _is_step(step: Any) -> bool:
-    return isinstance(step, list) and _LEAST <= len(step) <= _MOST and step[0] in _STEPS
+    return (
+        isinstance(step, list)
+        and _MIN_STEP_LENGTH <= len(step) <= _MAX_STEP_LENGTH
+        and step[0] in _STEPS
+    )
 
 
 def _steps(value: Any) -> Any:

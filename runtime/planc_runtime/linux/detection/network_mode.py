@@ -24,16 +24,16 @@ from planc_vocabulary.network_mode_variable import VARIABLE as VARIABLE
 from planc_vocabulary.network_mode_variable import active_variable
 
 _PACKAGE_ROOT = Path(__file__).resolve().parents[3]
-_START = (
+_BOOTSTRAP_CODE = (
     "import sys; sys.path.insert(0, sys.argv.pop(1));"
     "from planc_runtime.linux.detection.network_probe import main; main()"
 )
 _TIMEOUT = 60.0
 """Timeout of a probe in seconds. It takes about 0.1 s unless the host is overloaded."""
-_SHAPES = ("slow", "drop", "duplicate", "reorder", "corrupt", "limit")
+_IMPAIRMENTS = ("slow", "drop", "duplicate", "reorder", "corrupt", "limit")
 """The capabilities that the switch provides."""
 NETWORK_CAPABILITIES = frozenset(
-    {"partition", "refuse", "cut", "fail_names", "retransmit", "ipv6", "multicast", *_SHAPES}
+    {"partition", "refuse", "cut", "fail_names", "retransmit", "ipv6", "multicast", *_IMPAIRMENTS}
 )
 """All capabilities that depend on the network mode."""
 
@@ -87,11 +87,11 @@ def probe(name: str) -> NetworkMode:
         return NetworkMode(name, missing=missing)
     if name == REDIRECT:
         missing |= {
-            what: _PROXY_LIMITS.get(what, _NO_PACKETS)
-            for what in NETWORK_CAPABILITIES - PROXY_CAPABILITIES
+            capability: _PROXY_LIMITS.get(capability, _NO_PACKETS)
+            for capability in NETWORK_CAPABILITIES - PROXY_CAPABILITIES
         }
     if "slow" in missing:
-        missing |= dict.fromkeys(_SHAPES, missing["slow"])
+        missing |= dict.fromkeys(_IMPAIRMENTS, missing["slow"])
     return NetworkMode(name, NETWORK_CAPABILITIES - set(missing), missing)
 
 
@@ -119,10 +119,20 @@ def _best() -> NetworkMode:
 
 
 def _run_probe(mode: str) -> dict[str, Any]:
-    command = [sys.executable, "-I", "-S", "-X", "utf8", "-c", _START, str(_PACKAGE_ROOT), mode]
+    command = [
+        sys.executable,
+        "-I",
+        "-S",
+        "-X",
+        "utf8",
+        "-c",
+        _BOOTSTRAP_CODE,
+        str(_PACKAGE_ROOT),
+        mode,
+    ]
     try:
-        ended = subprocess.run(command, capture_output=True, timeout=_TIMEOUT, check=True)
-        found: dict[str, Any] = json.loads(ended.stdout)
+        process = subprocess.run(command, capture_output=True, timeout=_TIMEOUT, check=True)
+        found: dict[str, Any] = json.loads(process.stdout)
     except (OSError, subprocess.SubprocessError, ValueError) as error:
         return {"missing": {"partition": f"the probe failed: {error}"}}
     return found

@@ -38,8 +38,8 @@ def _try(mode: str) -> dict[str, Any]:
         for name in _PAIR:
             bridge.add(name)
     except OSError as error:
-        what = error.filename or "namespaces"
-        return {"missing": {"partition": _reason(what, error)}}
+        resource = error.filename or "namespaces"
+        return {"missing": {"partition": _reason(resource, error)}}
     steps: dict[str, Callable[[], object]] = {
         "partition": lambda: bridge.cut([_PAIR], []),
         "refuse": lambda: bridge.refuse([_PAIR], []),
@@ -66,8 +66,8 @@ def _try_redirect() -> dict[str, Any]:
     return {"missing": {}}
 
 
-def _reason(what: str, error: OSError) -> str:
-    if what == BACKOFF and error.errno == errno.ENOENT:
+def _reason(resource: str, error: OSError) -> str:
+    if resource == BACKOFF and error.errno == errno.ENOENT:
         return f"this kernel has no {BACKOFF}, which was added in Linux 6.15"
     code = error.errno or 0
-    return f"{what}: {os.strerror(code)}"
+    return f"{resource}: {os.strerror(code)}"

@@ -12,8 +12,8 @@ from planc_runtime.backend_support.file_damage import matching_files, open_writa
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
 from planc_runtime.interfaces.node import Placement
 
-_SHOWN = 4
-_ROUNDS = 5
+_MAX_SHOWN = 4
+_MAX_ATTEMPTS = 5
 """The number of attempts. Positions are drawn again if the node removed their files meanwhile."""
 
 
@@ -29,25 +29,25 @@ class BitFlipper:
 
     def __init__(self, seed: int) -> None:
         self._seed = seed
-        self._asked = 0
+        self._request_count = 0
 
     def flip(self, placement: Placement, pattern: str, count: int) -> Evidence:
         """Flip bits in a node's files, and return the positions as evidence after reading them
         back.
         """
         name = placement.name
-        self._asked += 1
-        draw = random.Random(f"{self._seed}/{name}/bits/{self._asked}")
+        self._request_count += 1
+        draw = random.Random(f"{self._seed}/{name}/bits/{self._request_count}")
         flipped = flip(placement.data, pattern, count, draw)
         if not flipped:
             return skipped(
                 f"no file with content matches {pattern!r} in the data directory of {name}"
             )
-        places = ", ".join(f"{f.file} byte {f.offset} bit {f.bit}" for f in flipped[:_SHOWN])
-        more = f" and {len(flipped) - _SHOWN} more" if len(flipped) > _SHOWN else ""
+        positions = ", ".join(f"{f.file} byte {f.offset} bit {f.bit}" for f in flipped[:_MAX_SHOWN])
+        more = f" and {len(flipped) - _MAX_SHOWN} more" if len(flipped) > _MAX_SHOWN else ""
         return installed(
-            f"{len(flipped)} bits flipped on {name} and read back: {places}{more}",
-            flipped=[list(place) for place in flipped],
+            f"{len(flipped)} bits flipped on {name} and read back: {positions}{more}",
+            flipped=[list(position) for position in flipped],
         )
 
 
@@ -57,17 +57,17 @@ def flip(data: Path, pattern: str, count: int, draw: random.Random) -> list[Flip
     Return the flips that were read back. The list is empty if no matching file has content.
     """
     flipped: dict[Flip, None] = {}
-    for _ in range(_ROUNDS):
+    for _ in range(_MAX_ATTEMPTS):
         sizes = matching_files(data, pattern)
         total = sum(sizes.values()) * 8
         if (wanted := min(count, total) - len(flipped)) <= 0:
             break
-        chosen = [_place(sizes, bit) for bit in draw.sample(range(total), wanted)]
+        chosen = [_locate_bit(sizes, bit) for bit in draw.sample(range(total), wanted)]
         flipped |= dict.fromkeys(p for p in chosen if p not in flipped and _flip(data, p))
     return list(flipped)
 
 
-def _place(sizes: dict[str, int], bit: int) -> Flip:
+def _locate_bit(sizes: dict[str, int], bit: int) -> Flip:
     """Map a bit index in the concatenation of all files to a position in one file."""
     for name, size in sizes.items():
         if bit < size * 8:
@@ -76,11 +76,11 @@ def _place(sizes: dict[str, int], bit: int) -> Flip:
     raise AssertionError("the number is below the sum of the sizes")
 
 
-def _flip(data: Path, place: Flip) -> bool:
+def _flip(data: Path, position: Flip) -> bool:
     """Flip one bit and return whether that worked. The file may have been removed or truncated."""
-    with suppress(FileNotFoundError), open_writable(data / place.file) as handle:
-        if byte := os.pread(handle, 1, place.offset):
-            changed = bytes([byte[0] ^ 1 << place.bit])
-            os.pwrite(handle, changed, place.offset)
-            return os.pread(handle, 1, place.offset) == changed
+    with suppress(FileNotFoundError), open_writable(data / position.file) as handle:
+        if byte := os.pread(handle, 1, position.offset):
+            changed = bytes([byte[0] ^ 1 << position.bit])
+            os.pwrite(handle, changed, position.offset)
+            return os.pread(handle, 1, position.offset) == changed
     return False

@@ -28,7 +28,7 @@ _SCAN_INTERVAL = 0.25
 class CpuThrottle:
     def __init__(self) -> None:
         self._share: float | None = None
-        self._granted = self._used = 0.0
+        self._budget = self._used = 0.0
         self._clocks: dict[int, float] = {}
         self._groups: set[int] = set()
         self._began = self._counted = self._scanned_at = 0.0
@@ -48,41 +48,41 @@ class CpuThrottle:
         """Set the share of one core, or None for no limit. Return the usage under the previous
         share.
         """
-        account = self.account()
+        usage = self.account()
         if self._stopped:
             self._resume()
         self._share = share
-        self._granted = self._used = 0.0
+        self._budget = self._used = 0.0
         self.stops = 0
         self._began = self._counted = time.monotonic()
         self._clocks.clear()
         if share is not None:
             self._scan()
-        return account
+        return usage
 
     def account(self) -> dict[str, float]:
         """Return the elapsed seconds, the CPU time used, and the number of stops."""
         if self._share is not None:
             self._count()
-        passed = time.monotonic() - self._began
-        return {"seconds": passed, "used": self._used, "stops": self.stops}
+        elapsed = time.monotonic() - self._began
+        return {"seconds": elapsed, "used": self._used, "stops": self.stops}
 
     def timeout(self) -> float | None:
         """Return the seconds until the next check is due."""
         if self._share is None or self._paused:
             return None
         if self._stopped:
-            return max(0.0, (_SLICE - self._granted) / self._share)
-        return max(_TICK, self._granted / (os.cpu_count() or 1))
+            return max(0.0, (_SLICE - self._budget) / self._share)
+        return max(_TICK, self._budget / (os.cpu_count() or 1))
 
     def tick(self) -> None:
         """Stop or resume the node according to its budget."""
         if self._share is None or self._paused:
             return
         self._count()
-        if self._stopped and self._granted >= _SLICE:
+        if self._stopped and self._budget >= _SLICE:
             self._resume()
-        elif not self._stopped and self._granted < 0:
+        elif not self._stopped and self._budget < 0:
             self._stopped = True
             self.stops += 1
             self.all_stops += 1
@@ -111,7 +111,7 @@ class CpuThrottle:
         self._used += used
         share = self._share or 0.0
         limit = max(_SLICE, share * _BURST_WINDOW)
-        self._granted = min(limit, self._granted + share * (now - self._counted) - used)
+        self._budget = min(limit, self._budget + share * (now - self._counted) - used)
         self._counted = now
 
     def _scan(self) -> None:

@@ -33,13 +33,13 @@ class UnsyncedNames:
 
     def touch(self, path: str) -> None:
         """Record that an entry is about to be created, changed or removed."""
-        entry, now = self._entry(path), self.identity(path)
+        entry, current = self._entry(path), self.identity(path)
         if entry not in self.durable:
-            self.durable[entry] = now
+            self.durable[entry] = current
             self.paths[entry] = path
-        if now is not None and now > 0 and now in self.durable.values():
+        if current is not None and current > 0 and current in self.durable.values():
             with contextlib.suppress(FileExistsError):
-                os.link(path, self.link_path(now), follow_symlinks=False)
+                os.link(path, self.link_path(current), follow_symlinks=False)
 
     def making_folder(self, path: str) -> None:
         """Record a new directory, which is durable at once, as is the rename that freed its
@@ -49,9 +49,11 @@ class UnsyncedNames:
         while entries:
             entry = entries.pop()
             displaced = self.durable.get(entry)
-            self._settle(entry)
+            self._make_durable(entry)
             if displaced is not None:
-                entries += [other for other in self.durable if self._now(other) == displaced]
+                entries += [
+                    other for other in self.durable if self._current_target(other) == displaced
+                ]
 
     def replacing(self, old: str, new: str) -> None:
         """Record a rename, which removes an empty directory at its destination."""
@@ -71,10 +73,10 @@ class UnsyncedNames:
         """
         if self.identity(path) != inode:
             return
-        here = self._entry(path)
-        self._forget(here)
-        for entry in [entry for entry, one in self.durable.items() if one == inode]:
-            if self._now(entry) == inode:
+        current_entry = self._entry(path)
+        self._forget(current_entry)
+        for entry in [entry for entry, candidate in self.durable.items() if candidate == inode]:
+            if self._current_target(entry) == inode:
                 self._forget(entry)
             else:
                 self.durable[entry] = None
@@ -83,7 +85,7 @@ class UnsyncedNames:
     def synced_folder(self, inode: int) -> None:
         number = self.folders.get(inode)
         for entry in [entry for entry in self.durable if entry[0] == number]:
-            self._settle(entry)
+            self._make_durable(entry)
 
     def synced(self) -> None:
         for entry in list(self.durable):
@@ -111,34 +113,38 @@ class UnsyncedNames:
             self.folders[inode] = self.numbers
         return self.folders[inode]
 
-    def _now(self, entry: Entry) -> Identity | None:
+    def _current_target(self, entry: Entry) -> Identity | None:
         """Return the current target of an entry, even if its directory was renamed."""
         if self.identity(os.path.dirname(self.paths[entry])) != -entry[0]:
             if entry[0] not in self.folders.values():
                 return None
             folders = (folder for folder, _, _ in os.walk(self._data))
-            found = next((one for one in folders if self.identity(one) == -entry[0]), None)
+            found = next(
+                (candidate for candidate in folders if self.identity(candidate) == -entry[0]), None
+            )
             if found is None:
                 return None
             self.paths[entry] = os.path.join(found, entry[1])
         return self.identity(self.paths[entry])
 
-    def _settle(self, entry: Entry) -> None:
+    def _make_durable(self, entry: Entry) -> None:
         """Make an entry durable. A directory has only one name, so its old entry is removed."""
-        now = self._now(entry) if entry in self.durable else None
+        current = self._current_target(entry) if entry in self.durable else None
         self._forget(entry)
-        if now is not None and now < 0:
-            for other in [other for other, one in self.durable.items() if one == now]:
+        if current is not None and current < 0:
+            for other in [
+                other for other, candidate in self.durable.items() if candidate == current
+            ]:
                 self.durable[other] = None
 
     def _forget(self, entry: Entry) -> None:
         """Stop tracking an entry, because its current state is durable."""
-        was = self.durable.pop(entry, None)
+        previous = self.durable.pop(entry, None)
         self.paths.pop(entry, None)
-        self._release(was)
+        self._release(previous)
 
-    def _release(self, was: Identity | None) -> None:
+    def _release(self, previous: Identity | None) -> None:
         """Remove the hard link to a file unless a durable entry still needs it."""
-        if was is not None and was > 0 and was not in self.durable.values():
+        if previous is not None and previous > 0 and previous not in self.durable.values():
             with contextlib.suppress(FileNotFoundError):
-                self.link_path(was).unlink()
+                self.link_path(previous).unlink()

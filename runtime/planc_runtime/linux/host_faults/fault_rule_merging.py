@@ -15,7 +15,7 @@ from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, ResourceRu
 State = dict[str, Any]
 
 _NANO = 10**9
-_RATE = 1 << 32
+_RATE_SCALE = 1 << 32
 
 
 class ActiveRules:
@@ -45,7 +45,7 @@ class ActiveRules:
     def clock(self) -> State:
         self._settle_drift(sum(rule.drift for rule in self.clocks))
         offset = round(sum(rule.offset for rule in self.clocks) * _NANO) + self._gained
-        return {"what": "clock", "words": [self._base, round(self._drift * _RATE), offset]}
+        return {"what": "clock", "words": [self._base, round(self._drift * _RATE_SCALE), offset]}
 
     def disk(self) -> State:
         return {

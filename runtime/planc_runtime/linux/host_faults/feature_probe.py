@@ -83,14 +83,14 @@ class _Child:
     """A child process that performs typical node actions on request and reports the result."""
 
     def __init__(self) -> None:
-        self._connection, theirs = socket.socketpair()
+        self._connection, child_end = socket.socketpair()
         self._connection.settimeout(_TIMEOUT)
         self.pid = os.fork()
         if self.pid == 0:
-            _run_child(theirs)
-        theirs.close()
-        message, passed, _, _ = socket.recv_fds(self._connection, 64, 1)
-        self.listener = passed[0] if passed else None
+            _run_child(child_end)
+        child_end.close()
+        message, descriptors, _, _ = socket.recv_fds(self._connection, 64, 1)
+        self.listener = descriptors[0] if descriptors else None
         self.refusal = message.decode()
 
     def request(self, request: bytes) -> float:
@@ -128,7 +128,7 @@ def _run_child(connection: socket.socket) -> NoReturn:
             )
         except OSError as error:
             connection.sendall((error.strerror or str(error)).encode())
-        acts: dict[bytes, Callable[[], float]] = {
+        actions: dict[bytes, Callable[[], float]] = {
             b"sync": lambda: _errno(lambda: os.fsync(connection.fileno())),
             b"write": lambda: _errno(lambda: os.writev(file, [b"some", b"words"])),
             b"clock": time.time,
@@ -136,7 +136,7 @@ def _run_child(connection: socket.socket) -> NoReturn:
             b"memory": lambda: _errno(lambda: mmap.mmap(-1, _ALLOCATION, mmap.MAP_PRIVATE).close()),
         }
         while request := connection.recv(64):
-            connection.sendall(str(acts[request]()).encode())
+            connection.sendall(str(actions[request]()).encode())
     finally:
         os._exit(0)
 

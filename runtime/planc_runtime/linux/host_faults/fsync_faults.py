@@ -58,9 +58,9 @@ class SyncHandler:
             self._respond(call)
             return
         due = time.monotonic() + self._delay
-        if (again := self._calls.get(call.thread)) is not None and _same(again[0], call):
+        if (pending := self._calls.get(call.thread)) is not None and _same(pending[0], call):
             # A signal interrupted the call and the kernel restarted it. The delay does not restart.
-            due = again[1]
+            due = pending[1]
             self.seen -= 1
         self._calls[call.thread] = call, due
         heapq.heappush(self._waiting, (due, call.thread))

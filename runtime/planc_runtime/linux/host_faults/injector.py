@@ -47,7 +47,7 @@ class HostFaultInjector:
         self._rlimit_hits: RlimitHitCounter | None = None
         self._first_disk: State | None = None
         """The initial disk state, kept until the seccomp listener is available."""
-        self._short_of_memory = False
+        self._memory_limited = False
         self._clock = TreeClock(self._root)
         self._throttle = CpuThrottle()
         self._files = Limits(rlimits.FILES)
@@ -70,7 +70,7 @@ class HostFaultInjector:
             self._free_space = FreeSpaceHandler(self._broker, files["data"])
             self._syncs.on_sync = self._writes.record_sync
             self._syncs.on_failure = self._writes.record_failed_sync
-        self._rlimit_hits.memory = self._short_of_memory
+        self._rlimit_hits.memory = self._memory_limited
         if self._first_disk is not None:
             self._apply_disk(self._first_disk)
         self._selector.register(self._broker, selectors.EVENT_READ)
@@ -169,39 +169,39 @@ class HostFaultInjector:
             self._rlimit_hits.files = state["low"]
         if not state["low"]:
             return self._restore(self._files)
-        found = []
+        rows = []
         for process in procfs.descendants(self._root):
             try:
                 limit = self._files.lower(
                     process.pid, rlimits.lowest_free_descriptor(process.pid)
                 ).soft
-                found.append([process.pid, limit, rlimits.lowest_free_descriptor(process.pid)])
+                rows.append([process.pid, limit, rlimits.lowest_free_descriptor(process.pid)])
             except OSError:
                 continue
-        return {"limits": found}
+        return {"limits": rows}
 
     def _apply_memory(self, state: State) -> State:
-        self._short_of_memory = state["limit"] is not None
+        self._memory_limited = state["limit"] is not None
         if self._rlimit_hits is not None:
-            self._rlimit_hits.memory = self._short_of_memory
+            self._rlimit_hits.memory = self._memory_limited
         if state["limit"] is None:
             return self._restore(self._memory)
-        found = []
+        rows = []
         for process in procfs.descendants(self._root):
             try:
                 limit = self._memory.lower(process.pid, state["limit"]).soft
-                found.append([process.pid, limit, rlimits.private_memory(process.pid)])
+                rows.append([process.pid, limit, rlimits.private_memory(process.pid)])
             except OSError:
                 continue
-        return {"limits": found}
+        return {"limits": rows}
 
     def _restore(self, kind: Limits) -> State:
-        found = []
+        rows = []
         for process in procfs.descendants(self._root):
             try:
                 if (limit := kind.restore(process.pid, process.parent)) is not None:
-                    found.append([process.pid, limit.soft])
+                    rows.append([process.pid, limit.soft])
             except OSError:
                 continue
         kind.forget()
-        return {"limits": found}
+        return {"limits": rows}

@@ -77,24 +77,28 @@ class _NameRestorer:
     def __init__(self, journal: Journal) -> None:
         self._names: UnsyncedNames = journal.names
         self._data = journal.data
-        self._aside = journal.store / "aside"
-        self._aside.mkdir()
-        self._found: dict[int, str] = {}
+        self._staging = journal.store / "aside"
+        self._staging.mkdir()
+        self._folder_paths: dict[int, str] = {}
         """The current path of each directory, by number."""
 
     def restore(self) -> int:
         """Restore the durable entries and return how many differed."""
-        self._find()
-        wanted = [entry for entry, one in self._names.durable.items() if self._at(entry) != one]
+        self._index_folders()
+        changed = [
+            entry for entry, target in self._names.durable.items() if self._at(entry) != target
+        ]
         # Move the deepest first, because moving a directory changes the paths below it.
-        paths = sorted(filter(None, map(self._path, wanted)), key=len, reverse=True)
+        paths = sorted(filter(None, map(self._path, changed)), key=len, reverse=True)
         for number, path in enumerate(paths):
             if os.path.lexists(path):
-                os.rename(path, self._aside / str(number))
-        self._find()
+                os.rename(path, self._staging / str(number))
+        self._index_folders()
         durable = self._names.durable
-        self._place([(entry, one) for entry in wanted if (one := durable[entry]) is not None])
-        return len(wanted)
+        self._place(
+            [(entry, target) for entry in changed if (target := durable[entry]) is not None]
+        )
+        return len(changed)
 
     def _place(self, names: list[tuple[Entry, Identity]]) -> None:
         folders = [name for name in names if name[1] < 0]
@@ -110,27 +114,27 @@ class _NameRestorer:
     def _place_folder(self, entry: Entry, number: int) -> None:
         path = self._path(entry)
         assert path is not None
-        if number in self._found:
+        if number in self._folder_paths:
             # Partly synced renames can put a directory inside itself, in which case it is lost.
             with contextlib.suppress(OSError):
-                os.rename(self._found[number], path)
+                os.rename(self._folder_paths[number], path)
         else:
             os.mkdir(path)
             self._names.folders[os.stat(path).st_ino] = number
-        self._find()
+        self._index_folders()
 
     def _at(self, entry: Entry) -> Identity | None:
         path = self._path(entry)
         return None if path is None else self._names.identity(path)
 
     def _path(self, entry: Entry) -> str | None:
-        folder = self._found.get(entry[0])
+        folder = self._folder_paths.get(entry[0])
         return None if folder is None else os.path.join(folder, entry[1])
 
-    def _find(self) -> None:
-        self._found = {
+    def _index_folders(self) -> None:
+        self._folder_paths = {
             self._names.folders[inode]: path
-            for root in (self._data, self._aside)
+            for root in (self._data, self._staging)
             for path in _folders(root)
             if (inode := os.stat(path).st_ino) in self._names.folders
         }

@@ -19,7 +19,7 @@ class RlimitHitCounter:
     """An observer of one incarnation's calls, which runs before their handlers."""
 
     def __init__(self, broker: SyscallBroker, seen: Container[str]) -> None:
-        self._seen = seen
+        self._intercepted = seen
         self._names = syscall_sets.numbers(syscall_sets.MEMORY)
         self.files = self.memory = False
         """True while the corresponding limit is active."""
@@ -33,9 +33,9 @@ class RlimitHitCounter:
     def counts(self) -> dict[str, int]:
         """Return the counters of the limits whose calls are intercepted."""
         found = {}
-        if "exhaust_files" in self._seen:
+        if "exhaust_files" in self._intercepted:
             found["starved"] = self.starved
-        if "limit_memory" in self._seen:
+        if "limit_memory" in self._intercepted:
             found["short"] = self.short
         return found
 
@@ -47,10 +47,10 @@ class RlimitHitCounter:
     def _on_grow(self, call: Call) -> None:
         if self.memory:
             allowed = rlimits.read(call.thread, rlimits.MEMORY).soft
-            more = self._asked(call)
-            self.short += more > 0 and rlimits.private_memory(call.thread) + more > allowed >= 0
+            growth = self._requested_bytes(call)
+            self.short += growth > 0 and rlimits.private_memory(call.thread) + growth > allowed >= 0
 
-    def _asked(self, call: Call) -> int:
+    def _requested_bytes(self, call: Call) -> int:
         """Return the number of bytes by which a call would grow its process."""
         match self._names[call.number]:
             case "brk":

@@ -26,8 +26,8 @@ class Limits:
 
     def lower(self, pid: int, soft: int) -> Limit:
         """Lower the soft limit, keep the hard limit, and return the limit as read back."""
-        now = read(pid, self._kind)
-        before = self._before.setdefault(pid, now)
+        current = read(pid, self._kind)
+        before = self._before.setdefault(pid, current)
         soft = soft if before.soft == resource.RLIM_INFINITY else min(soft, before.soft)
         resource.prlimit(pid, self._kind, (soft, before.hard))
         return read(pid, self._kind)

@@ -45,13 +45,13 @@ class FreeSpaceHandler:
         """Write a result without free space. Return False if the path is outside the data
         directory.
         """
-        caller, (what, buffer) = Caller(call.thread), call.arguments[:2]
+        caller, (path_or_fd, buffer) = Caller(call.thread), call.arguments[:2]
         try:
             if self._names[call.number] == "fstatfs":
-                where, accessible_path = caller.target(what), caller.opened(what)
+                real_path, accessible_path = caller.target(path_or_fd), caller.opened(path_or_fd)
             else:
-                where = accessible_path = os.path.realpath(caller.path(AT_FDCWD, what))
-            if where != self._data and not where.startswith(f"{self._data}/"):
+                real_path = accessible_path = os.path.realpath(caller.path(AT_FDCWD, path_or_fd))
+            if real_path != self._data and not real_path.startswith(f"{self._data}/"):
                 return False
             self._broker.write(call, buffer, without_free_space(_statfs(accessible_path)))
         except OSError:

@@ -47,18 +47,18 @@ class TreeClock:
         set_clock(pid, parameters, stopped=True)
 
     def _apply_to_all(self) -> dict[str, object]:
-        description: dict[int, ClockParameters] = {}
+        read_back: dict[int, ClockParameters] = {}
         refused: dict[int, str] = {}
         for process in procfs.descendants(self._root):
             try:
-                description[process.pid] = set_clock(process.pid, self._parameters)
+                read_back[process.pid] = set_clock(process.pid, self._parameters)
             except Unpatchable as error:
                 if procfs.read(process.pid) is not None:
                     refused[process.pid] = str(error)
         self._scanned_at = time.monotonic()
         return {
-            "pids": list(description),
-            "read": list(description.values()),
+            "pids": list(read_back),
+            "read": list(read_back.values()),
             "refused": list(refused.values()),
         }
 
@@ -83,7 +83,7 @@ def set_clock(pid: int, parameters: ClockParameters, *, stopped: bool = False) -
 
 def _patch_running(clock: Clock) -> None:
     """Patch a running process. It is stopped briefly, when no thread is in the patched code."""
-    held = procfs.is_stopped(clock.pid)
+    was_stopped = procfs.is_stopped(clock.pid)
     deadline = time.monotonic() + _STOP_TIMEOUT
     while True:
         process_tree_signals.send(clock.pid, signal.SIGSTOP)
@@ -96,23 +96,25 @@ def _patch_running(clock: Clock) -> None:
                 clock.patch()
                 return
         finally:
-            if not held:
+            if not was_stopped:
                 process_tree_signals.send(clock.pid, signal.SIGCONT)
-        if held or time.monotonic() > deadline:
+        if was_stopped or time.monotonic() > deadline:
             raise Unpatchable(f"pid {clock.pid} is stopped inside the code to be patched")
         time.sleep(_TICK)
 
 
-def _is_executing(pid: int, places: Iterable[range]) -> bool:
+def _is_executing(pid: int, ranges: Iterable[range]) -> bool:
     """Return whether the instruction pointer of any thread is in one of the ranges."""
     for thread in os.listdir(f"/proc/{pid}/task"):
         try:
             with open(f"/proc/{pid}/task/{thread}/syscall") as file:
-                where = file.read().split()[-1]
+                instruction_pointer = file.read().split()[-1]
         except OSError:
             # Some kernels lack this file. A thread is very unlikely to be in the four patched
             # bytes.
             continue
-        if where.startswith("0x") and any(int(where, 16) in place for place in places):
+        if instruction_pointer.startswith("0x") and any(
+            int(instruction_pointer, 16) in address_range for address_range in ranges
+        ):
             return True
     return False

@@ -24,7 +24,7 @@ _ANONYMOUS = 0x20
 _KEEP_SIZE, _PUNCH, _MOVES = 1, 2, 8 | 0x20
 """The modes of fallocate. `_MOVES` are those that shift the rest of the file."""
 _RWF_SYNCS, _RWF_APPEND = 2 | 4, 0x10
-_ANYWHERE = (1 << 64) - 1
+_CURRENT_OFFSET = (1 << 64) - 1
 
 
 class Write(NamedTuple):
@@ -42,7 +42,7 @@ class WriteInterceptor:
 
     def __init__(self, broker: SyscallBroker, data: str, journal: Journal | None) -> None:
         self._broker = broker
-        self._below = os.path.realpath(data) + "/"
+        self._data_prefix = os.path.realpath(data) + "/"
         self._journal = journal
         self._names = syscall_sets.numbers(syscall_sets.FILES)
         self.full = False
@@ -125,15 +125,15 @@ class WriteInterceptor:
             return 0
         descriptor = arguments[_DESCRIPTOR.get(name, 0)]
         path = caller.target(descriptor)
-        if not path.startswith(self._below):
+        if not path.startswith(self._data_prefix):
             return 0
-        now = caller.stat(descriptor)
+        file_stat = caller.stat(descriptor)
         if name == "mmap":
             if self._journal is not None and not arguments[3] & _ANONYMOUS:
-                self._journal.mapping(caller.opened(descriptor), now)
+                self._journal.mapping(caller.opened(descriptor), file_stat)
             return 0
-        write = _EXTENTS[name](caller, arguments, now.st_size)
-        if self.full and write.needs_space and write.high > now.st_size:
+        write = _EXTENTS[name](caller, arguments, file_stat.st_size)
+        if self.full and write.needs_space and write.high > file_stat.st_size:
             return errno.ENOSPC
         if self._journal is not None:
             self._journal.seen += 1
@@ -141,23 +141,25 @@ class WriteInterceptor:
                 self._journal.synced_file(caller.opened(descriptor), path, (write.low, write.high))
             else:
                 self._journal.contents.changing(
-                    caller.opened(descriptor), now, write.low, write.high
+                    caller.opened(descriptor), file_stat, write.low, write.high
                 )
         return 0
 
     def _truncate(self, caller: Caller, arguments: tuple[int, ...]) -> int:
         path = os.path.realpath(caller.path(AT_FDCWD, arguments[0]))
-        if self._journal is not None and path.startswith(self._below):
+        if self._journal is not None and path.startswith(self._data_prefix):
             self._journal.contents.changing(path, os.stat(path), arguments[1], END)
         return 0
 
     # --- names --------------------------------------------------------------------------------
 
     def _check_name(self, caller: Caller, name: str, arguments: tuple[int, ...]) -> int:
-        if name in _MAKING:
-            folder, place = _MAKING[name]
-            path = caller.path(AT_FDCWD if folder is None else arguments[folder], arguments[place])
-            if not path.startswith(self._below) or os.path.lexists(path):
+        if name in _MKDIR_ARGUMENTS:
+            folder, path_index = _MKDIR_ARGUMENTS[name]
+            path = caller.path(
+                AT_FDCWD if folder is None else arguments[folder], arguments[path_index]
+            )
+            if not path.startswith(self._data_prefix) or os.path.lexists(path):
                 return 0
             if self._journal is not None and not self.full:
                 self._journal.names.making_folder(path)
@@ -165,32 +167,34 @@ class WriteInterceptor:
         if self._journal is None:
             return 0
         self._journal.seen += 1
-        if name in _OPENING:
+        if name in _OPEN_ARGUMENTS:
             self._open(caller, name, arguments)
             return 0
         paths = [
-            caller.path(AT_FDCWD if descriptor is None else arguments[descriptor], arguments[place])
-            for descriptor, place in _TOUCHED[name]
+            caller.path(
+                AT_FDCWD if descriptor is None else arguments[descriptor], arguments[path_index]
+            )
+            for descriptor, path_index in _PATH_ARGUMENTS[name]
         ]
         for path in paths:
-            if not path.startswith(self._below):
+            if not path.startswith(self._data_prefix):
                 continue
             if name == "rmdir" or (name == "unlinkat" and arguments[2] & _REMOVE_FOLDER):
                 self._journal.names.removing_folder(path)
             else:
                 self._journal.names.touch(path)
         exchanges = name == "renameat2" and arguments[4]
-        if len(paths) == 2 and paths[1].startswith(self._below) and not exchanges:
+        if len(paths) == 2 and paths[1].startswith(self._data_prefix) and not exchanges:
             self._journal.names.replacing(*paths)
         return 0
 
     def _open(self, caller: Caller, name: str, arguments: tuple[int, ...]) -> None:
         assert self._journal is not None
-        folder, place = _OPENING[name]
-        path = caller.path(AT_FDCWD if folder is None else arguments[folder], arguments[place])
+        folder, path_index = _OPEN_ARGUMENTS[name]
+        path = caller.path(AT_FDCWD if folder is None else arguments[folder], arguments[path_index])
         if os.path.islink(path):
             path = os.path.realpath(path)
-        if not path.startswith(self._below):
+        if not path.startswith(self._data_prefix):
             return
         match name:
             case "creat":
@@ -198,7 +202,7 @@ class WriteInterceptor:
             case "openat2":
                 flags = caller.number(arguments[2]) or 0
             case _:
-                flags = arguments[place + 1]
+                flags = arguments[path_index + 1]
         if flags & os.O_CREAT:
             self._journal.creating(path)
         if flags & os.O_TRUNC and os.path.isfile(path) and not flags & os.O_EXCL:
@@ -210,7 +214,7 @@ class WriteInterceptor:
 _DESCRIPTOR = {"mmap": 4, "splice": 2, "copy_file_range": 2}
 """The index of the argument that is the written file, if it is not the first."""
 
-_OPENING: dict[str, tuple[int | None, int]] = {
+_OPEN_ARGUMENTS: dict[str, tuple[int | None, int]] = {
     "open": (None, 0),
     "openat": (0, 1),
     "openat2": (0, 1),
@@ -218,10 +222,10 @@ _OPENING: dict[str, tuple[int | None, int]] = {
 }
 """The indexes of the directory descriptor and the path."""
 
-_MAKING: dict[str, tuple[int | None, int]] = {"mkdir": (None, 0), "mkdirat": (0, 1)}
+_MKDIR_ARGUMENTS: dict[str, tuple[int | None, int]] = {"mkdir": (None, 0), "mkdirat": (0, 1)}
 """New directories need space and are durable at once."""
 
-_TOUCHED: dict[str, tuple[tuple[int | None, int], ...]] = {
+_PATH_ARGUMENTS: dict[str, tuple[tuple[int | None, int], ...]] = {
     "rename": ((None, 0), (None, 1)),
     "renameat": ((0, 1), (2, 3)),
     "renameat2": ((0, 1), (2, 3)),
@@ -252,7 +256,7 @@ def _pwritev2(caller: Caller, arguments: tuple[int, ...], size: int) -> Write:
     descriptor, address, count, offset, _, flags = arguments
     length = caller.vector_length(address, count)
     cursor = caller.cursor(descriptor)
-    if offset != _ANYWHERE:
+    if offset != _CURRENT_OFFSET:
         cursor = cursor._replace(offset=offset)
     return _write(
         descriptor,

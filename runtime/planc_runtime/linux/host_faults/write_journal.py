@@ -129,8 +129,8 @@ class Journal:
     def synced(self) -> None:
         """Record a sync of the whole file system."""
         self.names.synced()
-        for found in map(os.lstat, self.changed_files()):
-            self.contents.synced(found.st_ino, found.st_size)
+        for file_stat in map(os.lstat, self.changed_files()):
+            self.contents.synced(file_stat.st_ino, file_stat.st_size)
         if self._mapped:
             self.record_untracked("changed through memory after a sync of the whole disk")
 
@@ -139,12 +139,14 @@ class Journal:
         names = self.names
         state = {
             "changed": [
-                [inode, one.size, one.saved, one.floor, sorted(one.dropped)]
-                for inode, one in self.contents.changed.items()
+                [inode, item.size, item.saved, item.floor, sorted(item.dropped)]
+                for inode, item in self.contents.changed.items()
             ],
             "folders": list(names.folders.items()),
             "numbers": names.numbers,
-            "durable": [[*entry, names.paths[entry], one] for entry, one in names.durable.items()],
+            "durable": [
+                [*entry, names.paths[entry], item] for entry, item in names.durable.items()
+            ],
             "unseen": self.unseen,
             "seen": self.seen,
         }

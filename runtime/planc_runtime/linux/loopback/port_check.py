@@ -15,7 +15,7 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.linux.process import procfs
 
 _LISTEN = "0A"
-_ELSEWHERE = "choose another port in the service's `ports`"
+_OTHER_PORT_HINT = "choose another port in the service's `ports`"
 
 
 def choose(address: str) -> int:
@@ -47,20 +47,24 @@ def require_free(
             except OSError as error:
                 if error.errno != errno.EADDRINUSE:
                     raise
-                what = f"port {port} ({name}) of node {node!r} at {address}"
-                raise _taken(what, _listener(address, port), owner) from None
+                description = f"port {port} ({name}) of node {node!r} at {address}"
+                raise _port_in_use_error(description, _listener(address, port), owner) from None
 
 
-def _taken(what: str, pid: int | None, owner: Callable[[int], str | None]) -> CannotRun:
+def _port_in_use_error(
+    description: str, pid: int | None, owner: Callable[[int], str | None]
+) -> CannotRun:
     if pid is None:
-        return CannotRun(f"{what} is taken", help=_ELSEWHERE)
+        return CannotRun(f"{description} is taken", help=_OTHER_PORT_HINT)
     holder = f"pid {pid}: {procfs.command_line(pid) or 'unknown program'}"
     if (neighbour := owner(pid)) is not None:
         return CannotRun(
-            f"{what} is taken by node {neighbour!r} ({holder})",
+            f"{description} is taken by node {neighbour!r} ({holder})",
             help="every node must listen on its own address, {node.ip}, not on all of them",
         )
-    return CannotRun(f"{what} is taken by {holder}", help=f"stop that program, or {_ELSEWHERE}")
+    return CannotRun(
+        f"{description} is taken by {holder}", help=f"stop that program, or {_OTHER_PORT_HINT}"
+    )
 
 
 def _listener(address: str, port: int) -> int | None:
@@ -87,6 +91,6 @@ def _inodes(address: str, port: int) -> list[str]:
         with contextlib.suppress(OSError), open(table) as file:
             rows += [line.split() for line in file.readlines()[1:]]
     # The kernel prints addresses in host byte order: 127.0.0.1 is 0100007F.
-    here = f"{int.from_bytes(socket.inet_aton(address), sys.byteorder):08X}"
-    ends = {f"{host}:{port:04X}" for host in (here, "0" * 8, "0" * 32)}
-    return [row[9] for row in rows if row[3] == _LISTEN and row[1] in ends]
+    hex_address = f"{int.from_bytes(socket.inet_aton(address), sys.byteorder):08X}"
+    endpoints = {f"{host}:{port:04X}" for host in (hex_address, "0" * 8, "0" * 32)}
+    return [row[9] for row in rows if row[3] == _LISTEN and row[1] in endpoints]

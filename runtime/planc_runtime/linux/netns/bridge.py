@@ -31,7 +31,7 @@ _MULTICAST_ROUTES = (("224.0.0.0", 4), ("255.255.255.255", 32))
 BACKOFF = "net.ipv4.tcp_rto_max_ms"
 _BACKOFF_FILE = "/proc/sys/net/ipv4/tcp_rto_max_ms"
 _BACKOFFS = (1.0, 120.0)
-_USUAL_BACKOFF = 120.0
+_DEFAULT_BACKOFF = 120.0
 """The range that the kernel accepts and its default (TCP_RTO_MAX), in seconds."""
 _LINK_UP_TIMEOUT = 10.0
 """Seconds that a link may take to come up."""
@@ -107,8 +107,8 @@ class Bridge:
         interfaces.add_address(index, address, NETWORK.prefixlen)
         address6 = self._add_ipv6(interfaces, index, number)
         interfaces.up(index)
-        for network_of_all, prefix in _MULTICAST_ROUTES:
-            interfaces.add_route(index, network_of_all, prefix)
+        for destination, prefix in _MULTICAST_ROUTES:
+            interfaces.add_route(index, destination, prefix)
         host = Host(name, address, address6, mac, network, veth, port, interfaces, index)
         self._disable_autoconf(self._interfaces, port)
         self._interfaces.up(port, bridge=self._bridge)
@@ -137,9 +137,9 @@ class Bridge:
         Return the value that the kernel applied, which is at least one second. Raises OSError with
         the name of the setting if the kernel lacks it.
         """
-        wanted = _USUAL_BACKOFF if seconds is None else seconds
-        least, most = _BACKOFFS
-        milliseconds = int(min(max(wanted, least), most) * 1000)
+        wanted = _DEFAULT_BACKOFF if seconds is None else seconds
+        minimum, maximum = _BACKOFFS
+        milliseconds = int(min(max(wanted, minimum), maximum) * 1000)
         with namespaces.inside(self.hosts[name].network):
             try:
                 with open(_BACKOFF_FILE, "w") as file:
@@ -167,8 +167,8 @@ class Bridge:
             for source, target in pairs:
                 key = _padded(self.hosts[source].mac)
                 changes.setdefault(target, ([], []))[position].append(key)
-        for target, (new, gone) in changes.items():
-            self._refusals(self.hosts[target]).change("refused", new, gone)
+        for target, (new, removed) in changes.items():
+            self._refusals(self.hosts[target]).change("refused", new, removed)
 
     def refused_packets(self) -> dict[Pair, int]:
         names = {_padded(host.mac): host.name for host in self.hosts.values()}

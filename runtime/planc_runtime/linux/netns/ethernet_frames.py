@@ -53,8 +53,8 @@ def corrupt(frame: bytes, random: Random) -> bytes | None:
 
     As on a real link, it is up to the receiver's checksums to detect the corruption.
     """
-    flags, several, _, _, start, offset = struct.unpack_from("=BBHHHH", frame)
-    if several:
+    flags, gso_type, _, _, start, offset = struct.unpack_from("=BBHHHH", frame)
+    if gso_type:
         return None
     changed = bytearray(frame)
     first = VNET_HEADER + _HEADERS

@@ -32,7 +32,7 @@ PROBE_TIMEOUT = 5.0
 host may be busy, and only a failed verification waits this long.
 """
 _SHOWN = 4
-_DISCARD = 9
+_DISCARD_PORT = 9
 """The port for connection attempts. It does not matter whether anything listens on it."""
 
 
@@ -60,17 +60,21 @@ async def _verify_drops(network: NetnsNetwork, pairs: Pairs) -> Evidence:
 
 async def _verify_refusals(network: NetnsNetwork, pairs: Pairs) -> Evidence:
     before = counts(network, "refuse")
-    asked = [pair for pair in sorted(pairs) if network.rules.of(pair) == LinkRule(refuse=True)]
-    attempts = [attempt for pair in asked for attempt in _connection_attempts(network, *pair)]
+    probed_pairs = [
+        pair for pair in sorted(pairs) if network.rules.of(pair) == LinkRule(refuse=True)
+    ]
+    attempts = [
+        attempt for pair in probed_pairs for attempt in _connection_attempts(network, *pair)
+    ]
     try:
-        missing = await _until_counted(network, "refuse", before, asked, network.protocols)
+        missing = await _until_counted(network, "refuse", before, probed_pairs, network.protocols)
     finally:
         for attempt in attempts:
             attempt.close()
-    more = len(pairs) - len(asked)
-    also = f", {more} links with other faults not tested" if more else ""
+    untested = len(pairs) - len(probed_pairs)
+    untested_note = f", {untested} links with other faults not tested" if untested else ""
     return link_evidence(
-        "connections refused", f"{len(asked)} attempts reset{also}", pairs, missing
+        "connections refused", f"{len(probed_pairs)} attempts reset{untested_note}", pairs, missing
     )
 
 
@@ -84,7 +88,7 @@ def _connection_attempts(
             attempt = network.socket(source, socket.SOCK_STREAM, family)
             attempt.setblocking(False)
             network.prober.attempts[source, target] += 1
-            attempt.connect_ex((address, _DISCARD))
+            attempt.connect_ex((address, _DISCARD_PORT))
             yield attempt
 
 
@@ -96,18 +100,18 @@ async def _verify_impairment(network: NetnsNetwork, pairs: Pairs) -> Evidence:
     after = switch_counts(network)
     wrong = []
     for (pair, rule), seconds in zip(rules.items(), times, strict=True):
-        now = network.rules.of(pair)
-        if now.cut:
+        current = network.rules.of(pair)
+        if current.cut:
             continue
         steered = pair in after and after[pair].get("probes", 0) > before.get(pair, 0)
         # Another fault on the link may have been healed while the probe was in flight.
-        least = min(each.delay - each.jitter for each in (rule, now))
-        if not steered or seconds is None or seconds < least:
+        minimum = min(each.delay - each.jitter for each in (rule, current))
+        if not steered or seconds is None or seconds < minimum:
             wrong.append(pair)
-    took = [seconds for seconds in times if seconds is not None]
-    worst = f", a probe took {max(took) * 1000:.1f} ms" if took else ""
+    latencies = [seconds for seconds in times if seconds is not None]
+    worst = f", a probe took {max(latencies) * 1000:.1f} ms" if latencies else ""
     return link_evidence(
-        "routed through the switch", f"{len(took)} probes seen{worst}", pairs, wrong
+        "routed through the switch", f"{len(latencies)} probes seen{worst}", pairs, wrong
     )
 
 
@@ -120,16 +124,16 @@ async def _until_counted(
     what: str,
     before: Counter[Pair],
     pairs: Collection[Pair],
-    least: int = 1,
+    minimum: int = 1,
 ) -> list[Pair]:
     """Return the pairs whose counter does not increase by `least` in time."""
     loop = asyncio.get_running_loop()
     deadline = loop.time() + PROBE_TIMEOUT
     while True:
-        last = loop.time() > deadline
-        now = counts(network, what)
-        missing = [pair for pair in pairs if now[pair] < before[pair] + least]
-        if not missing or last:
+        is_last_attempt = loop.time() > deadline
+        current = counts(network, what)
+        missing = [pair for pair in pairs if current[pair] < before[pair] + minimum]
+        if not missing or is_last_attempt:
             return missing
         await asyncio.sleep(0.002)
 

@@ -25,14 +25,14 @@ precedence fc00::/7 3
 """The order of RFC 6724, which glibc does not use by default: IPv4 before unique local
 addresses.
 """
-_OWN = ("127.0.0.1 localhost", "::1 ip6-localhost ip6-loopback")
+_LOCALHOST_ENTRIES = ("127.0.0.1 localhost", "::1 ip6-localhost ip6-loopback")
 
 
 class HostsFiles:
     def __init__(self, folder: str) -> None:
         self._folder = folder
         self._addresses: dict[str, tuple[str, ...]] = {}
-        self._hides: Counter[str] = Counter()
+        self._hide_counts: Counter[str] = Counter()
         """The number of active faults that hide the other names from each node."""
         os.makedirs(folder, exist_ok=True)
         self._write(os.path.basename(_NSSWITCH), _nsswitch())
@@ -52,22 +52,22 @@ class HostsFiles:
         self._write(f"{name}.hosts", self._text(name))
         lines = self._lines([name])
         for node in self._addresses:
-            if node != name and not self._hides[node]:
+            if node != name and not self._hide_counts[node]:
                 self._write(f"{node}.hosts", lines, "a")
 
     def hide(self, node: str, hidden: bool) -> int:
         """Hide or restore the other names for a node, and return the number of names in its
         file.
         """
-        self._hides[node] += 1 if hidden else -1
+        self._hide_counts[node] += 1 if hidden else -1
         self._write(f"{node}.hosts", self._text(node))
         return len(self._known(node))
 
     def show(self, node: str) -> None:
         """Mount a node's files over those in /etc, in the mount namespace of this process."""
-        covers = {_HOSTS: f"{node}.hosts"}
-        covers |= {path: os.path.basename(path) for path in (_NSSWITCH, _PREFERENCES)}
-        for target, name in covers.items():
+        mounts = {_HOSTS: f"{node}.hosts"}
+        mounts |= {path: os.path.basename(path) for path in (_NSSWITCH, _PREFERENCES)}
+        for target, name in mounts.items():
             if os.path.exists(target):
                 namespaces.bind(self._path(name), target)
 
@@ -76,13 +76,13 @@ class HostsFiles:
             self._write(f"{node}.hosts", self._text(node))
 
     def _text(self, node: str) -> str:
-        return "\n".join(_OWN) + "\n" + self._lines(self._known(node))
+        return "\n".join(_LOCALHOST_ENTRIES) + "\n" + self._lines(self._known(node))
 
     def _lines(self, names: Iterable[str]) -> str:
         return "".join(f"{address} {name}\n" for name in names for address in self._addresses[name])
 
     def _known(self, node: str) -> list[str]:
-        return [node] if self._hides[node] else list(self._addresses)
+        return [node] if self._hide_counts[node] else list(self._addresses)
 
     def _path(self, name: str) -> str:
         return os.path.join(self._folder, name)

@@ -80,7 +80,7 @@ async def impair(network: NetnsNetwork, pairs: Pairs, rule: LinkRule) -> LinkFau
 
 async def hide_names(network: NetnsNetwork, node: str) -> LinkFaultHandle:
     """Remove all names except its own from a node's hosts file."""
-    left = network.rpc.request("hide_names", name=node, hidden=True)
+    name_count = network.rpc.request("hide_names", name=node, hidden=True)
 
     def remove() -> int:
         return int(network.rpc.request("hide_names", name=node, hidden=False))
@@ -89,7 +89,9 @@ async def hide_names(network: NetnsNetwork, node: str) -> LinkFaultHandle:
         return installed(f"{node} knows {known} names again", names=known)
 
     return LinkFaultHandle(
-        installed(f"{node} knows {left} name, its own", names=left), remove, verify_healed
+        installed(f"{node} knows {name_count} name, its own", names=name_count),
+        remove,
+        verify_healed,
     )
 
 
@@ -97,9 +99,11 @@ def _apply(network: NetnsNetwork, changes: Changes) -> None:
     """Send only the changed rules to the netns server."""
     for op in ("cut", "refuse"):
         add = [pair for pair, (old, new) in changes.items() if getattr(new, op) > getattr(old, op)]
-        gone = [pair for pair, (old, new) in changes.items() if getattr(new, op) < getattr(old, op)]
-        if add or gone:
-            network.rpc.request(op, add=add, remove=gone)
+        removed = [
+            pair for pair, (old, new) in changes.items() if getattr(new, op) < getattr(old, op)
+        ]
+        if add or removed:
+            network.rpc.request(op, add=add, remove=removed)
     shapes = [
         (*pair, shape_of(new))
         for pair, (old, new) in changes.items()
@@ -131,22 +135,24 @@ def _apply_once(network: NetnsNetwork, pairs: Pairs, rule: LinkRule) -> tuple[Ev
 def _limit_backoff(network: NetnsNetwork, pairs: Pairs, seconds: float) -> Evidence:
     """Limit TCP's retransmission timeout on every source host. It affects only new sockets."""
     hosts = sorted({source for source, _ in pairs})
-    reached = network.rpc.request("backoff", names=hosts, seconds=seconds)
-    asked = "" if max(reached) == seconds else f", the minimum; {seconds:g} s was requested"
-    proof = f"{len(hosts)} hosts: TCP retransmits every {max(reached):g} s at the latest{asked}"
-    return installed(proof, retransmit=max(reached))
+    applied = network.rpc.request("backoff", names=hosts, seconds=seconds)
+    minimum_note = "" if max(applied) == seconds else f", the minimum; {seconds:g} s was requested"
+    proof = (
+        f"{len(hosts)} hosts: TCP retransmits every {max(applied):g} s at the latest{minimum_note}"
+    )
+    return installed(proof, retransmit=max(applied))
 
 
 async def _verify_healed(
     network: NetnsNetwork, pairs: Pairs, affected: Counter[str], changes: Changes
 ) -> Evidence:
-    whole = sorted(pair for pair, (_, now) in changes.items() if now == LinkRule())
+    healthy_pairs = sorted(pair for pair, (_, current) in changes.items() if current == LinkRule())
     arrivals = await asyncio.gather(
-        *(network.prober.probe(*p, within=PROBE_TIMEOUT) for p in whole)
+        *(network.prober.probe(*p, within=PROBE_TIMEOUT) for p in healthy_pairs)
     )
-    lost = [pair for pair, seconds in zip(whole, arrivals, strict=True) if seconds is None]
+    lost = [pair for pair, seconds in zip(healthy_pairs, arrivals, strict=True) if seconds is None]
     description = ", ".join(f"{count} {name}" for name, count in sorted(affected.items()) if count)
-    arrived = describe_arrivals(len(whole), len(lost))
+    arrived = describe_arrivals(len(healthy_pairs), len(lost))
     proof = f"{arrived}; packets during the fault: {description or 'none'}"
     if affected.get("overrun"):
         return indeterminate(
@@ -158,11 +164,11 @@ async def _verify_healed(
 def _packet_counts(network: NetnsNetwork, pairs: Pairs, rule: LinkRule) -> Counter[str]:
     """Return the packet counters of the kernel and the switch for these links."""
     affected: Counter[str] = Counter()
-    own = {"cut": network.prober.sent, "refuse": network.prober.attempts}
-    for op, word in (("cut", "cut off"), ("refuse", "refused")):
+    probe_counts = {"cut": network.prober.sent, "refuse": network.prober.attempts}
+    for op, label in (("cut", "cut off"), ("refuse", "refused")):
         if getattr(rule, op):
-            found = counts(network, op)
-            affected[word] = sum(found[pair] - own[op][pair] for pair in pairs)
+            link_counts = counts(network, op)
+            affected[label] = sum(link_counts[pair] - probe_counts[op][pair] for pair in pairs)
     if shape_of(rule):
         overrun = 0
         for pair, state in switch_counts(network).items():

@@ -15,7 +15,7 @@ from planc_runtime.linux.netns import ethernet_frames
 
 QUEUE = 1000
 """The queue length of a rate-limited link, as on a Linux interface. Further frames are dropped."""
-_HELD_BACK = (0.002, 0.008)
+_REORDER_DELAY = (0.002, 0.008)
 """The range of seconds for which a reordered frame is held back."""
 
 Departures = list[tuple[float, bytes]]
@@ -52,17 +52,17 @@ class Link:
         self.counts["sent"] += 1
         if self._delay or self._jitter:
             self.counts["delayed"] += 1
-        if self._loss and self._hit(self._loss):
+        if self._loss and self._with_probability(self._loss):
             self.counts["dropped"] += 1
             return []
-        if self._corrupt and self._hit(self._corrupt):
+        if self._corrupt and self._with_probability(self._corrupt):
             self.counts["corrupted"] += 1
             changed = ethernet_frames.corrupt(frame, self._random)
             if changed is None:
                 return []
             frame = changed
         copies = 1
-        if self._duplicate and self._hit(self._duplicate):
+        if self._duplicate and self._with_probability(self._duplicate):
             self.counts["duplicated"] += 1
             copies = 2
         return [departure for _ in range(copies) if (departure := self._schedule(frame, now))]
@@ -84,9 +84,9 @@ class Link:
             due = self._free_at
             self.counts["held up"] += due - now >= DELAY_THRESHOLD
         due += self._latency()
-        if self._reorder and self._hit(self._reorder):
+        if self._reorder and self._with_probability(self._reorder):
             self.counts["reordered"] += 1
-            return due + self._random.uniform(*_HELD_BACK), frame
+            return due + self._random.uniform(*_REORDER_DELAY), frame
         # Jitter alone does not reorder: a frame waits for its predecessors.
         self._last = max(due, self._last)
         return self._last, frame
@@ -96,5 +96,5 @@ class Link:
             return self._delay
         return max(0.0, self._delay + self._jitter * self._random.uniform(-1.0, 1.0))
 
-    def _hit(self, chance: float) -> bool:
+    def _with_probability(self, chance: float) -> bool:
         return self._random.random() < chance

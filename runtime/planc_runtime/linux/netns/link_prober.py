@@ -84,9 +84,9 @@ class Prober:
             endpoint.socket.close()
 
     def _send(self, source: str, target: str, number: int) -> None:
-        there, here = self._endpoints[target].mac, self._endpoints[source]
+        target_mac, sender = self._endpoints[target].mac, self._endpoints[source]
         self.sent[source, target] += 1
-        here.socket.send(_FRAME.pack(there, here.mac, ETHERTYPE, number).ljust(60, b"\0"))
+        sender.socket.send(_FRAME.pack(target_mac, sender.mac, ETHERTYPE, number).ljust(60, b"\0"))
 
     def _receive(self, probes: socket.socket) -> None:
         """Read all pending probes, so that the last one does not wait for further loop

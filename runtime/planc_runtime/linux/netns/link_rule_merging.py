@@ -45,17 +45,17 @@ class ActiveLinkRules:
 
 def total(rules: Iterable[LinkRule]) -> LinkRule:
     """Combine several rules into one. A reset is a one-time event and is not included."""
-    held = list(rules)
+    active = list(rules)
     return LinkRule(
-        cut=any(rule.cut for rule in held),
-        refuse=any(rule.refuse for rule in held),
-        delay=sum(rule.delay for rule in held),
-        jitter=sum(rule.jitter for rule in held),
-        rate=min((rule.rate for rule in held if rule.rate is not None), default=None),
-        loss=_any(rule.loss for rule in held),
-        duplicate=_any(rule.duplicate for rule in held),
-        reorder=_any(rule.reorder for rule in held),
-        corrupt=_any(rule.corrupt for rule in held),
+        cut=any(rule.cut for rule in active),
+        refuse=any(rule.refuse for rule in active),
+        delay=sum(rule.delay for rule in active),
+        jitter=sum(rule.jitter for rule in active),
+        rate=min((rule.rate for rule in active if rule.rate is not None), default=None),
+        loss=_combined_probability(rule.loss for rule in active),
+        duplicate=_combined_probability(rule.duplicate for rule in active),
+        reorder=_combined_probability(rule.reorder for rule in active),
+        corrupt=_combined_probability(rule.corrupt for rule in active),
     )
 
 
@@ -68,7 +68,7 @@ def shape_of(rule: LinkRule) -> dict[str, Any] | None:
     return shape or None
 
 
-def _any(chances: Iterable[float]) -> float:
+def _combined_probability(chances: Iterable[float]) -> float:
     return 1.0 - math.prod(1.0 - chance for chance in chances)
 
 

@@ -43,28 +43,28 @@ def own_network() -> int:
 @contextlib.contextmanager
 def inside(descriptor: int) -> Iterator[None]:
     """Run a block in another network namespace. The block must not await anything."""
-    back = own_network()
+    original = own_network()
     try:
         enter(descriptor, NEWNET)
         try:
             yield
         finally:
-            enter(back, NEWNET)
+            enter(original, NEWNET)
     finally:
-        os.close(back)
+        os.close(original)
 
 
 def new_network() -> int:
     """Create an empty network namespace and return its descriptor."""
-    back = own_network()
+    original = own_network()
     try:
         unshare(NEWNET)
         try:
             return own_network()
         finally:
-            enter(back, NEWNET)
+            enter(original, NEWNET)
     finally:
-        os.close(back)
+        os.close(original)
 
 
 def enter_user_namespace() -> None:
@@ -115,7 +115,7 @@ def _write(path: str, text: str) -> None:
         file.write(text)
 
 
-def _check(result: int, what: str) -> None:
+def _check(result: int, operation: str) -> None:
     if result != 0:
         code = ctypes.get_errno()
-        raise OSError(code, os.strerror(code), what)
+        raise OSError(code, os.strerror(code), operation)

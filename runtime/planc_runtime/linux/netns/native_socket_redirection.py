@@ -66,14 +66,16 @@ class NativeSocketHandler:
             return
         try:
             with namespaces.inside(self._network):
-                made = socket.socket(family, kind, protocol)
+                new_socket = socket.socket(family, kind, protocol)
         except OSError as error:
             seccomp.respond(self._listener, call, error.errno or errno.EACCES)
             return
-        with made:
+        with new_socket:
             try:
                 inherited = not kind & socket.SOCK_CLOEXEC
-                seccomp.return_descriptor(self._listener, call, made.fileno(), inherited=inherited)
+                seccomp.return_descriptor(
+                    self._listener, call, new_socket.fileno(), inherited=inherited
+                )
             except OSError:
                 # Linux before 5.14 cannot pass the descriptor, so the thread creates the socket
                 # itself.

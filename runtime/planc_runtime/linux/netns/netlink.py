@@ -108,9 +108,9 @@ class Netlink:
         """Send requests of one kind in batches. Only errors and the last request get a response."""
         for first in range(0, len(bodies), _BATCH_SIZE):
             *rest, last = bodies[first : first + _BATCH_SIZE]
-            quiet = b"".join(message(kind, flags, body, 0) for body in rest)
+            unacknowledged = b"".join(message(kind, flags, body, 0) for body in rest)
             self._sequence += 1
-            self.socket.send(quiet + message(kind, flags | ACK, last, self._sequence))
+            self.socket.send(unacknowledged + message(kind, flags | ACK, last, self._sequence))
             code, answered = 0, False
             while not answered:
                 for answer, sequence, content in messages(self.socket.recv(1 << 18)):

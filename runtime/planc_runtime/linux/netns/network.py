@@ -25,7 +25,7 @@ from planc_runtime.linux.netns.rpc_client import NetnsClient, NetnsError
 
 TESTER = "planc"
 """The host from which the scenario acts by default."""
-_ENTER = Path(__file__).with_name("exec_on_host.py")
+_EXEC_SCRIPT = Path(__file__).with_name("exec_on_host.py")
 
 
 class NetnsNetwork:
@@ -41,12 +41,12 @@ class NetnsNetwork:
         self._addresses: dict[str, str] = {}
         self._addresses6: dict[str, str | None] = {}
         self._networks: dict[str, int] = {}
-        self._proxy = contextlib.ExitStack()
-        self._proxy.callback(self.rpc.close)
-        self._proxy.callback(self.prober.close)
-        _, (self._users,) = rpc.exchange("identity")
-        self._proxy.callback(os.close, self._users)
-        self._proxy.enter_context(socket_factory.SocketPatch())
+        self._cleanup = contextlib.ExitStack()
+        self._cleanup.callback(self.rpc.close)
+        self._cleanup.callback(self.prober.close)
+        _, (self._user_namespace,) = rpc.exchange("identity")
+        self._cleanup.callback(os.close, self._user_namespace)
+        self._cleanup.enter_context(socket_factory.SocketPatch())
         asyncio.get_running_loop().set_default_executor(socket_factory.ContextExecutor())
         self.place(TESTER)
         self.take(TESTER)
@@ -61,7 +61,7 @@ class NetnsNetwork:
                 host, (network, probes) = self.rpc.exchange("add", name=name, pid=pid)
             except NetnsError as error:
                 raise CannotRun(f"cannot create a host for {name!r}: {error.strerror}") from None
-            self._proxy.callback(os.close, network)
+            self._cleanup.callback(os.close, network)
             self.prober.add(name, bytes.fromhex(host["mac"]), socket.socket(fileno=probes))
             self._addresses[name] = host["address"]
             self._addresses6[name] = host["address6"]
@@ -100,9 +100,12 @@ class NetnsNetwork:
         """Make the current context act as a host."""
         HOST.set(name)
         socket_factory.use_factory(socket_factory.NetnsSocketFactory(self.rpc, name))
-        own = f"/proc/{os.getpid()}/fd"
-        spaces = (f"{own}/{self._users}", f"{own}/{self._networks[name]}")
-        PROGRAM_PREFIX.set((sys.executable, "-I", "-S", str(_ENTER), *spaces))
+        fd_folder = f"/proc/{os.getpid()}/fd"
+        namespace_paths = (
+            f"{fd_folder}/{self._user_namespace}",
+            f"{fd_folder}/{self._networks[name]}",
+        )
+        PROGRAM_PREFIX.set((sys.executable, "-I", "-S", str(_EXEC_SCRIPT), *namespace_paths))
 
     def socket(
         self, name: str, kind: int, family: socket.AddressFamily = socket.AF_INET
@@ -136,4 +139,4 @@ class NetnsNetwork:
         return await hide_names(self, node)
 
     def close(self) -> None:
-        self._proxy.close()
+        self._cleanup.close()

@@ -142,21 +142,25 @@ class Table(Netlink):
     def __init__(self, family: int, name: str = "planc") -> None:
         super().__init__(_NETFILTER)
         self._family = family
-        self._named = text(1, name)
+        self._name_attribute = text(1, name)
         self._ids = 0
-        self.commit([self._message(_NEW_TABLE, CREATE, self._named)])
+        self.commit([self._message(_NEW_TABLE, CREATE, self._name_attribute)])
 
     def add_set(self, name: str, key_length: int) -> None:
         self._ids += 1
         body = text(2, name) + big(3, 0) + big(4, _CONCATENATED) + big(5, key_length)
-        self.commit([self._message(_NEW_SET, CREATE, self._named + body + big(10, self._ids))])
+        self.commit(
+            [self._message(_NEW_SET, CREATE, self._name_attribute + body + big(10, self._ids))]
+        )
 
     def add_chain(self, name: str, hook: int, *rule: bytes, device: str | None = None) -> None:
         """Create a chain on a hook, with its first rule."""
-        place = [big(1, hook), big(2, 0)]
+        hook_attributes = [big(1, hook), big(2, 0)]
         if device is not None:
-            place.append(text(3, device))
-        chain = self._named + text(3, name) + nested(4, *place) + text(7, "filter")
+            hook_attributes.append(text(3, device))
+        chain = (
+            self._name_attribute + text(3, name) + nested(4, *hook_attributes) + text(7, "filter")
+        )
         self.commit([self._message(_NEW_CHAIN, CREATE, chain), self._rule(name, rule)])
 
     def add_rule(self, chain: str, *rule: bytes) -> None:
@@ -173,15 +177,15 @@ class Table(Netlink):
         tables.
         """
         batch = []
-        if out := _encode_elements(remove, b""):
-            batch.append(self._elements(_DEL_ELEMENT, 0, name, out))
+        if removed := _encode_elements(remove, b""):
+            batch.append(self._elements(_DEL_ELEMENT, 0, name, removed))
         if new := _encode_elements(add, _COUNTER):
             batch.append(self._elements(_NEW_ELEMENT, CREATE, name, new))
         return batch
 
     def counts(self, name: str) -> dict[bytes, int]:
         """Return the number of packets that matched each key of a set."""
-        head = struct.pack(">BBH", self._family, 0, 0) + self._named + text(2, name)
+        head = struct.pack(">BBH", self._family, 0, 0) + self._name_attribute + text(2, name)
         found: dict[bytes, int] = {}
         for answer in self.request(_SUBSYSTEM << 8 | _GET_ELEMENT, DUMP, head, f"set {name}"):
             for _, element in attribute_list(attributes(answer.body[4:])[3]):
@@ -192,9 +196,9 @@ class Table(Netlink):
 
     def commit(self, batch: list[bytes]) -> None:
         """Send a batch, which the kernel applies atomically."""
-        edge = struct.pack(">BBH", 0, 0, _SUBSYSTEM)
-        begin = message(_BEGIN, 0, edge, 0)
-        end = message(_END, ACK, edge, _LAST)
+        batch_header = struct.pack(">BBH", 0, 0, _SUBSYSTEM)
+        begin = message(_BEGIN, 0, batch_header, 0)
+        end = message(_END, ACK, batch_header, _LAST)
         self.socket.send(begin + b"".join(batch) + end)
         code = 0
         while True:
@@ -206,11 +210,13 @@ class Table(Netlink):
                     return
 
     def _rule(self, chain: str, rule: tuple[bytes, ...]) -> bytes:
-        body = self._named + text(2, chain) + nested(4, *rule)
+        body = self._name_attribute + text(2, chain) + nested(4, *rule)
         return self._message(_NEW_RULE, CREATE | APPEND, body)
 
     def _elements(self, kind: int, flags: int, name: str, elements: list[bytes]) -> bytes:
-        return self._message(kind, flags, self._named + text(2, name) + nested(3, *elements))
+        return self._message(
+            kind, flags, self._name_attribute + text(2, name) + nested(3, *elements)
+        )
 
     def _message(self, kind: int, flags: int, body: bytes) -> bytes:
         head = struct.pack(">BBH", self._family, 0, 0)
@@ -222,8 +228,8 @@ def _encode_elements(keys: Iterable[bytes], more: bytes) -> list[bytes]:
     found = list(keys)
     if not found:
         return []
-    whole = nested(1, nested(1, attribute(1, found[0])), more)
-    head, tail = whole[:_ELEMENT_HEAD], whole[_ELEMENT_HEAD + len(found[0]) :]
+    template = nested(1, nested(1, attribute(1, found[0])), more)
+    head, tail = template[:_ELEMENT_HEAD], template[_ELEMENT_HEAD + len(found[0]) :]
     return [head + key + tail for key in found]
 
 
