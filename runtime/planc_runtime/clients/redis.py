@@ -139,7 +139,7 @@ class RedisTransport:
         """Return the node to try after an error. `down` collects those that said CLUSTERDOWN."""
         slots, self.sent = self._slots, False
         if error.startswith("CLUSTERDOWN "):
-            # A node that is cut off from the others says this, while they go on serving.
+            # A partitioned node returns this error while the other nodes continue to serve.
             down.add(asked.node)
             others = [each for each in slots.nodes if each.node not in down | slots.suspects]
             slots.suspect(asked)

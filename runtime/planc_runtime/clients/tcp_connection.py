@@ -41,7 +41,7 @@ class TcpConnection(asyncio.Protocol):
     """A TCP connection with at most one outstanding request."""
 
     def __init__(self, reader: Parser, place: str) -> None:
-        """`address` is the remote `host:port`."""
+        """`place` is the remote `host:port`."""
         self.place = place
         self.idle = False
         """True if the connection is open and no request is outstanding."""

@@ -95,7 +95,9 @@ def condition_requirements(condition: Any, line: int, log: CallLog, run: Run) ->
 
 
 def _of_responses(parts: list[Expr], calls: list[LoggedCall]) -> Iterator[Requirement]:
-    """Require checks of a success to detect an error, and checks of a rejection a success."""
+    """Require a check that expects success to detect errors, and a check that expects rejection to
+    detect false successes.
+    """
     everything = frozenset(call.line for call in calls)
     mixed = len({call.ok for call in calls}) > 1
     for name, ok in (("error-responses", True), ("false-successes", False)):
@@ -109,7 +111,7 @@ def _of_responses(parts: list[Expr], calls: list[LoggedCall]) -> Iterator[Requir
 
 
 def _is_permissive(part: Expr) -> bool:
-    """Return whether a part rules out one thing only, so that most responses satisfy it."""
+    """Return whether a subexpression excludes only one value, so that most responses satisfy it."""
     match part:
         case Negate() | Either() | OrNone() | Binary(symbol="!=") | Field(key="latency"):
             return True

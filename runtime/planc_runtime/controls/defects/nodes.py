@@ -80,7 +80,8 @@ class LostData(Defect):
             self.idle = self._failure = f"the nodes' data could not be copied: {error}"
 
     async def fault_injected(self, fault: ActiveFault) -> None:
-        # A scenario that stops nodes is about those faults. In any other, every fault counts.
+        # If the scenario stops nodes, only those faults trigger the defect. Otherwise every fault
+        # does.
         if (
             self._failure
             or not self._unsaved

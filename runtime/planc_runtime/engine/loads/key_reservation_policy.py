@@ -30,7 +30,9 @@ _RANGE = 1000
 """Key numbers that are set aside for each run of a load."""
 _MAX_KEYS = 200
 _MAX_BYTES = 4 << 20
-"""What one run may add to a store with reserved keys: a plan may measure its memory or disk."""
+"""The maximum number of bytes that one run writes to reserved keys. It is small because a plan may
+measure the store's memory or disk usage.
+"""
 _MIN_PAUSE = 0.05
 
 

@@ -171,7 +171,7 @@ class ClusterNode:
         return field_of_node(self, name)
 
     def _raise_if_unresponsive(self, what: str) -> None:
-        """Raise Silent if the node should have reported this field and did not."""
+        """Raise StatusUnavailable if the node should have reported this field and did not."""
         if why := self._listener.unknown_reason(self):
             raise StatusUnavailable(
                 f"the {what} of {self.name} is not known: {why}",

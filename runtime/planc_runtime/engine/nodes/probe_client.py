@@ -91,7 +91,7 @@ class ProbeClient:
             line.connection_lost(None)
 
     async def _open(self) -> _ProbeExchange:
-        """Connect. Raises OSError, or NoHandshake if the TLS handshake fails."""
+        """Connect. Raises OSError, or HandshakeFailed if the TLS handshake fails."""
         loop, terms = asyncio.get_running_loop(), self._tls
         line = _ProbeExchange(ResponseParser(), host_port(self._address, self._port))
         if terms is None:
