@@ -167,7 +167,8 @@ MEASURES: dict[str, MeasureDefinition] = {
         ),
         MeasureDefinition(
             "goodput", "goodput", "rate", "successful operations per second",
-            controls=_SUCCESS_CONTROLS, examples=("goodput within 5% of 100/s",), snippet="goodput >= {90/s}",
+            controls=_SUCCESS_CONTROLS, examples=("goodput within 5% of 100/s",),
+            snippet="goodput >= {90/s}",
             better="higher", variant_of="throughput", at_most="throughput", function="goodput",
         ),
         MeasureDefinition(
@@ -177,7 +178,8 @@ MEASURES: dict[str, MeasureDefinition] = {
         ),
         MeasureDefinition(
             "availability", "availability", "percent", "the share of operations served",
-            controls=_SUCCESS_CONTROLS, examples=("availability >= 95%",), snippet="availability >= {95%}",
+            controls=_SUCCESS_CONTROLS, examples=("availability >= 95%",),
+            snippet="availability >= {95%}",
             better="higher", function="availability",
         ),
         MeasureDefinition(

@@ -118,7 +118,8 @@ def _snapshot(inputs: Inputs, paths: Iterable[str], progress: Callable[[int], No
         file = build.project.load(path)
         reachable_paths = {each.path for each in file.reach()}
         invalid = tuple(each for each in build.project.problems.all()
-                      if each.span.path in reachable_paths and each.severity is Severity.ERROR)  # fmt: skip
+                      if each.span.path in reachable_paths
+                      and each.severity is Severity.ERROR)  # fmt: skip
         if invalid:
             broken[path] = invalid
         elif model is not None:

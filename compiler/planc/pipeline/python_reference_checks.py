@@ -76,7 +76,10 @@ class PythonReferenceChecker:
         for module, line in _imports(tree):
             top_package = module.partition(".")[0]
             if find_module(top_package, folders) is None:
-                message = f"there is no module `{top_package}`, which {self._display(file)}:{line} imports"
+                message = (
+                    f"there is no module `{top_package}`, "
+                    f"which {self._display(file)}:{line} imports"
+                )
                 return UnresolvedReference(
                     message, f"install the package that provides `{top_package}`"
                 )

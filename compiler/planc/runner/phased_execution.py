@@ -124,7 +124,8 @@ def run_phases(
     if result.progress.expected is not None:
         if stop_reason and (remaining_count := _remaining(request)):
             log(
-                f"{stop_reason}: {remaining_count} scenario{' does' if remaining_count == 1 else 's do'} not run"
+                f"{stop_reason}: {remaining_count} "
+                f"scenario{' does' if remaining_count == 1 else 's do'} not run"
             )
         with record_errors(result), as_usage_error():
             record_phases(request.reports, summaries, stop_reason)

@@ -151,7 +151,10 @@ class StatementDescriber:
                 values = f" of {join_words([self.text(e) for e in call.arguments])}" if (
                     call.arguments) else ""  # fmt: skip
                 target_clause = f" on {self.text(call.on)}" if call.on else ""
-                return f"`{call.client.name}.{call.operation}`{values}{target_clause}{self.origin(call)}"
+                return (
+                    f"`{call.client.name}.{call.operation}`{values}"
+                    f"{target_clause}{self.origin(call)}"
+                )
             case m.HttpCall():
                 method = call.method
                 verb = "request"

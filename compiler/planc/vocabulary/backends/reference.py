@@ -105,7 +105,8 @@ def _support_lines(capability: str, modes: tuple[Mode, ...]) -> list[str]:
         support = groups[0][0]
         return [f"- `{capability}`, {support.fit}: {support.means}"]
     return [
-        f"- `{capability}` in {', '.join(m.name for m in grouped_modes)}, {support.fit}: {support.means}"
+        f"- `{capability}` in {', '.join(m.name for m in grouped_modes)}, "
+        f"{support.fit}: {support.means}"
         for support, grouped_modes in groups
     ]
 
