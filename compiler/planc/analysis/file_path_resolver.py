@@ -68,7 +68,7 @@ def resolve(root: Path, user: str, text: str) -> ResolvedPath | PathError:
 
 
 def _look(root: Path, place: str) -> str | PathError | None:
-    """Return the real path of `place`, or None if there is no such file."""
+    """Return the real path of a candidate file, or None if there is no such file."""
     try:
         path = root / place
         if not path.is_file():
