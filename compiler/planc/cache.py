@@ -57,16 +57,16 @@ def compiler_hash() -> str:
 def _files(root: str) -> list[bytes]:
     """List the files under a directory with their sizes and modification times."""
     found: list[bytes] = []
-    waiting = [root]
-    while waiting:
-        folder = waiting.pop()
+    pending = [root]
+    while pending:
+        folder = pending.pop()
         with os.scandir(folder) as entries:
             for entry in entries:
                 if entry.name.endswith(_SOURCE_SUFFIXES):
                     info = entry.stat()
                     found.append(f"{entry.path} {info.st_size} {info.st_mtime_ns}\n".encode())
                 elif "." not in entry.name and entry.name != "__pycache__" and entry.is_dir():
-                    waiting.append(entry.path)
+                    pending.append(entry.path)
     return sorted(found)
 
 
@@ -106,12 +106,12 @@ class Entry:
     """A cache entry, with flags that are available without decoding its value."""
 
     def __init__(self, state: str, text: str) -> None:
-        words = state.split(" ")
-        self.clean = "clean" in words
+        flags = state.split(" ")
+        self.clean = "clean" in flags
         """True if there are no diagnostics."""
-        self.complete = "whole" in words
+        self.complete = "whole" in flags
         """True if all phases ran, including code generation."""
-        self.library = "library" in words
+        self.library = "library" in flags
         """True if the file is a library."""
         self._text = text
 

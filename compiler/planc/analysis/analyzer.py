@@ -39,7 +39,7 @@ from planc.diagnostics import Severity
 from planc.source.span import Span
 from planc.syntax import nodes as n
 
-_WRITTEN = (
+_EMITTED_DECLARATIONS = (
     m.Let, m.Service, m.Cluster, m.Client, m.Workload, m.FaultDeclaration, m.Mock, m.StateMachine,
     m.Schedule,
 )  # fmt: skip
@@ -81,20 +81,20 @@ class Analyzer:
         """Collect the symbols of a file and of its libraries."""
         if file.path in self.files:
             return self.files[file.path]
-        found = FileSymbols(file.path)
-        self.files[file.path] = found
+        file_symbols = FileSymbols(file.path)
+        self.files[file.path] = file_symbols
         broken = any(isinstance(node, n.Broken) for node in file.tree.declarations)
-        found.incomplete = broken or file.incomplete or file.tree.header is None
+        file_symbols.incomplete = broken or file.incomplete or file.tree.header is None
         for node in file.tree.declarations:
             if isinstance(node, Declared):
-                self.declare(found, node)
+                self.declare(file_symbols, node)
         for used in file.uses:
             library = self.symbols(used.file)
             if used.node.alias:
-                self.name_library(found, used.node.alias, library)
+                self.name_library(file_symbols, used.node.alias, library)
             else:
-                self.import_names(found, used.node, library)
-        return found
+                self.import_names(file_symbols, used.node, library)
+        return file_symbols
 
     def declare(self, file: FileSymbols, node: Declared) -> None:
         symbol = Symbol(node.name.id, node, file, self.problems, self.declaration)
@@ -281,4 +281,8 @@ class Analyzer:
             keys += [*m.references(each), *each.clusters, *each.mocks]
         own = {each.key for parent in scenarios for each in parent.own_clusters}
         order = dependencies_of(keys, self.registry)
-        return tuple(each for each in order if isinstance(each, _WRITTEN) and each.key not in own)
+        return tuple(
+            each
+            for each in order
+            if isinstance(each, _EMITTED_DECLARATIONS) and each.key not in own
+        )

@@ -20,14 +20,14 @@ def client_token(
     if node is None:
         return None
     resolved = calls.client_call(node.call, scope)
-    other = calls.resolver.names.model(resolved.client.key) if resolved else None
-    asked = other.over if isinstance(other, m.Client) else over
-    if over != "http" or asked != "http":
+    login_client = calls.resolver.names.model(resolved.client.key) if resolved else None
+    login_protocol = login_client.over if isinstance(login_client, m.Client) else over
+    if over != "http" or login_protocol != "http":
         calls.problems.report(
             "no-token",
             node.span,
             "tokens are obtained and sent only over http, not over "
-            f"{over if over != 'http' else asked}",
+            f"{over if over != 'http' else login_protocol}",
             help="a client over Python can log in from its own class",
         )
         return None
@@ -48,15 +48,18 @@ def with_token(scope: Scope) -> Scope:
 
 def headers_with(token: m.ClientCall | None, headers: Headers) -> Headers:
     """Add a bearer authorization header, unless another header already sends the token."""
-    if token is None or any(_names_token(value) for _, value in headers):
+    if token is None or any(_references_token(value) for _, value in headers):
         return headers
     span = token.span
     name = m.Constant(span=span, type="text", value="Authorization")
-    word = m.Reference(span=span, type="text", name="token", means="word")
-    return (*headers, (name, m.Template(span=span, type="text", parts=("Bearer ", word))))
+    token_reference = m.Reference(span=span, type="text", name="token", means="word")
+    return (
+        *headers,
+        (name, m.Template(span=span, type="text", parts=("Bearer ", token_reference))),
+    )
 
 
-def _names_token(value: m.Expression) -> bool:
+def _references_token(value: m.Expression) -> bool:
     return any(
         isinstance(part, m.Reference) and part.means == "word" and part.name == "token"
         for part in m.walk(value)

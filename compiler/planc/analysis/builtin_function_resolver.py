@@ -17,9 +17,13 @@ from planc.syntax import nodes as n
 from planc.vocabulary import FUNCTIONS, FunctionDefinition
 from planc.vocabulary.functions import SCHEMA_FILE
 
-_OF_ROLES = {"leader": ("leader",), "leaders": ("leader",), "followers": ("follower", "leader")}
-_COUNTED_BY = ("leaders", "followers", "leader")
-_WITH_PORT = ("endpoint", "url")
+_REQUIRED_ROLES = {
+    "leader": ("leader",),
+    "leaders": ("leader",),
+    "followers": ("follower", "leader"),
+}
+_FUNCTIONS_ALLOWING_BY = ("leaders", "followers", "leader")
+_FUNCTIONS_WITH_PORT = ("endpoint", "url")
 
 
 class FunctionResolver:
@@ -77,7 +81,7 @@ class FunctionResolver:
 
     def arity(self, node: n.Call, word: FunctionDefinition) -> bool:
         given, wanted = len(node.arguments), len(word.parameters)
-        least = wanted - 1 if word.name in _WITH_PORT else wanted
+        least = wanted - 1 if word.name in _FUNCTIONS_WITH_PORT else wanted
         if least <= given <= wanted or (word.variadic and given > wanted):
             return True
         self.problems.report(
@@ -93,7 +97,7 @@ class FunctionResolver:
         resolved: list[m.Expression] = []
         for position, argument in enumerate(node.arguments):
             want = word.parameters[min(position, len(word.parameters) - 1)]
-            if word.name in _WITH_PORT and position == 1:
+            if word.name in _FUNCTIONS_WITH_PORT and position == 1:
                 resolved.append(self.port(argument, resolved[0], scope))
             else:
                 what = f"the argument of `{word.name}`"
@@ -127,7 +131,7 @@ class FunctionResolver:
 
     def check_roles(self, node: n.Call, name: str, arguments: tuple[m.Expression, ...]) -> None:
         """Check that the service declares the roles or the status that a function needs."""
-        needed = _OF_ROLES.get(name)
+        needed = _REQUIRED_ROLES.get(name)
         services = self.resolver.names.services(arguments[0]) if arguments else []
         if services and needed:
             roles = {role for service in services for role in service.role_names()}
@@ -148,8 +152,8 @@ class FunctionResolver:
         if node.by is None:
             return
         counted = arguments[0] if arguments else None
-        fine = isinstance(counted, m.Apply) and counted.function in _COUNTED_BY
-        if not word.by or not fine:
+        is_countable = isinstance(counted, m.Apply) and counted.function in _FUNCTIONS_ALLOWING_BY
+        if not word.by or not is_countable:
             self.problems.report(
                 "misplaced-by",
                 node.span,
@@ -210,25 +214,25 @@ class FunctionResolver:
 
     def nodes(self, node: n.Expr, scope: Scope) -> m.Expression:
         """Resolve an expression that must be nodes. A list of nodes becomes a group."""
-        found = self.resolver.analyse(node, scope)
-        if isinstance(found, m.ListOf):
-            bad = [item for item in found.items if not fits(item.type, "nodes")]
-            for item in bad:
+        resolved = self.resolver.analyse(node, scope)
+        if isinstance(resolved, m.ListOf):
+            non_nodes = [item for item in resolved.items if not fits(item.type, "nodes")]
+            for item in non_nodes:
                 self.problems.report(
                     "not-nodes", item.span, f"{describe_type(item.type)} is not a node"
                 )
-            return self.selector(node.span, "group", *found.items)
-        if not fits(found.type, "nodes"):
+            return self.selector(node.span, "group", *resolved.items)
+        if not fits(resolved.type, "nodes"):
             self.problems.report(
                 "not-nodes",
                 node.span,
-                f"{describe_type(found.type)} is not a node or a set of nodes",
+                f"{describe_type(resolved.type)} is not a node or a set of nodes",
                 help="to run a workload, write `run WORKLOAD for 30s`"
-                if found.type == "workload"
+                if resolved.type == "workload"
                 else "select nodes, for example n1, any 2 of store, or leader(store)",
             )
             return self.resolver.placeholder(node.span)
-        return found
+        return resolved
 
     def selector(self, span: Span, function: str, *arguments: m.Expression) -> m.Apply:
         return m.Apply(span=span, type="nodes", function=function, arguments=arguments)

@@ -58,7 +58,9 @@ def _response_fields(calls: CallResolver, resolved: m.Call) -> dict[str, Local]:
             names, types = EXEC_RESULT, EXEC_TYPES
         case m.ClientCall():
             client = calls.resolver.names.model(resolved.client.key)
-            words = get_protocol(client.over).answer if isinstance(client, m.Client) else ()
+            protocol_fields = (
+                get_protocol(client.over).answer if isinstance(client, m.Client) else ()
+            )
             value = () if calls.returns_nothing(resolved) else ("value",)
-            names = (*value, *_OUTCOME_FIELDS, *words)
+            names = (*value, *_OUTCOME_FIELDS, *protocol_fields)
     return {name: Local("word", types.get(name, "any")) for name in names}

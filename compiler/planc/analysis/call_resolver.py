@@ -19,7 +19,7 @@ HTTP_RESULT = ("status", "headers", "json", "text", "latency")
 EXEC_RESULT = ("exit", "output", "errors")
 HTTP_TYPES = {"status": "number", "text": "text"}
 EXEC_TYPES = {"exit": "number", "output": "text", "errors": "text"}
-_TYPES = {
+_RESPONSE_FIELD_TYPES = {
     "text": "text", "output": "text", "code": "number", "exit": "number", "changed": "number",
 }  # fmt: skip
 
@@ -29,7 +29,7 @@ def with_words(scope: Scope, words: tuple[str, ...]) -> Scope:
 
 
 def _type_of(word: str) -> str:
-    return _TYPES.get(word, "any")
+    return _RESPONSE_FIELD_TYPES.get(word, "any")
 
 
 class CallResolver:
@@ -60,8 +60,8 @@ class CallResolver:
             case n.ExecCall():
                 return Local("variable", "any", node.span, EXEC_RESULT, types=EXEC_TYPES)
         if isinstance(resolved, m.ClientCall) and self.returns_nothing(resolved):
-            of = f"{resolved.client.name}.{resolved.operation}"
-            return Local("variable", "nothing", node.span, what=of)
+            operation_name = f"{resolved.client.name}.{resolved.operation}"
+            return Local("variable", "nothing", node.span, what=operation_name)
         return Local("variable", "any", node.span)
 
     def returns_nothing(self, call: m.ClientCall) -> bool:
@@ -101,13 +101,15 @@ class CallResolver:
         """Resolve the origin after `from`."""
         if node is None:
             return None
-        found = self.resolver.analyse(node, scope)
-        misnamed = isinstance(found, m.Constant) and not HOST_NAME.fullmatch(str(found.value))
-        if misnamed or found.type not in ("text", "nodes", "cluster", "any"):
+        resolved_origin = self.resolver.analyse(node, scope)
+        misnamed = isinstance(resolved_origin, m.Constant) and not HOST_NAME.fullmatch(
+            str(resolved_origin.value)
+        )
+        if misnamed or resolved_origin.type not in ("text", "nodes", "cluster", "any"):
             self.problems.report(
                 "wrong-type", node.span, "this is not a valid origin for a call", help=HOST_HELP
             )
-        return found
+        return resolved_origin
 
     def check_client_port(self, client: m.Client, services: list[m.Service], span: Span) -> None:
         """Report a client whose port none of the services has."""

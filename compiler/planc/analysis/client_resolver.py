@@ -26,8 +26,10 @@ from planc.vocabulary import OUTCOME_WORDS, ROUTES
 from planc.vocabulary.plugins import plugin_names
 from planc_vocabulary.protocols import GROUP, PROTOCOLS, get_protocol
 
-_TARGET_WORDS = ("name", "ip", "ip6", "port")
-_TARGET = {"node": Local("word", "any", fields=_TARGET_WORDS, what="field of the target node")}
+_TARGET_NODE_FIELDS = ("name", "ip", "ip6", "port")
+_TARGET_NODE_LOCALS = {
+    "node": Local("word", "any", fields=_TARGET_NODE_FIELDS, what="field of the target node")
+}
 """The fields of the target node that a command can use."""
 
 
@@ -39,10 +41,10 @@ def _positions(line: n.Operation, request: m.Action | None) -> ParameterPosition
 
 def client(resolver: ExpressionResolver, symbol: Symbol) -> m.Client:
     assert isinstance(symbol.node, n.Client)
-    return _Client(resolver, symbol, symbol.node).model()
+    return _ClientResolver(resolver, symbol, symbol.node).model()
 
 
-class _Client:
+class _ClientResolver:
     def __init__(self, resolver: ExpressionResolver, symbol: Symbol, node: n.Client) -> None:
         self.resolver = resolver
         self.problems = resolver.problems
@@ -115,17 +117,17 @@ class _Client:
 
     def basic(self) -> tuple[tuple[m.Expression, m.Expression], ...]:
         """Convert `auth USER PASSWORD` to an HTTP Basic authorization header (RFC 7617)."""
-        found = []
+        auth_headers = []
         for line in self.body.settings("auth"):
             span = line.span
             user, password = (
                 self.resolver.text(each, self.scope, "`auth`") for each in line.arguments
             )
             pair = m.Template(span=span, type="text", parts=(user, ":", password))
-            coded = m.Apply(span=span, type="text", function="base64", arguments=(pair,))
-            value = m.Template(span=span, type="text", parts=("Basic ", coded))
-            found.append((m.Constant(span=span, type="text", value="Authorization"), value))
-        return tuple(found)
+            encoded = m.Apply(span=span, type="text", function="base64", arguments=(pair,))
+            value = m.Template(span=span, type="text", parts=("Basic ", encoded))
+            auth_headers.append((m.Constant(span=span, type="text", value="Authorization"), value))
+        return tuple(auth_headers)
 
     def python(self) -> str | None:
         if self.node.protocol == "sql":
@@ -140,10 +142,14 @@ class _Client:
             )
         if reference is None:
             return None
-        named = self.body.python(reference, "the class of a client")
-        if ":" in named and self.resolver.modules is not None and not self.unknown_protocol:
-            self.resolver.modules.check(named, reference.span)
-        return named
+        class_reference = self.body.python(reference, "the class of a client")
+        if (
+            ":" in class_reference
+            and self.resolver.modules is not None
+            and not self.unknown_protocol
+        ):
+            self.resolver.modules.check(class_reference, reference.span)
+        return class_reference
 
     # --- operations -----------------------------------------------------------------------------
 
@@ -175,16 +181,18 @@ class _Client:
         names = {each.id: Local("parameter", "any", each.span) for each in line.parameters}
         scope = self.scope.inner(names)
         if self.node.protocol == "exec":
-            scope = self.scope.inner({**_TARGET, **tls_words(self.symbol.file)}).inner(names)
-        answer = with_words(scope, self.protocol.answer)
+            scope = self.scope.inner({**_TARGET_NODE_LOCALS, **tls_words(self.symbol.file)}).inner(
+                names
+            )
+        response_scope = with_words(scope, self.protocol.answer)
         return m.Operation(
             span=line.span,
             name=line.name.id,
             parameters=tuple(each.id for each in line.parameters),
             action=self.action(line, scope),
-            returns=self.resolver.analyse(line.returns, answer) if line.returns else None,
-            fails_when=self.when(line.fails_when, answer),
-            unknown_when=self.when(line.unknown_when, answer),
+            returns=self.resolver.analyse(line.returns, response_scope) if line.returns else None,
+            fails_when=self.when(line.fails_when, response_scope),
+            unknown_when=self.when(line.unknown_when, response_scope),
         )
 
     def when(self, node: n.Expr | None, scope: Scope) -> m.Expression | None:
@@ -192,8 +200,8 @@ class _Client:
 
     def action(self, line: n.Operation, scope: Scope) -> m.Action | None:
         action, protocol = line.action, self.node.protocol
-        given = action.form if action is not None else ""
-        if not self.unknown_protocol and given not in self.protocol.actions:
+        request_form = action.form if action is not None else ""
+        if not self.unknown_protocol and request_form not in self.protocol.actions:
             self.problems.report(
                 "wrong-action",
                 line.span,
@@ -209,12 +217,12 @@ class _Client:
 
     def outcomes(self) -> tuple[tuple[str, ...], tuple[str, ...]]:
         fail, unknown = self.body.ids("fail on"), self.body.ids("unknown on")
-        wrong = []
+        invalid_names = []
         for name in (*fail, *unknown):
             if name.id not in OUTCOME_WORDS and not re.fullmatch(
                 self.protocol.error_codes, name.id
             ):
-                wrong.append(name)
+                invalid_names.append(name)
                 self.problems.unknown(
                     "unknown-outcome",
                     name.span,
@@ -222,7 +230,7 @@ class _Client:
                     name.id,
                     OUTCOME_WORDS,
                 )
-        if not wrong:
+        if not invalid_names:
             check_overrides(self.problems, self.node, fail, unknown)
         both = {name.id for name in fail} & {name.id for name in unknown}
         for name in unknown:

@@ -19,10 +19,10 @@ def cluster(
     resolver: ExpressionResolver, node: n.Cluster, key: str, scope: Scope, *, own: bool
 ) -> m.Cluster:
     """Resolve a cluster. A scenario's `own` cluster need not have a constant node count."""
-    return _Cluster(resolver, node, key, scope, own).model()
+    return _ClusterResolver(resolver, node, key, scope, own).model()
 
 
-class _Cluster:
+class _ClusterResolver:
     def __init__(
         self, resolver: ExpressionResolver, node: n.Cluster, key: str, scope: Scope, own: bool
     ) -> None:
@@ -101,13 +101,19 @@ class _Cluster:
     def count(self, node: n.Expr) -> m.Expression:
         """Resolve a node count. It must be constant in a file-level cluster."""
         what = "the number of nodes"
-        found = self.resolver.amount(node, self.scope, "number", what, least=1, most=NODES.most)
-        if not constant_folding.known(found) and not self.own and found.type != "any":
+        resolved_count = self.resolver.amount(
+            node, self.scope, "number", what, least=1, most=NODES.most
+        )
+        if (
+            not constant_folding.known(resolved_count)
+            and not self.own
+            and resolved_count.type != "any"
+        ):
             self.problems.report("not-constant", node.span, f"{what} must be known at compile time")
-        value = constant_folding.number_of(found)
+        value = constant_folding.number_of(resolved_count)
         if value is not None and value != int(value):
             self.problems.report("not-whole", node.span, f"{what} must be a whole number")
-        return found
+        return resolved_count
 
     def name_nodes(self, line: n.Nodes, count: m.Expression) -> None:
         """Name the nodes n1..nK, or gw1..gwK for the label `gw`. A single labelled node is `gw`."""
@@ -123,8 +129,8 @@ class _Cluster:
             self.take(label, line)
             return
         names = [f"{label}{index}" for index in range(first + 1, first + total + 1)]
-        taken = [name for name in names if name in self.names]
-        for name in [*taken[:1], *(name for name in names if name not in self.names)]:
+        duplicates = [name for name in names if name in self.names]
+        for name in [*duplicates[:1], *(name for name in names if name not in self.names)]:
             self.take(name, line)
 
     def largest(self, count: m.Expression) -> float | None:

@@ -17,7 +17,7 @@ NODE_FIELD_TYPES = {
     "name": "text", "ip": "text", "zone": "text", "cluster": "text", "role": "text",
     "index": "number", "running": "bool", "spare": "bool",
 }  # fmt: skip
-_ONE_NODE = ("leader", "first", "last")
+_SINGLE_NODE_SELECTORS = ("leader", "first", "last")
 
 
 def comparable(
@@ -29,18 +29,20 @@ def comparable(
 ) -> bool:
     """Return whether two values are comparable, and report them if they are not."""
     sides = ((node.left, left), (node.right, right))
-    if any(isinstance(written, n.NoneLiteral) for written, _ in sides):
+    if any(isinstance(syntax_node, n.NoneLiteral) for syntax_node, _ in sides):
         return True
-    for written, found in sides:
-        if found.type == "nothing":
-            report_nothing(resolver, written, scope)
+    for syntax_node, resolved in sides:
+        if resolved.type == "nothing":
+            report_nothing(resolver, syntax_node, scope)
             return False
     if not _compatible(left.type, right.type) and not isinstance(right, m.ListOf):
         return True  # Both types are static, so the operator's own check reports the mismatch.
-    kinds = [_kind(written, found, scope) for written, found in sides]
+    kinds = [_inferred_type(syntax_node, resolved, scope) for syntax_node, resolved in sides]
     if node.op in ("in", "contains"):
-        part, whole = (0, right) if node.op == "in" else (1, left)
-        return not isinstance(whole, m.ListOf) or _may_hold(resolver, node, kinds[part], whole)
+        part, container = (0, right) if node.op == "in" else (1, left)
+        return not isinstance(container, m.ListOf) or _check_membership_types(
+            resolver, node, kinds[part], container
+        )
     if node.op in ("==", "!=") and not _compatible(*kinds):
         resolver.problems.report(
             "not-comparable",
@@ -63,28 +65,32 @@ def report_nothing(resolver: ResolverBase, node: n.Expr, scope: Scope) -> None:
     )
 
 
-def _may_hold(resolver: ResolverBase, node: n.Binary, part: str, whole: m.ListOf) -> bool:
-    if not whole.items or any(_compatible(part, item.type) for item in whole.items):
+def _check_membership_types(
+    resolver: ResolverBase, node: n.Binary, part: str, container: m.ListOf
+) -> bool:
+    if not container.items or any(_compatible(part, item.type) for item in container.items):
         return True
     resolver.problems.report(
         "not-comparable",
         node.span,
         f"{describe_type(part)} is never in a list in which "
-        f"each item is {describe_type(whole.items[0].type)}",
+        f"each item is {describe_type(container.items[0].type)}",
     )
     return False
 
 
-def _kind(node: n.Expr, found: m.Expression, scope: Scope) -> str:
+def _inferred_type(node: n.Expr, resolved: m.Expression, scope: Scope) -> str:
     """Return the type of a value, including the fixed types of response and node fields."""
-    match node, found:
+    match node, resolved:
         case n.Attribute(value=n.Name(id=name), name=field), _ if local := scope.find(name):
-            return local.types.get(field, found.type)
+            return local.types.get(field, resolved.type)
         case _, m.Member(value=m.NodeReference(), field=field):
-            return NODE_FIELD_TYPES.get(field, found.type)
-        case _, m.Member(value=m.Apply(function=function), field=field) if function in _ONE_NODE:
-            return NODE_FIELD_TYPES.get(field, found.type)
-    return found.type
+            return NODE_FIELD_TYPES.get(field, resolved.type)
+        case _, m.Member(value=m.Apply(function=function), field=field) if (
+            function in _SINGLE_NODE_SELECTORS
+        ):
+            return NODE_FIELD_TYPES.get(field, resolved.type)
+    return resolved.type
 
 
 def _compatible(left: str, right: str) -> bool:

@@ -47,28 +47,28 @@ def fold(op: str, left: m.Scalar, right: m.Scalar) -> m.Scalar:
     if op == "!=":
         return left != right
     if isinstance(left, str) and isinstance(right, str):
-        return left + right if op == "+" else _ordered(op, left, right)
+        return left + right if op == "+" else _compare(op, left, right)
     if not isinstance(left, int | float) or not isinstance(right, int | float):
         raise TypeError(op)
-    return _computed(op, left, right)
+    return _apply_operator(op, left, right)
 
 
-def _computed(op: str, left: float, right: float) -> int | float | bool:
+def _apply_operator(op: str, left: float, right: float) -> int | float | bool:
     match op:
         case "+":
-            return _exact(Decimal(str(left)) + Decimal(str(right)), left, right)
+            return _from_decimal(Decimal(str(left)) + Decimal(str(right)), left, right)
         case "-":
-            return _exact(Decimal(str(left)) - Decimal(str(right)), left, right)
+            return _from_decimal(Decimal(str(left)) - Decimal(str(right)), left, right)
         case "*":
-            return _exact(Decimal(str(left)) * Decimal(str(right)), left, right)
+            return _from_decimal(Decimal(str(left)) * Decimal(str(right)), left, right)
         case "/":
             quotient = left / right
-            whole = isinstance(left, int) and isinstance(right, int) and quotient.is_integer()
-            return int(quotient) if whole else quotient
-    return _ordered(op, left, right)
+            is_integer = isinstance(left, int) and isinstance(right, int) and quotient.is_integer()
+            return int(quotient) if is_integer else quotient
+    return _compare(op, left, right)
 
 
-def _ordered(op: str, left: Any, right: Any) -> bool:
+def _compare(op: str, left: Any, right: Any) -> bool:
     match op:
         case "<":
             return bool(left < right)
@@ -81,6 +81,6 @@ def _ordered(op: str, left: Any, right: Any) -> bool:
     raise TypeError(op)
 
 
-def _exact(value: Decimal, left: float, right: float) -> int | float:
-    whole = isinstance(left, int) and isinstance(right, int)
-    return int(value) if whole else float(value)
+def _from_decimal(value: Decimal, left: float, right: float) -> int | float:
+    is_integer = isinstance(left, int) and isinstance(right, int)
+    return int(value) if is_integer else float(value)

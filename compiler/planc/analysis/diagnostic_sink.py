@@ -15,14 +15,14 @@ from planc.source.span import Span
 
 
 @cache
-def _numbers() -> dict[str, str]:
+def _codes_by_name() -> dict[str, str]:
     return {code.name: code.code for code in all_codes().values()}
 
 
 MAX_DIAGNOSTICS = 1000
 _MAX_WITH_SUGGESTIONS = 100
 """The number of diagnostics after which expensive suggestions are no longer computed."""
-_CANDIDATES = 1000
+_MAX_CANDIDATES = 1000
 """The maximum number of known names with which an unknown name is compared."""
 _CAUSED_BY_FOREIGN_SYNTAX = (
     "not-a-condition", "missing-unit", "one-sided-partition", "not-comparable", "not-nodes",
@@ -57,8 +57,8 @@ class DiagnosticSink:
     ) -> None:
         """Add a diagnostic. `first` is the location of an earlier declaration of the same thing."""
         related = (Related(first, "first declared here"),) if first else ()
-        code = _numbers()[name]
-        if self._full(span) or (span.path, span.line) in self._explained:
+        code = _codes_by_name()[name]
+        if self._limit_exceeded(span) or (span.path, span.line) in self._explained:
             return
         if severity is Severity.ERROR and self._report_foreign_syntax(name, span):
             return
@@ -81,11 +81,11 @@ class DiagnosticSink:
             self._found.append(diagnostic)
         return diagnostic is not None
 
-    def _full(self, span: Span) -> bool:
+    def _limit_exceeded(self, span: Span) -> bool:
         """Return whether the limit on diagnostics is exceeded, and report that once."""
         if len(self._found) == MAX_DIAGNOSTICS:
             message = f"there are more than {MAX_DIAGNOSTICS} errors; the others are not shown"
-            self._found.append(Diagnostic(_numbers()["too-many-errors"], message, span))
+            self._found.append(Diagnostic(_codes_by_name()["too-many-errors"], message, span))
         return len(self._found) > MAX_DIAGNOSTICS
 
     def unknown(
@@ -99,17 +99,19 @@ class DiagnosticSink:
         also: Iterable[str] = (),
     ) -> None:
         """Report an unknown word, and suggest the closest match in `known` or `also`."""
-        listable = list(islice(known, _CANDIDATES if self.total <= _MAX_WITH_SUGGESTIONS else 8))
+        listable = list(
+            islice(known, _MAX_CANDIDATES if self.total <= _MAX_WITH_SUGGESTIONS else 8)
+        )
         candidates = [each for each in (*listable, *also) if each != word]
         suggestion = nearest(word, candidates)
         fix = (Edit(span, suggestion),) if suggestion and span.end - span.start == len(word) else ()
         listed = ", ".join(f"`{each}`" for each in listable[:8])
-        guess = (
+        hint = (
             f"did you mean `{suggestion}`?"
             if suggestion
             else help or (listed and f"available: {listed}")
         )
-        self.report(name, span, message, help=guess, fix=fix)
+        self.report(name, span, message, help=hint, fix=fix)
 
     @property
     def total(self) -> int:

@@ -57,7 +57,7 @@ class ExpectationResolver:
             if node.workload
             else None
         )
-        own = (
+        custom_model = (
             CallResolver(self.resolver).python(node.python, scope).reference
             if node.python
             else None
@@ -73,7 +73,7 @@ class ExpectationResolver:
             span=node.span,
             property=node.property,
             negated=node.negated,
-            model=own or node.model,
+            model=custom_model or node.model,
             workload=workload,
             window=self.window(node.window) if node.window else None,
         )
@@ -129,8 +129,8 @@ class ExpectationResolver:
         )
 
     def check_operation(self, node: n.Measure) -> None:
-        word = MEASURES.get(node.name)
-        if node.of is not None and word is not None and not word.per_operation:
+        definition = MEASURES.get(node.name)
+        if node.of is not None and definition is not None and not definition.per_operation:
             self.problems.report(
                 "measure-of-operation",
                 node.span,

@@ -39,11 +39,11 @@ class ExpressionChecks(ABC):
 
         `small` means that a number without a unit is probably in milliseconds.
         """
-        found = self.analyse(node, scope)
-        if not fits(found.type, want):
-            self.mismatch(node, found.type, want, what, small=small)
+        resolved = self.analyse(node, scope)
+        if not fits(resolved.type, want):
+            self.mismatch(node, resolved.type, want, what, small=small)
             return self.placeholder(node.span)
-        return found
+        return resolved
 
     def like(self, node: n.Expr, scope: Scope, model: m.Expression, what: str) -> m.Expression:
         """Resolve an expression that replaces `model` and must therefore have its type."""
@@ -66,9 +66,9 @@ class ExpressionChecks(ABC):
 
     def constant(self, node: n.Expr, scope: Scope, want: str, what: str) -> m.Scalar:
         """Return the value of an expression that must be constant, or None if it is invalid."""
-        found = self.typed(node, scope, want, what)
-        if constant_folding.known(found):
-            return constant_folding.value_of(found)
+        resolved = self.typed(node, scope, want, what)
+        if constant_folding.known(resolved):
+            return constant_folding.value_of(resolved)
         self.problems.report(
             "not-constant",
             node.span,
@@ -109,14 +109,14 @@ class ExpressionChecks(ABC):
         most: float | None = None,
     ) -> m.Expression:
         """Resolve a number that need not be constant. Check its range if its value is known."""
-        found = self.typed(node, scope, want, what)
-        for end in _ends(found):
+        resolved = self.typed(node, scope, want, what)
+        for end in _range_bounds(resolved):
             value = constant_folding.number_of(end)
             if value is not None:
                 self.in_range(
                     value, node.span, want, what, least=least, positive=positive, most=most
                 )
-        return found
+        return resolved
 
     def in_range(
         self,
@@ -162,7 +162,7 @@ class ExpressionChecks(ABC):
         return ""
 
 
-def _ends(expression: m.Expression) -> tuple[m.Expression, ...]:
+def _range_bounds(expression: m.Expression) -> tuple[m.Expression, ...]:
     """Return the values of an amount that are checked against its range."""
     match expression:
         case m.Interval(low=low, high=high):

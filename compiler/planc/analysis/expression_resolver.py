@@ -132,24 +132,24 @@ class ExpressionResolver(ResolverBase):
                 "`peers` lists the nodes of a node's cluster, so it is allowed only in a service",
             )
             return self.placeholder(node.span)
-        words = {word: Local("word", "any") for word in PEER_WORDS}
-        inner = scope.inner({**words, "port": scope.find("port") or Local("word")})
+        peer_fields = {word: Local("word", "any") for word in PEER_WORDS}
+        inner = scope.inner({**peer_fields, "port": scope.find("port") or Local("word")})
         resolved = self.template(template, inner)
         return m.PeersTemplate(span=node.span, type="text", template=resolved, separator=separator)
 
     def element(self, span: Span, value: n.Expr, index: n.Expr, scope: Scope) -> m.Expression:
-        owner, place = self.analyse(value, scope), self.analyse(index, scope)
+        owner, resolved_index = self.analyse(value, scope), self.analyse(index, scope)
         if owner.type not in ("any", "list", "record", "text", "nodes"):
             self.problems.report(
                 "not-indexable", value.span, f"{describe_type(owner.type)} cannot be indexed"
             )
-        elif place.type not in ("any", "number", "text"):
+        elif resolved_index.type not in ("any", "number", "text"):
             self.problems.report(
                 "wrong-type",
                 index.span,
-                f"an index must be a number or a string, not {describe_type(place.type)}",
+                f"an index must be a number or a string, not {describe_type(resolved_index.type)}",
             )
-        return m.Element(span=span, type="any", value=owner, index=place)
+        return m.Element(span=span, type="any", value=owner, index=resolved_index)
 
     def record(
         self, span: Span, fields: tuple[tuple[str, n.Expr], ...], scope: Scope
@@ -174,17 +174,24 @@ class ExpressionResolver(ResolverBase):
         return m.Interval(span=span, type=start.type, low=start, high=end)
 
     def spread(self, span: Span, center: n.Expr, spread: n.Expr, scope: Scope) -> m.Expression:
-        middle, around = self.analyse(center, scope), self.analyse(spread, scope)
-        if not fits(around.type, middle.type):
-            self.mismatch(spread, around.type, middle.type, "the amount after `+/-`")
-        width, value = constant_folding.number_of(around), constant_folding.number_of(middle)
+        resolved_center, resolved_spread = self.analyse(center, scope), self.analyse(spread, scope)
+        if not fits(resolved_spread.type, resolved_center.type):
+            self.mismatch(
+                spread, resolved_spread.type, resolved_center.type, "the amount after `+/-`"
+            )
+        width, value = (
+            constant_folding.number_of(resolved_spread),
+            constant_folding.number_of(resolved_center),
+        )
         if width is not None and (width < 0 or (value is not None and 0 < value < width)):
             self.problems.report(
                 "spread-too-wide",
                 spread.span,
                 "the spread must be between zero and the value before `+/-`",
             )
-        return m.Spread(span=span, type=middle.type, center=middle, spread=around)
+        return m.Spread(
+            span=span, type=resolved_center.type, center=resolved_center, spread=resolved_spread
+        )
 
     def measure(self, node: n.Measure, scope: Scope) -> m.Measure:
         word = MEASURES.get(node.name)

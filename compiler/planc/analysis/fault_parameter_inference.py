@@ -14,16 +14,16 @@ from planc.vocabulary import FAULTS
 
 def parameter_types(fault: m.FaultDeclaration) -> dict[str, str]:
     """Return the required type of each parameter that has one."""
-    found: dict[str, str] = {}
+    types: dict[str, str] = {}
     for item in m.walk(fault):
-        for expression, want in _needs(item):
-            for end in _inside(expression):
-                if isinstance(end, m.Reference) and end.means == "parameter":
-                    found.setdefault(end.name, want)
-    return found
+        for expression, required_type in _type_constraints(item):
+            for operand in _typed_operands(expression):
+                if isinstance(operand, m.Reference) and operand.means == "parameter":
+                    types.setdefault(operand.name, required_type)
+    return types
 
 
-def _needs(item: object) -> Iterator[tuple[m.Expression, str]]:
+def _type_constraints(item: object) -> Iterator[tuple[m.Expression, str]]:
     """Yield the expressions of a statement, each with its required type."""
     match item:
         case m.FaultInjection():
@@ -38,11 +38,11 @@ def _needs(item: object) -> Iterator[tuple[m.Expression, str]]:
             yield item.every, "duration"
 
 
-def _inside(expression: m.Expression) -> tuple[m.Expression, ...]:
+def _typed_operands(expression: m.Expression) -> tuple[m.Expression, ...]:
     """Return the subexpressions that determine the type: `target` in `any 1 of target`."""
     match expression:
         case m.Apply(arguments=(*_, last)) if expression.type == "nodes":
-            return _inside(last)
+            return _typed_operands(last)
         case m.Interval(low=low, high=high):
             return (low, high)
         case m.Spread(center=center, spread=spread):

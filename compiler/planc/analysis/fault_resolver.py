@@ -16,7 +16,7 @@ from planc_vocabulary.faults import SENDABLE_SIGNALS
 
 FOR_GOOD = "good"
 """`for good` makes a fault outlast its block, unless the plan has a duration named `good`."""
-_WORDS_OF_SIGNALS = {
+_FAULTS_BY_SIGNAL = {
     "KILL": "crash", "TERM": "stop", "INT": "stop", "QUIT": "stop", "STOP": "pause",
     "TSTP": "pause", "CONT": "resume",
 }  # fmt: skip
@@ -82,24 +82,24 @@ class FaultResolver:
         if definition.negative:
             least = -1.0 if definition.amount == "percent" else None
             return self.resolver.amount(node.amount, scope, definition.amount, what, least=least)
-        found = self.resolver.amount(node.amount, scope, definition.amount, what, positive=True)
-        if constant_folding.number_of(found) == 0 and definition.amount == "percent":
+        resolved = self.resolver.amount(node.amount, scope, definition.amount, what, positive=True)
+        if constant_folding.number_of(resolved) == 0 and definition.amount == "percent":
             self.problems.report(
                 "fault-of-nothing", node.amount.span, f"{what} is zero, so the fault has no effect"
             )
-        return found
+        return resolved
 
     def signal(self, node: n.Expr) -> m.Expression:
         """Resolve a signal name such as HUP or SIGHUP."""
         written = "".join(map(str, node.parts)) if isinstance(node, n.Text) else ""
         name = written.upper().removeprefix("SIG")
-        if name in _WORDS_OF_SIGNALS:
+        if name in _FAULTS_BY_SIGNAL:
             self.problems.report(
                 "unknown-choice",
                 node.span,
                 f"`send` is for signals that leave a node running normally, and {name} has its "
                 "own fault",
-                help=f"write `{_WORDS_OF_SIGNALS[name]} T`",
+                help=f"write `{_FAULTS_BY_SIGNAL[name]} T`",
             )
         elif name not in SENDABLE_SIGNALS:
             self.problems.unknown(
@@ -183,7 +183,7 @@ class FaultResolver:
             )
         seen: dict[tuple[str, str], m.NodeReference] = {}
         for target in targets:
-            for reference in _named(target):
+            for reference in _node_references(target):
                 context = (reference.cluster.key, reference.name)
                 if context in seen:
                     self.problems.report(
@@ -301,7 +301,7 @@ def _is_others(target: m.Expression) -> bool:
     return isinstance(target, m.Apply) and target.function == "others"
 
 
-def _named(target: m.Expression) -> list[m.NodeReference]:
+def _node_references(target: m.Expression) -> list[m.NodeReference]:
     match target:
         case m.NodeReference():
             return [target]

@@ -49,28 +49,28 @@ def resolve(root: Path, user: str, text: str) -> ResolvedPath | PathError:
         return PathError("missing-library", "this is not a file path")
     tried: list[str] = []
     for base in dict.fromkeys((posixpath.dirname(user), "")):
-        place = posixpath.normpath(posixpath.join(base, text))
-        if place == ".." or place.startswith("../"):
+        candidate = posixpath.normpath(posixpath.join(base, text))
+        if candidate == ".." or candidate.startswith("../"):
             return PathError(
                 "use-outside-project",
                 f"`{text}` is outside the project",
                 "a plan can use only files under the project root",
             )
-        found = _look(root, place)
-        if isinstance(found, PathError):
-            return found
-        if found is not None:
-            return ResolvedPath(found, (*tried, place))
-        tried.append(place)
+        real_path = _real_path(root, candidate)
+        if isinstance(real_path, PathError):
+            return real_path
+        if real_path is not None:
+            return ResolvedPath(real_path, (*tried, candidate))
+        tried.append(candidate)
     return PathError(
         "missing-library", f"there is no file `{text}`", _suggestion(root, tried), tuple(tried)
     )
 
 
-def _look(root: Path, place: str) -> str | PathError | None:
+def _real_path(root: Path, candidate: str) -> str | PathError | None:
     """Return the real path of a candidate file, or None if there is no such file."""
     try:
-        path = root / place
+        path = root / candidate
         if not path.is_file():
             return None
         real = os.path.relpath(os.path.realpath(path), os.path.realpath(root))
@@ -79,7 +79,7 @@ def _look(root: Path, place: str) -> str | PathError | None:
     if real.startswith(".."):
         return PathError(
             "link-outside-project",
-            f"`{place}` is a symbolic link to a file outside the project",
+            f"`{candidate}` is a symbolic link to a file outside the project",
             "copy the file into the project",
         )
     return Path(real).as_posix()
@@ -88,8 +88,8 @@ def _look(root: Path, place: str) -> str | PathError | None:
 def _suggestion(root: Path, tried: list[str]) -> str:
     """Suggest the most similar library in the directories that were searched."""
     known: dict[str, str] = {}
-    for place in tried:
-        folder = root / posixpath.dirname(place)
+    for candidate in tried:
+        folder = root / posixpath.dirname(candidate)
         for path in sorted(folder.glob("*.plan"))[:200] if folder.is_dir() else ():
             known.setdefault(path.name, path.relative_to(root).as_posix())
     wanted = posixpath.basename(tried[0])
@@ -99,4 +99,4 @@ def _suggestion(root: Path, tried: list[str]) -> str:
             f"did you mean `{known[suggestion]}`? (a path is relative to this file or to the "
             "project root)"
         )
-    return f"looked for {' and '.join(f'`{place}`' for place in tried)}"
+    return f"looked for {' and '.join(f'`{candidate}`' for candidate in tried)}"

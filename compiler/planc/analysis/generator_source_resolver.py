@@ -17,16 +17,16 @@ def resolve_value_source(
     if form == "python" and isinstance(values, n.Text):
         call = CallResolver(resolver).python(n.PythonCall(values.span, values, None), scope)
         return m.Constant(span=values.span, type="text", value=call.reference)
-    found = resolver.analyse(values, scope)
-    if not fits(found.type, "record") and not fits(found.type, "text"):
+    schema = resolver.analyse(values, scope)
+    if not fits(schema.type, "record") and not fits(schema.type, "text"):
         message = (
-            f"a schema must be a record or a type name, but this is {describe_type(found.type)}"
+            f"a schema must be a record or a type name, but this is {describe_type(schema.type)}"
         )
         help = 'for example, { name: "string", age: { type: "integer", minimum: 0 } }'
         resolver.problems.report("wrong-type", values.span, message, help=help)
-    elif isinstance(found, m.Constant) and found.type == "text" and found.value not in TYPES:
+    elif isinstance(schema, m.Constant) and schema.type == "text" and schema.value not in TYPES:
         help = f'the types are {", ".join(TYPES)}; to read a file, write schema_file("order.json")'
         resolver.problems.report(
-            "bad-schema", values.span, f"there is no type `{found.value}`", help=help
+            "bad-schema", values.span, f"there is no type `{schema.value}`", help=help
         )
-    return found
+    return schema

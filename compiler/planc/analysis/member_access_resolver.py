@@ -39,19 +39,19 @@ def attribute(resolver: ResolverBase, node: n.Attribute, scope: Scope) -> m.Expr
                 "unknown-field", name_span(node), message, node.name, local.fields
             )
             return resolver.placeholder(node.span)
-    return _field(resolver, node, resolver.analyse(owner, scope))
+    return _resolve_field(resolver, node, resolver.analyse(owner, scope))
 
 
-def _field(resolver: ResolverBase, node: n.Attribute, owner: m.Expression) -> m.Expression:
+def _resolve_field(resolver: ResolverBase, node: n.Attribute, owner: m.Expression) -> m.Expression:
     span, name = node.span, node.name
     if owner.type == "cluster" and isinstance(owner, m.Reference):
-        return _of_cluster(resolver, node, owner)
+        return _resolve_cluster_member(resolver, node, owner)
     if owner.type == "nodes":
-        _known(resolver, node, "node", NODE_FIELDS)
+        _check_field_exists(resolver, node, "node", NODE_FIELDS)
         if name == "status" and (services := resolver.names.services(owner)):
             check_status(resolver.problems, span, services)
     elif owner.type == "mock":
-        _known(resolver, node, "mock", MOCK_FIELDS)
+        _check_field_exists(resolver, node, "mock", MOCK_FIELDS)
     elif owner.type not in WITH_FIELDS and not (owner.type == "nothing" and name in RESULT_FIELDS):
         resolver.problems.report(
             "no-such-field",
@@ -62,7 +62,9 @@ def _field(resolver: ResolverBase, node: n.Attribute, owner: m.Expression) -> m.
     return m.Member(span=span, type="any", value=owner, field=name)
 
 
-def _of_cluster(resolver: ResolverBase, node: n.Attribute, owner: m.Reference) -> m.Expression:
+def _resolve_cluster_member(
+    resolver: ResolverBase, node: n.Attribute, owner: m.Reference
+) -> m.Expression:
     cluster = resolver.names.model(owner.key)
     if not isinstance(cluster, m.Cluster):
         return resolver.placeholder(node.span)
@@ -86,7 +88,9 @@ def _of_cluster(resolver: ResolverBase, node: n.Attribute, owner: m.Reference) -
     return m.Member(span=node.span, type="any", value=owner, field=node.name)
 
 
-def _known(resolver: ResolverBase, node: n.Attribute, what: str, fields: tuple[str, ...]) -> None:
+def _check_field_exists(
+    resolver: ResolverBase, node: n.Attribute, what: str, fields: tuple[str, ...]
+) -> None:
     if node.name not in fields:
         help = "write `ready(NODE)`" if (what, node.name) == ("node", "ready") else ""
         resolver.problems.unknown(

@@ -53,15 +53,21 @@ def _route(resolver: ExpressionResolver, line: n.MockRoute, scope: Scope) -> m.M
         resolver.problems.report(
             "relative-path", line.path.span, "the path of a route must begin with `/`"
         )
-    asked = {word: Local("word") for word in _REQUEST_FIELDS if scope.file.find(word) is None}
-    inside = scope.inner({**asked, **{name.id: Local("word", "text", name.span) for name in names}})
-    replies = tuple(_reply(resolver, reply, inside) for reply in line.replies)
-    chances = sum(reply.probability or 0.0 for reply in replies)
-    if chances > 1 + 1e-6:
+    request_locals = {
+        field_name: Local("word")
+        for field_name in _REQUEST_FIELDS
+        if scope.file.find(field_name) is None
+    }
+    route_scope = scope.inner(
+        {**request_locals, **{name.id: Local("word", "text", name.span) for name in names}}
+    )
+    replies = tuple(_reply(resolver, reply, route_scope) for reply in line.replies)
+    total_probability = sum(reply.probability or 0.0 for reply in replies)
+    if total_probability > 1 + 1e-6:
         resolver.problems.report(
             "mix-not-whole",
             line.span,
-            f"the probabilities of the responses add up to {chances * 100:g}%, which is more than "
+            f"the probabilities of the responses add up to {total_probability * 100:g}%, which is more than "
             "100%",
         )
     return m.MockRoute(

@@ -16,7 +16,7 @@ from planc_vocabulary.limits import CONSTANT_SIZE
 from planc_vocabulary.measures import MEASURES
 
 _NODE_NAME = re.compile(r"n[1-9]\d*")
-_MEASURED = [word.name for word in MEASURES.values() if word.name.isidentifier()]
+_MEASURE_NAMES = [word.name for word in MEASURES.values() if word.name.isidentifier()]
 """Measure keywords, which are suggested for a misspelling such as `expect availabilty >= 99%`."""
 
 
@@ -68,7 +68,7 @@ class NameResolver:
                 for each in scope.known()
                 if not (scope.owners(each) and is_another_node(node.id, each))
             ),
-            also=_MEASURED,
+            also=_MEASURE_NAMES,
             help="a bare node name is available only in scenarios that use its cluster"
             if _NODE_NAME.fullmatch(node.id)
             else "",
@@ -149,7 +149,7 @@ class NameResolver:
                 known=known,
             )
         return m.Reference(
-            span=span, type=kind, name=symbol.name, means=_MEANS[kind], key=symbol.key
+            span=span, type=kind, name=symbol.name, means=_REFERENCE_KINDS[kind], key=symbol.key
         )
 
     def declared(self, node: n.Name | n.Attribute, scope: Scope, kind: str) -> m.Reference | None:
@@ -167,7 +167,11 @@ class NameResolver:
             return None
         return (
             m.Reference(
-                span=node.span, type=kind, name=symbol.name, means=_MEANS[kind], key=symbol.key
+                span=node.span,
+                type=kind,
+                name=symbol.name,
+                means=_REFERENCE_KINDS[kind],
+                key=symbol.key,
             )
             if symbol.model is not None
             else None
@@ -245,7 +249,7 @@ class NameResolver:
         return _NODE_NAME.fullmatch(name) is not None
 
 
-_MEANS: dict[str, m.ReferenceKind] = {
+_REFERENCE_KINDS: dict[str, m.ReferenceKind] = {
     kind: kind
     for kind in ("cluster", "client", "workload", "service", "mock", "machine", "schedule")
 }

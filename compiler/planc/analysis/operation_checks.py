@@ -57,15 +57,15 @@ def check_workload_settings(
     # If a parameter's name does not determine its role, the setting was probably meant for it, and
     # the plan tests something other than it claims. Otherwise the setting is only redundant.
     names = [name for each in operations for name in each.parameters]
-    open_names = any(implied_role(name) in (None, "key") for name in names)
-    severity = Severity.ERROR if open_names else Severity.WARNING
+    has_ambiguous_names = any(implied_role(name) in (None, "key") for name in names)
+    severity = Severity.ERROR if has_ambiguous_names else Severity.WARNING
     if keys is not None and not any(map(_is_keyed, meanings)):
         problems.report(
             "unused-keys",
             keys,
             "no operation of this workload uses a key",
             label="these keys are never used",
-            help=_key_hint(operations) if open_names else "remove the line",
+            help=_key_hint(operations) if has_ambiguous_names else "remove the line",
             severity=severity,
         )
     if values is not None and not any(map(_writes, meanings)):

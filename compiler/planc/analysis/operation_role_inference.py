@@ -18,7 +18,7 @@ from planc_vocabulary.operation_semantics import VALUES, Meaning
 from planc_vocabulary.operation_verbs import VERBS, canonical_verb
 from planc_vocabulary.parameter_roles import CERTAIN_KEYS, implied_role
 
-_NUMBERS = frozenset({"amount", "sequence"})
+_NUMERIC_ROLES = frozenset({"amount", "sequence"})
 _OPTIONAL_ROLES = frozenset({"client", "sequence", "ttl", "token", "other"})
 """The roles that an operation may have in addition to its required ones."""
 
@@ -64,20 +64,22 @@ def infer_semantics(shapes: Sequence[OperationShape]) -> list[Meaning]:
     for each in shapes:
         pairs = zip(each.parameters, each.explicit_roles, strict=True)
         each.roles = {name: role for name, role in pairs if role is not None}
-    tiers = _keys(shapes)
+    tiers = _key_candidates(shapes)
     for each in shapes:
-        _find_key(each, tiers)
-    elsewhere = {name for each in shapes for name, role in each.roles.items() if role == "key"}
+        _assign_key_role(each, tiers)
+    known_key_names = {
+        name for each in shapes for name, role in each.roles.items() if role == "key"
+    }
     for each in shapes:
-        _find_key(each, [frozenset(elsewhere)])
-        _find_others(each)
+        _assign_key_role(each, [frozenset(known_key_names)])
+        _assign_other_roles(each)
     return [Meaning(s.verb, tuple(s.roles[name] for name in s.parameters)) for s in shapes]
 
 
 # --- the key ------------------------------------------------------------------------------------
 
 
-def _keys(shapes: Sequence[OperationShape]) -> list[frozenset[str]]:
+def _key_candidates(shapes: Sequence[OperationShape]) -> list[frozenset[str]]:
     """Return sets of parameter names that are candidates for the key, the most certain first."""
     explicit = {name for each in shapes for name, role in each.roles.items() if role == "key"}
     only = {
@@ -99,7 +101,7 @@ def _among(names: Iterable[str], wanted: frozenset[str]) -> list[str]:
     return [name for name in names if name in wanted]
 
 
-def _find_key(shape: OperationShape, tiers: Iterable[frozenset[str]]) -> None:
+def _assign_key_role(shape: OperationShape, tiers: Iterable[frozenset[str]]) -> None:
     if "key" in shape.roles.values() or (shape.verb in VERBS and "key" not in shape.needs):
         return
     found = next((each for names in tiers if (each := _among(shape.open, names))), [])
@@ -113,8 +115,8 @@ def _find_key(shape: OperationShape, tiers: Iterable[frozenset[str]]) -> None:
     if len(shape.open) < 2 or (len(shape.needs) < 2 and not named):
         return
     in_path = [name for name in shape.open if name in shape.address - shape.content]
-    fitting = [name for name in shape.open if _may_be_key(name)] if shape.needs else named
-    likely = in_path if len(in_path) == 1 else fitting
+    possible_keys = [name for name in shape.open if _may_be_key(name)] if shape.needs else named
+    likely = in_path if len(in_path) == 1 else possible_keys
     if likely:
         shape.roles[likely[0]] = "key"
 
@@ -122,19 +124,19 @@ def _find_key(shape: OperationShape, tiers: Iterable[frozenset[str]]) -> None:
 # --- other roles --------------------------------------------------------------------------------
 
 
-def _find_others(shape: OperationShape) -> None:
+def _assign_other_roles(shape: OperationShape) -> None:
     needed = [role for role in shape.needs if role != "key" and role not in shape.roles.values()]
     for name in shape.open:
         if (role := implied_role(name)) in needed and role is not None:
             shape.roles[name] = role
             needed.remove(role)
-    plain = [name for name in shape.open if implied_role(name) not in _OPTIONAL_ROLES]
-    if needed and needed[0] in VALUES and not plain:
-        plain = shape.open[:1]
-    for name in plain:
+    non_optional = [name for name in shape.open if implied_role(name) not in _OPTIONAL_ROLES]
+    if needed and needed[0] in VALUES and not non_optional:
+        non_optional = shape.open[:1]
+    for name in non_optional:
         if needed:
             role = needed.pop(0)
-            number = role == "value" and implied_role(name) in _NUMBERS
+            number = role == "value" and implied_role(name) in _NUMERIC_ROLES
             shape.roles[name] = "number" if number else role
     for name in shape.open:
         role = implied_role(name)

@@ -21,7 +21,7 @@ from planc.syntax import nodes as n
 from planc_vocabulary.measures import MEASURES
 
 COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
-_LONGEST_FOLDED = 4096
+_MAX_FOLDED_LENGTH = 4096
 """Longer strings are joined at run time, so that repeated doubling cannot exhaust the compiler."""
 _PRODUCTS = {
     frozenset({"rate", "duration"}): "number",
@@ -49,16 +49,16 @@ def unary(resolver: ResolverBase, node: n.Unary, scope: Scope) -> m.Expression:
 
 def condition(resolver: ResolverBase, node: n.Expr, scope: Scope, what: str) -> m.Expression:
     """Resolve an expression that must be true or false."""
-    found = resolver.analyse(node, scope)
-    if not fits(found.type, "bool"):
+    resolved = resolver.analyse(node, scope)
+    if not fits(resolved.type, "bool"):
         resolver.problems.report(
             "not-a-condition",
             node.span,
-            f"{what} must be true or false, but this is {describe_type(found.type)}",
-            help="compare it with a value" if found.type in COMPUTABLE else "",
+            f"{what} must be true or false, but this is {describe_type(resolved.type)}",
+            help="compare it with a value" if resolved.type in COMPUTABLE else "",
         )
         return resolver.placeholder(node.span)
-    return found
+    return resolved
 
 
 def binary(resolver: ResolverBase, node: n.Binary, scope: Scope) -> m.Expression:
@@ -92,7 +92,7 @@ def _comparison(
     resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> m.Expression:
     if not _comparable(node.op, left.type, right.type):
-        _not_comparable(resolver, node, left, right)
+        _report_not_comparable(resolver, node, left, right)
         return resolver.placeholder(node.span)
     if node.op not in ("==", "!=") and "text" not in (left.type, right.type):
         for side, value in ((node.left, left), (node.right, right)):
@@ -105,7 +105,7 @@ def _comparison(
                 )
                 return resolver.placeholder(node.span)
     _check_role(resolver, node, left, right)
-    return _folded(resolver, node, "bool", left, right)
+    return _fold_constants(resolver, node, "bool", left, right)
 
 
 def _check_role(
@@ -118,13 +118,13 @@ def _check_role(
         case _:
             return
     roles = [role for service in services for role in service.role_names()]
-    word = constant_folding.value_of(right) if constant_folding.known(right) else None
-    if services and isinstance(word, str) and word not in roles:
+    role_name = constant_folding.value_of(right) if constant_folding.known(right) else None
+    if services and isinstance(role_name, str) and role_name not in roles:
         resolver.problems.unknown(
             "unknown-role",
             node.right.span,
-            f"`{services[0].name}` has no role `{word}`",
-            word,
+            f"`{services[0].name}` has no role `{role_name}`",
+            role_name,
             roles,
         )
 
@@ -135,7 +135,7 @@ def _comparable(op: str, left: str, right: str) -> bool:
     return fits(left, right) or fits(right, left)
 
 
-def _not_comparable(
+def _report_not_comparable(
     resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> None:
     small = isinstance(left, m.Measure) and MEASURES[left.name].sub_second
@@ -160,14 +160,14 @@ def _not_comparable(
 def _search(
     resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> m.Expression:
-    whole, side = (right, node.right) if node.op == "in" else (left, node.left)
+    container, side = (right, node.right) if node.op == "in" else (left, node.left)
     allowed = ("text",) if node.op == "matches" else ("list", "text", "record", "nodes", "cluster")
-    if whole.type != "any" and whole.type not in allowed:
+    if container.type != "any" and container.type not in allowed:
         resolver.problems.report(
             "wrong-operand",
             side.span,
             f"`{node.op}` searches {' or '.join(map(describe_type, allowed[:2]))}, but this is "
-            f"{describe_type(whole.type)}",
+            f"{describe_type(container.type)}",
         )
         return resolver.placeholder(node.span)
     if node.op == "matches":
@@ -193,14 +193,14 @@ def check_pattern(resolver: ResolverBase, pattern: m.Expression, node: n.Expr) -
 def _arithmetic(
     resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> m.Expression:
-    result = _result(node.op, left.type, right.type)
+    result = _result_type(node.op, left.type, right.type)
     if result is None:
-        _wrong_operands(resolver, node, left, right)
+        _report_wrong_operands(resolver, node, left, right)
         return resolver.placeholder(node.span)
-    return _folded(resolver, node, result, left, right)
+    return _fold_constants(resolver, node, result, left, right)
 
 
-def _wrong_operands(
+def _report_wrong_operands(
     resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> None:
     for bare, other in ((node.right, left), (node.left, right)):
@@ -222,7 +222,7 @@ def _wrong_operands(
     )
 
 
-def _result(op: str, left: str, right: str) -> str | None:
+def _result_type(op: str, left: str, right: str) -> str | None:
     """Return the type of `left op right`, or None if the operation is invalid."""
     if "any" in (left, right):
         return "any"
@@ -250,7 +250,7 @@ def _product(left: str, right: str) -> str | None:
     return _PRODUCTS.get(frozenset({left, right}))
 
 
-def _folded(
+def _fold_constants(
     resolver: ResolverBase,
     node: n.Binary,
     type_name: str,
@@ -273,7 +273,7 @@ def _folded(
         if isinstance(value, int | float) and not constant_folding.is_sane(value):
             resolver.problems.report("number-too-large", node.span, "the result is too large")
             return resolver.placeholder(node.span)
-        if not isinstance(value, str) or len(value) <= _LONGEST_FOLDED:
+        if not isinstance(value, str) or len(value) <= _MAX_FOLDED_LENGTH:
             return m.Constant(span=node.span, type=type_name, value=value)
     return m.Operator(span=node.span, type=type_name, op=node.op, operands=(left, right))
 
@@ -282,5 +282,7 @@ def conditional(resolver: ResolverBase, node: n.Conditional, scope: Scope) -> m.
     """Resolve `if A then B else C`."""
     test = condition(resolver, node.condition, scope, "the condition after `if`")
     then, otherwise = resolver.analyse(node.then, scope), resolver.analyse(node.otherwise, scope)
-    same = then.type if then.type == otherwise.type else "any"
-    return m.Conditional(span=node.span, type=same, condition=test, then=then, otherwise=otherwise)
+    result_type = then.type if then.type == otherwise.type else "any"
+    return m.Conditional(
+        span=node.span, type=result_type, condition=test, then=then, otherwise=otherwise
+    )

@@ -12,16 +12,16 @@ from planc.diagnostics import Severity, did_you_mean
 from planc.syntax import nodes as n
 from planc_vocabulary.sql_errors import SQLITE_CODES, Dialect, code_family, dialect_of
 
-_NETWORK = ("timeout", "connection lost", "connection refused")
+_NETWORK_ERRORS = ("timeout", "connection lost", "connection refused")
 _SQLSTATE = re.compile(r"[0-9A-Z]{2}|[0-9A-Z]{5}")
-_FORMS = {
+_HELP_BY_PROTOCOL = {
     "redis": "name the first word of an error reply, such as `WRONGTYPE`",
     "tcp": 'test the reply in the operation: `fails when reply == "NO"`',
     "exec": "test the exit status in the operation: `fails when exit == 1`",
     "python": "raise `Refused` in the method for a definite failure; other exceptions are unknown "
     "outcomes",
 }
-_SQL_FORMS = {
+_HELP_BY_DIALECT = {
     Dialect.POSTGRES: "name an SQLSTATE such as `40P01`, or its class such as `40`",
     Dialect.MYSQL: "name an error number such as `1213`, an SQLSTATE, or its class",
     Dialect.SQLITE: "name a result code such as `SQLITE_BUSY`",
@@ -44,8 +44,8 @@ def check_overrides(
             _warn(problems, name, f"`unknown on {family}` includes it and takes precedence", help)
 
 
-def _warn(problems: DiagnosticSink, name: n.Name, why: str, help: str) -> None:
-    message = f"`{name.id}` can never match: {why}"
+def _warn(problems: DiagnosticSink, name: n.Name, reason: str, help: str) -> None:
+    message = f"`{name.id}` can never match: {reason}"
     problems.report(
         "outcome-never-matches", name.span, message, help=help, severity=Severity.WARNING
     )
@@ -54,19 +54,19 @@ def _warn(problems: DiagnosticSink, name: n.Name, why: str, help: str) -> None:
 def _mismatch(client: n.Client, code: str) -> tuple[str, str] | None:
     """Return the source that never reports this code and a fix, or None if the code can match."""
     protocol = client.protocol
-    if code in _NETWORK and (protocol, code) != ("exec", "connection lost"):
+    if code in _NETWORK_ERRORS and (protocol, code) != ("exec", "connection lost"):
         return None
     if protocol == "sql":
         parts = client.reference.parts if client.reference else ()
         dialect = dialect_of("".join(part for part in parts if isinstance(part, str)))
         if _is_sql_code(dialect, code):
             return None
-        guess = did_you_mean(code, sorted(SQLITE_CODES)) if dialect is Dialect.SQLITE else ""
+        suggestion = did_you_mean(code, sorted(SQLITE_CODES)) if dialect is Dialect.SQLITE else ""
         source = "an SQL database" if dialect is Dialect.OTHER else dialect.value
-        return source, guess or _SQL_FORMS[dialect]
-    if protocol not in _FORMS or (protocol == "redis" and code[0].isalpha()):
+        return source, suggestion or _HELP_BY_DIALECT[dialect]
+    if protocol not in _HELP_BY_PROTOCOL or (protocol == "redis" and code[0].isalpha()):
         return None
-    return f"a client over {protocol}", _FORMS[protocol]
+    return f"a client over {protocol}", _HELP_BY_PROTOCOL[protocol]
 
 
 def _is_sql_code(dialect: Dialect, code: str) -> bool:

@@ -112,9 +112,9 @@ class Project:
             seen[found.path] = node
             self._add(file, node, self.load(found.path))
 
-    def _reject(self, file: SourceTree, node: n.Use, why: PathError) -> None:
+    def _reject(self, file: SourceTree, node: n.Use, error: PathError) -> None:
         file.incomplete = True
-        self.problems.report(why.problem, node.path.span, why.message, help=why.help)
+        self.problems.report(error.problem, node.path.span, error.message, help=error.help)
 
     def _cycle(self, file: SourceTree, node: n.Use, found: ResolvedPath) -> None:
         file.incomplete = True

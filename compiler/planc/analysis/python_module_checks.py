@@ -13,7 +13,7 @@ from planc_vocabulary.program_lookup import find_module
 if TYPE_CHECKING:
     from planc.analysis.project_loader import Project, SourceTree
 
-_ENDINGS = (".py", "/__init__.py")
+_MODULE_SUFFIXES = (".py", "/__init__.py")
 
 
 class PythonModules:
@@ -32,25 +32,25 @@ class PythonModules:
             return  # The span is in an editor buffer that has no file.
         module = reference.partition(":")[0]
         path = module.replace(".", "/")
-        own = posixpath.dirname(span.path)
+        plan_folder = posixpath.dirname(span.path)
         root = self.project.root
         file = self.project.files[span.path]
         libraries = (posixpath.dirname(each.path) for each in file.reach())
-        looked = [
+        candidates = [
             posixpath.join(folder, f"{path}{ending}")
-            for folder in dict.fromkeys((own, "", *libraries))
-            for ending in _ENDINGS
+            for folder in dict.fromkeys((plan_folder, "", *libraries))
+            for ending in _MODULE_SUFFIXES
         ]
-        file.tried.update(looked)
-        if any((root / each).is_file() for each in looked):
+        file.tried.update(candidates)
+        if any((root / each).is_file() for each in candidates):
             return
         if find_module(module.partition(".")[0], pythonpath(root)) is not None:
             return
         if self._found_near_library(file, path):
             return
-        known = [file.stem for folder in (root / own, root) for file in folder.glob("*.py")]
+        known = [file.stem for folder in (root / plan_folder, root) for file in folder.glob("*.py")]
         suggestion = nearest(module, known)
-        places = " and ".join(f"`{each}`" for each in looked[:4:2])
+        places = " and ".join(f"`{each}`" for each in candidates[:4:2])
         self.project.problems.report(
             "missing-python",
             span,
@@ -65,7 +65,7 @@ class PythonModules:
         top, inside, _ = file.path.partition("/")
         if header is None or header.kind != "library" or not inside:
             return False
-        found = (each for end in _ENDINGS for each in (root / top).rglob(f"{path}{end}"))
+        found = (each for end in _MODULE_SUFFIXES for each in (root / top).rglob(f"{path}{end}"))
         module = next(found, None)
         if module is not None:
             file.tried.add(module.relative_to(root).as_posix())

@@ -28,10 +28,10 @@ def check_scenario(
     body: SettingsBlock,
 ) -> m.Scenario:
     """Check a scenario, and record the clusters, mocks and capabilities that it needs."""
-    return _Checks(resolver, node, scenario, file, body).check()
+    return _ScenarioChecker(resolver, node, scenario, file, body).check()
 
 
-class _Checks:
+class _ScenarioChecker:
     def __init__(
         self,
         resolver: ExpressionResolver,
@@ -120,27 +120,27 @@ class _Checks:
         """
         skipped = {name for name, _ in self.scenario.skip_on}
         allowed = set(BACKENDS).intersection(self.scenario.only_on or BACKENDS) - skipped
-        which = "in this release" if allowed == set(BACKENDS) else "that the scenario runs on"
-        able = set(allowed)
+        qualifier = "in this release" if allowed == set(BACKENDS) else "that the scenario runs on"
+        capable = set(allowed)
         for injection in injections:
             if injection.capability is None:
                 continue
             lacking = {
-                name for name in able if injection.capability not in BACKENDS[name].capabilities
+                name for name in capable if injection.capability not in BACKENDS[name].capabilities
             }
-            if lacking and lacking == able:
+            if lacking and lacking == capable:
                 form = FAULTS[injection.name].form
-                others = "" if able == allowed else " and the faults before it"
+                others = "" if capable == allowed else " and the faults before it"
                 self.problems.report(
                     "no-backend-can",
                     injection.span,
-                    f"no backend {which} supports `{form}`{others}: it needs the capability "
+                    f"no backend {qualifier} supports `{form}`{others}: it needs the capability "
                     f"`{injection.capability}`",
                     help="the scenario will be skipped",
                     severity=Severity.NOTE,
                 )
                 return
-            able -= lacking
+            capable -= lacking
 
     # --- claims and expectations ------------------------------------------------------------------
 
@@ -150,8 +150,8 @@ class _Checks:
         models = [self.resolver.names.model(reference.key) for reference in references]
         services = [each for each in models if isinstance(each, m.Service)]
         plants = {plant.name for service in services for plant in service.plants}
-        unsure = self.file.incomplete or any(not each.counted for each in clusters)
-        if unsure or len(services) < len(references):
+        is_incomplete = self.file.incomplete or any(not each.counted for each in clusters)
+        if is_incomplete or len(services) < len(references):
             return
         for name in self.body.ids_of("catches"):
             if name.id not in plants:

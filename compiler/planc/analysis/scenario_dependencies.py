@@ -10,13 +10,13 @@ from planc.analysis.symbol_tables import FileSymbols, Symbol
 from planc.syntax import nodes as n
 
 OTHERS = "others"
-_NAMES: dict[type[n.Node], tuple[str, ...]] = {}
+_FIELD_NAMES: dict[type[n.Node], tuple[str, ...]] = {}
 
 
-def _names(kind: type[n.Node]) -> tuple[str, ...]:
-    if kind not in _NAMES:
-        _NAMES[kind] = tuple(name for name in kind.__match_args__ if name != "span")
-    return _NAMES[kind]
+def _field_names(kind: type[n.Node]) -> tuple[str, ...]:
+    if kind not in _FIELD_NAMES:
+        _FIELD_NAMES[kind] = tuple(name for name in kind.__match_args__ if name != "span")
+    return _FIELD_NAMES[kind]
 
 
 def parts(node: Any) -> Iterator[n.Node]:
@@ -26,7 +26,7 @@ def parts(node: Any) -> Iterator[n.Node]:
         current = pending.pop()
         if isinstance(current, n.Node):
             yield current
-            pending.extend(getattr(current, name) for name in _names(type(current)))
+            pending.extend(getattr(current, name) for name in _field_names(type(current)))
         elif type(current) is tuple:
             pending.extend(current)
 
@@ -58,14 +58,14 @@ def has_sides(fault: n.Fault) -> bool:
 
 def _used_names(node: n.Node, file: FileSymbols) -> Iterator[str]:
     """Yield the names used in a subtree, including `others` where it is not the keyword."""
-    words: set[int] = set()
+    keyword_node_ids: set[int] = set()
     declared = file.find(OTHERS) is not None
     for part in parts(node):
         if isinstance(part, n.Name):
             yield part.id
         elif declared and isinstance(part, n.Fault) and has_sides(part):
-            words.update(map(id, parts(part)))
-        elif declared and isinstance(part, n.Others) and id(part) not in words:
+            keyword_node_ids.update(map(id, parts(part)))
+        elif declared and isinstance(part, n.Others) and id(part) not in keyword_node_ids:
             yield OTHERS
 
 
@@ -78,15 +78,19 @@ def bare_nodes(
     clusters that start because one of those needs them.
     """
     keys = list(direct)
-    near: dict[str, list[str]] = {}
-    far: dict[str, list[str]] = {}
+    direct_nodes: dict[str, list[str]] = {}
+    indirect_nodes: dict[str, list[str]] = {}
     for cluster in dependencies_of(keys, registry):
         if isinstance(cluster, m.Cluster):
             for name in cluster.node_names:
-                (near if cluster.key in keys else far).setdefault(name, []).append(cluster.key)
-    for owners in near.values():
+                (direct_nodes if cluster.key in keys else indirect_nodes).setdefault(
+                    name, []
+                ).append(cluster.key)
+    for owners in direct_nodes.values():
         owners.sort(key=keys.index)
-    return {name: owners for name, owners in far.items() if file.find(name) is None} | near
+    return {
+        name: owners for name, owners in indirect_nodes.items() if file.find(name) is None
+    } | direct_nodes
 
 
 def dependencies_of(keys: Iterable[str], registry: Mapping[str, Symbol]) -> list[m.Declaration]:
@@ -99,9 +103,9 @@ def dependencies_of(keys: Iterable[str], registry: Mapping[str, Symbol]) -> list
         symbol = registry.get(key)
         if symbol is None or symbol.model is None or key in done:
             continue
-        further = () if key in seen else symbol.links
+        dependencies = () if key in seen else symbol.links
         seen.add(key)
-        missing = [link for link in further if link not in seen]
+        missing = [link for link in dependencies if link not in seen]
         if missing:
             pending += [key, *reversed(missing)]
         else:

@@ -21,7 +21,7 @@ from planc.vocabulary import BACKENDS, LATER_BACKENDS, SEVERITIES
 from planc.vocabulary.backends.plugins import plugin_backends
 from planc_vocabulary.simulator_versions import CURRENT, FIRST, VERSIONS
 
-_COVERED = re.compile(r"[a-z][a-z0-9]*(-[a-z0-9]+)+")
+_CATALOGUE_ROW_NAME = re.compile(r"[a-z][a-z0-9]*(-[a-z0-9]+)+")
 _SETTINGS = (n.Setting, n.Ids, n.Cases, n.Allow, n.Cluster)
 
 
@@ -29,10 +29,10 @@ def scenario(
     resolver: ExpressionResolver, node: n.Scenario, file: FileSymbols, position: int
 ) -> m.Scenario:
     """Resolve a scenario. `position` is its index in the file."""
-    return _Scenario(resolver, node, file, position).model()
+    return _ScenarioResolver(resolver, node, file, position).model()
 
 
-class _Scenario:
+class _ScenarioResolver:
     def __init__(
         self, resolver: ExpressionResolver, node: n.Scenario, file: FileSymbols, position: int
     ) -> None:
@@ -166,7 +166,7 @@ class _Scenario:
     def covers(self) -> tuple[str, ...]:
         names = self.body.ids("covers")
         for name in names:
-            if not _COVERED.fullmatch(name.id):
+            if not _CATALOGUE_ROW_NAME.fullmatch(name.id):
                 self.problems.report(
                     "bad-cover",
                     name.span,
@@ -190,10 +190,10 @@ class _Scenario:
                 continue
             reason = self.resolver.plain(line.reason, "the reason") if line.reason else ""
             for name in line.ids:
-                if name.id not in known and name.id not in (brought := plugin_backends()):
+                if name.id not in known and name.id not in (plugins := plugin_backends()):
                     message = f"there is no backend `{name.id}`"
-                    there = (*known, *brought)
-                    self.problems.unknown("unknown-backend", name.span, message, name.id, there)
+                    available = (*known, *plugins)
+                    self.problems.unknown("unknown-backend", name.span, message, name.id, available)
                 found.append((name, reason))
         return found
 

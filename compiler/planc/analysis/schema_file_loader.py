@@ -31,9 +31,9 @@ _SCALARS = {
     "merge": "<<",
 }
 """The scalars that are not strings in YAML 1.2. PyYAML implements YAML 1.1."""
-_PROJECT = "file:///project/"
+_PROJECT_BASE_URI = "file:///project/"
 """The base against which references to other files are resolved."""
-_CACHED = 32
+_MAX_CACHED_DOCUMENTS = 32
 _documents: dict[tuple[str, bytes], Any] = {}
 """Parsed files by suffix and content. A plan can name hundreds of schemas of one large file."""
 _DIRECTIONS = get_args(Direction)
@@ -63,12 +63,16 @@ def schema_file(resolver: ResolverBase, node: n.Call) -> m.Expression:
         if not pointer and isinstance(contents, dict) and {"openapi", "swagger"} & set(contents):
             raise BadSchema("the file describes a whole API", _schema_hint(name, contents))
         retrieve = partial(_load_referenced, project.root, tried)
-        shape, ignored = Document(contents, _PROJECT + quote(found.path), retrieve).part(pointer)
+        schema, ignored = Document(contents, _PROJECT_BASE_URI + quote(found.path), retrieve).part(
+            pointer
+        )
         if direction := _direction(resolver, node):
-            shape = for_direction(shape, direction)
-        literal = _literal(shape, node.span)
-    except BadSchema as bad:
-        resolver.problems.report("bad-schema", span, f"`{name}`: {bad}", help=bad.help)
+            schema = for_direction(schema, direction)
+        literal = _literal(schema, node.span)
+    except BadSchema as schema_error:
+        resolver.problems.report(
+            "bad-schema", span, f"`{name}`: {schema_error}", help=schema_error.help
+        )
         return resolver.placeholder(node.span)
     if ignored:
         message = f"`{name}`: planc does not know {', '.join(ignored)}, and accepts any value there"
@@ -90,12 +94,12 @@ def _direction(resolver: ResolverBase, node: n.Call) -> Direction | None:
 
 def _load_referenced(root: Path, tried: set[str], uri: str) -> Any:
     """Return the file of the project that a `$ref` names."""
-    if not uri.startswith(_PROJECT):
+    if not uri.startswith(_PROJECT_BASE_URI):
         raise BadSchema(
             f"the schema refers to {uri}, but planc does not fetch remote files",
             "copy that file into the project, and refer to it by a relative path",
         )
-    name = unquote(uri.removeprefix(_PROJECT))
+    name = unquote(uri.removeprefix(_PROJECT_BASE_URI))
     found = resolve(root, "", name)
     tried.update(found.tried)
     if isinstance(found, PathError):
@@ -104,8 +108,8 @@ def _load_referenced(root: Path, tried: set[str], uri: str) -> Any:
 
 
 def _schema_hint(name: str, document: Mapping[str, Any]) -> str:
-    place = "definitions" if "swagger" in document else "components/schemas"
-    return f'name one of its schemas: "{name}#/{place}/NAME"'
+    section = "definitions" if "swagger" in document else "components/schemas"
+    return f'name one of its schemas: "{name}#/{section}/NAME"'
 
 
 def _document(path: Path) -> Any:
@@ -114,7 +118,7 @@ def _document(path: Path) -> Any:
     try:
         key = path.suffix, path.read_bytes()
         if key not in _documents:
-            if len(_documents) >= _CACHED:
+            if len(_documents) >= _MAX_CACHED_DOCUMENTS:
                 _documents.clear()
             _documents[key] = _yaml(key[1]) if key[0] in (".yaml", ".yml") else json.loads(key[1])
         return _documents[key]

@@ -25,10 +25,10 @@ Pairs = tuple[tuple[str, m.Expression], ...]
 def service(resolver: ExpressionResolver, symbol: Symbol) -> m.Service | None:
     """Resolve a service. Invalid parts are reported and omitted."""
     assert isinstance(symbol.node, n.Service)
-    return _Service(resolver, symbol, symbol.node).model()
+    return _ServiceResolver(resolver, symbol, symbol.node).model()
 
 
-class _Service:
+class _ServiceResolver:
     def __init__(self, resolver: ExpressionResolver, symbol: Symbol, node: n.Service) -> None:
         self.resolver = resolver
         self.problems = resolver.problems
@@ -45,13 +45,13 @@ class _Service:
     def words(self) -> Scope:
         names = None if self.body.broken else tuple(name for name, _ in self.params)
         ports = None if self.body.broken else self.port_names
-        found = {
+        builtins = {
             "node": Local("word", "any", fields=NODE_WORDS, what="field of a node"),
             "port": Local("word", "any", fields=ports, what="port"),
             "param": Local("word", "any", fields=names, what="parameter"),
             **tls_words(self.symbol.file),
         }
-        return Scope(self.symbol.file, dict(found), incomplete=self.body.broken)
+        return Scope(self.symbol.file, dict(builtins), incomplete=self.body.broken)
 
     def model(self) -> m.Service:
         self.check_program()
@@ -118,7 +118,7 @@ class _Service:
         self.body.unique(
             [port.name for port in self.declared], f"{self.body.what} declares the port"
         )
-        taken: dict[float, n.Name] = {}
+        names_by_port: dict[float, n.Name] = {}
         for port in self.declared:
             name, number = port.name, port.number
             if not 0 < number.value < 65536 or not isinstance(number.value, int):
@@ -127,14 +127,14 @@ class _Service:
                     number.span,
                     f"`{number.value}` is not a port number from 1 to 65535",
                 )
-            elif number.value in taken:
+            elif number.value in names_by_port:
                 self.problems.report(
                     "duplicate-port",
                     number.span,
-                    f"`{name.id}` and `{taken[number.value].id}` are the same port",
-                    first=taken[number.value].span,
+                    f"`{name.id}` and `{names_by_port[number.value].id}` are the same port",
+                    first=names_by_port[number.value].span,
                 )
-            taken.setdefault(number.value, name)
+            names_by_port.setdefault(number.value, name)
         return tuple((port.name.id, int(port.number.value)) for port in self.declared)
 
     def read_params(self) -> Pairs:
@@ -182,10 +182,10 @@ class _Service:
 
     def response_scope(self, node: n.Node) -> Scope:
         """Return the scope of an expression over a probe's response."""
-        words = PROTOCOLS["http"].answer
+        response_fields = PROTOCOLS["http"].answer
         if isinstance(node, n.ExecCall):
-            words = (*PROTOCOLS["exec"].answer, "json", "text")
-        return with_words(self.scope, words)
+            response_fields = (*PROTOCOLS["exec"].answer, "json", "text")
+        return with_words(self.scope, response_fields)
 
     def ready(self) -> m.Ready | None:
         node = self.body.only(n.Ready)

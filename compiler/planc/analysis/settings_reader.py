@@ -10,7 +10,9 @@ from planc.analysis.expression_resolver import ExpressionResolver
 from planc.source.span import Span
 from planc.syntax import nodes as n
 
-_PYTHON = re.compile(r"[A-Za-z_]\w*(\.[A-Za-z_]\w*)*:[A-Za-z_]\w*(\.[A-Za-z_]\w*)*", re.ASCII)
+_PYTHON_REFERENCE = re.compile(
+    r"[A-Za-z_]\w*(\.[A-Za-z_]\w*)*:[A-Za-z_]\w*(\.[A-Za-z_]\w*)*", re.ASCII
+)
 Line = TypeVar("Line", bound=n.Node)
 
 
@@ -62,10 +64,10 @@ class SettingsBlock:
         return found
 
     def _once(self, lines: Sequence[Line], word: str) -> Line | None:
-        for again in lines[1:]:
+        for duplicate in lines[1:]:
             self.problems.report(
                 "duplicate-setting",
-                again.span,
+                duplicate.span,
                 f"{self.what} sets `{word}` twice",
                 first=lines[0].span,
             )
@@ -92,7 +94,7 @@ class SettingsBlock:
     def python(self, node: n.Expr, what: str) -> str:
         """Validate a reference such as "package.module:name" without importing it."""
         text = self.resolver.plain(node, what)
-        if text and not _PYTHON.fullmatch(text):
+        if text and not _PYTHON_REFERENCE.fullmatch(text):
             self.problems.report(
                 "bad-python-reference",
                 node.span,
@@ -107,7 +109,7 @@ def _suggest_reference(text: str) -> str:
     dotted = text.replace("\\", "/").lstrip("./").replace("/", ".")
     module, _, name = dotted.replace("::", ":").partition(":")
     found = f"{module.removesuffix('.py')}:{name.removesuffix('()') or 'name'}"
-    return found if _PYTHON.fullmatch(found) else ""
+    return found if _PYTHON_REFERENCE.fullmatch(found) else ""
 
 
 def key_of(node: n.Expr, resolver: ExpressionResolver) -> str:

@@ -63,7 +63,7 @@ def _interleaving(
 
 
 def play(resolver: ExpressionResolver, node: n.Play, scope: Scope) -> m.Play | None:
-    played = resolver.names.declared(node.schedule, scope, "schedule")
+    schedule_reference = resolver.names.declared(node.schedule, scope, "schedule")
     client = resolver.names.declared(node.client, scope, "client")
     level = resolver.text(node.level, scope, "the isolation level") if node.level else None
     showing = (
@@ -71,7 +71,7 @@ def play(resolver: ExpressionResolver, node: n.Play, scope: Scope) -> m.Play | N
         if node.showing
         else None
     )
-    if played is None or client is None:
+    if schedule_reference is None or client is None:
         return None
     model = resolver.names.model(client.key)
     if isinstance(model, m.Client) and model.over != "sql":
@@ -81,16 +81,18 @@ def play(resolver: ExpressionResolver, node: n.Play, scope: Scope) -> m.Play | N
             f"`{client.name}` is a client over {model.over}, but `play` needs a client over SQL",
             help='declare one: client sessions over sql "psycopg" on port sql { ... }',
         )
-    _check_titles(resolver, played, showing)
-    return m.Play(span=node.span, schedule=played, client=client, level=level, showing=showing)
+    _check_titles(resolver, schedule_reference, showing)
+    return m.Play(
+        span=node.span, schedule=schedule_reference, client=client, level=level, showing=showing
+    )
 
 
 def _check_titles(
-    resolver: ExpressionResolver, played: m.Reference, showing: m.Expression | None
+    resolver: ExpressionResolver, schedule_reference: m.Reference, showing: m.Expression | None
 ) -> None:
     """Report anomalies after `showing` that the schedule does not have."""
-    model = resolver.names.model(played.key)
-    if not isinstance(model, m.Schedule) or not resolver.names.is_complete(played.key):
+    model = resolver.names.model(schedule_reference.key)
+    if not isinstance(model, m.Schedule) or not resolver.names.is_complete(schedule_reference.key):
         return
     known = [each.title for each in model.interleavings]
     for each in showing.items if isinstance(showing, m.ListOf) else ():
@@ -98,7 +100,7 @@ def _check_titles(
             resolver.problems.unknown(
                 "unknown-anomaly",
                 each.span,
-                f'`{played.name}` has no anomaly "{each.value}"',
+                f'`{schedule_reference.name}` has no anomaly "{each.value}"',
                 str(each.value),
                 known,
             )

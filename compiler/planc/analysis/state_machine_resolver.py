@@ -17,10 +17,10 @@ from planc.syntax import nodes as n
 def machine(resolver: ExpressionResolver, symbol: Symbol) -> m.StateMachine | None:
     """Resolve a state machine. Return None if its subject or its client is unknown."""
     assert isinstance(symbol.node, n.Machine)
-    return _Machine(resolver, symbol, symbol.node).model()
+    return _StateMachineResolver(resolver, symbol, symbol.node).model()
 
 
-class _Machine:
+class _StateMachineResolver:
     def __init__(self, resolver: ExpressionResolver, symbol: Symbol, node: n.Machine) -> None:
         self.resolver = resolver
         self.problems = resolver.problems

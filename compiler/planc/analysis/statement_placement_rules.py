@@ -38,7 +38,7 @@ class StatementContext:
 
 SCENARIO = StatementContext("scenario", block="scenario")
 
-_NEVER_INSIDE: tuple[tuple[type[n.Node], str], ...] = (
+_TOP_LEVEL_ONLY: tuple[tuple[type[n.Node], str], ...] = (
     (n.Run, "run"),
     (n.Over, "over"),
     (n.Explore, "explore"),
@@ -55,7 +55,7 @@ def misplaced(node: n.Node, context: StatementContext) -> tuple[str, str, str] |
                 ("`at` is relative to the start of a run, so it is not allowed here"),
                 _AT_HELP,
             )
-        return _endless(node, context)
+        return _endless_repeat_error(node, context)
     if context.kind == "timeline" and isinstance(node, n.Wait | n.WaitUntil):
         message = (
             f"cannot wait directly inside `{context.block}`, whose statements all start together"
@@ -73,34 +73,34 @@ def misplaced(node: n.Node, context: StatementContext) -> tuple[str, str, str] |
         return "misplaced-step", message, f"put it before or after the {context.block} block"
     if isinstance(node, n.Let):
         return "misplaced-step", f"`let` is not allowed inside `{context.block}`", _let_help(node)
-    for kind, word in _NEVER_INSIDE:
+    for kind, keyword in _TOP_LEVEL_ONLY:
         if isinstance(node, kind):
-            help = _HELP.get(word, f"put it before or after the {context.block} block")
-            return "misplaced-step", f"`{word}` is not allowed inside `{context.block}`", help
+            help = _HELP.get(keyword, f"put it before or after the {context.block} block")
+            return "misplaced-step", f"`{keyword}` is not allowed inside `{context.block}`", help
     if context.kind == "action" and isinstance(node, n.At):
         return "at-outside-run", "`at` is not allowed inside another block of actions", _AT_HELP
     if context.kind == "action" and isinstance(node, n.Always | n.Never):
-        word = "always" if isinstance(node, n.Always) else "never"
-        message = f"`{word}` is not allowed inside `{context.block}`"
+        keyword = "always" if isinstance(node, n.Always) else "never"
+        message = f"`{keyword}` is not allowed inside `{context.block}`"
         return (
             "always-outside-run",
             message,
             ("it applies to a whole run or scenario, so put it directly in one"),
         )
-    return _endless(node, context)
+    return _endless_repeat_error(node, context)
 
 
 def _let_help(node: n.Let) -> str:
     before = "define the value before the block"
     match node.value:
         case n.Call(function=n.Name(id="leader"), arguments=(cluster,)):
-            of = cluster.id if isinstance(cluster, n.Name) else "..."
-            loop = f"for {node.name.id} in leaders({of}) {{ ... }}"
+            cluster_name = cluster.id if isinstance(cluster, n.Name) else "..."
+            loop = f"for {node.name.id} in leaders({cluster_name}) {{ ... }}"
             return f"use `{loop}` to bind the current leader, or {before}"
     return before
 
 
-def _endless(node: n.Node, context: StatementContext) -> tuple[str, str, str] | None:
+def _endless_repeat_error(node: n.Node, context: StatementContext) -> tuple[str, str, str] | None:
     return ENDLESS if isinstance(node, n.RepeatEvery) and not context.ends else None
 
 

@@ -40,8 +40,8 @@ class StatementResolver:
         self, node: n.Node, scope: Scope, context: StatementContext
     ) -> m.Statement | None:
         """Resolve one statement. Return None if it is too invalid to model."""
-        if wrong := misplaced(node, context):
-            name, message, help = wrong
+        if placement_error := misplaced(node, context):
+            name, message, help = placement_error
             self.problems.report(name, node.span, message, help=help)
         match node:
             case n.Fault():
@@ -105,12 +105,12 @@ class StatementResolver:
                 )
             case n.WaitUntil(condition=test, within=within):
                 limit = self.positive_duration(within, scope, "`within`")
-                seen = resolve_condition(self.calls, test, scope, "the condition")
-                return m.WaitUntil(span=span, condition=seen, within=limit)
+                resolved_condition = resolve_condition(self.calls, test, scope, "the condition")
+                return m.WaitUntil(span=span, condition=resolved_condition, within=limit)
             case n.Eventually(within=within, condition=test):
                 limit = self.positive_duration(within, scope, "`within`")
-                seen = resolve_condition(self.calls, test, scope, "the condition")
-                return m.Eventually(span=span, within=limit, condition=seen)
+                resolved_condition = resolve_condition(self.calls, test, scope, "the condition")
+                return m.Eventually(span=span, within=limit, condition=resolved_condition)
             case n.Always(condition=test):
                 return m.Always(span=span, condition=self.monitored_condition(test, scope))
             case n.Never(condition=test):
@@ -149,8 +149,8 @@ class StatementResolver:
                     when, scope, "duration", "the time after `at`", least=0
                 )
                 self.check_time(node, start, context)
-                inside = self.block(body, scope, context.action("at"))
-                return m.At(span=node.span, when=start, body=inside)
+                resolved_body = self.block(body, scope, context.action("at"))
+                return m.At(span=node.span, when=start, body=resolved_body)
 
     def run(self, node: n.Run, scope: Scope) -> m.Run:
         workloads = [
@@ -212,12 +212,12 @@ class StatementResolver:
                 count = self.resolver.amount(
                     times, scope, "number", "the number of repetitions", least=1
                 )
-                inside = self.block(body, scope, context.same())
-                return m.RepeatTimes(span=span, times=count, body=inside)
+                resolved_body = self.block(body, scope, context.same())
+                return m.RepeatTimes(span=span, times=count, body=resolved_body)
             case n.RepeatEvery(every=every, body=body):
                 period = self.positive_duration(every, scope, "the period")
-                inside = self.block(body, scope, context.action("repeat every"))
-                return m.RepeatEvery(span=span, every=period, body=inside)
+                resolved_body = self.block(body, scope, context.action("repeat every"))
+                return m.RepeatEvery(span=span, every=period, body=resolved_body)
             case n.Pick():
                 return self.pick(node, scope, context)
             case n.For(name=name, values=values, body=body):
@@ -230,8 +230,8 @@ class StatementResolver:
                     otherwise=self.block(otherwise or (), scope, context.same()),
                 )
             case n.Together(body=body):
-                inside = self.block(body, scope, context.action("together"))
-                return m.Together(span=span, body=inside)
+                resolved_body = self.block(body, scope, context.action("together"))
+                return m.Together(span=span, body=resolved_body)
             case n.Mark(name=name):
                 return m.Mark(span=span, name=self.resolver.text(name, scope, "the name of a mark"))
             case n.Explore():
@@ -239,8 +239,8 @@ class StatementResolver:
             case n.Play():
                 return play(self.resolver, node, scope)
             case n.Heal(target=target):
-                who = self.resolver.functions.nodes(target, scope) if target else None
-                return m.Heal(span=span, target=who)
+                target_nodes = self.resolver.functions.nodes(target, scope) if target else None
+                return m.Heal(span=span, target=target_nodes)
         return None
 
     def pick(self, node: n.Pick, scope: Scope, context: StatementContext) -> m.Pick:

@@ -90,7 +90,7 @@ class Symbol:
                 f"`{self.name}` is defined in terms of itself",
                 label=f"this {self.kind} is part of a cycle",
             )
-        if self._state == "new" and self._shallow():
+        if self._state == "new" and self._check_depth():
             self._state = "busy"
             self.problems.open_declarations += 1
             try:
@@ -100,7 +100,7 @@ class Symbol:
             self._state = "done"
         return self._model
 
-    def _shallow(self) -> bool:
+    def _check_depth(self) -> bool:
         """Check the depth of the chain of declarations, and return whether it is allowed."""
         if self.problems.open_declarations < MAX_DEPTH:
             return True

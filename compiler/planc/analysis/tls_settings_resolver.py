@@ -23,5 +23,5 @@ def client_tls(body: SettingsBlock, scope: Scope) -> m.ClientTls | None:
     if node is None:
         return None
     name = body.resolver.text(node.name, scope, "the name in a certificate") if node.name else None
-    shown = node.certificate or ("mutual" if name else None)
-    return m.ClientTls(span=node.span, version=node.version, name=name, shows=shown)
+    certificate = node.certificate or ("mutual" if name else None)
+    return m.ClientTls(span=node.span, version=node.version, name=name, shows=certificate)

@@ -12,7 +12,7 @@ from planc.diagnostics import Edit
 from planc.source.span import Span
 from planc.syntax import nodes as n
 
-_FITS: dict[str, frozenset[str]] = {
+_COMPATIBLE_TYPES: dict[str, frozenset[str]] = {
     "nodes": frozenset({"nodes", "cluster", "list"}),
     "list": frozenset({"list", "nodes", "cluster"}),
 }
@@ -20,7 +20,7 @@ _FITS: dict[str, frozenset[str]] = {
 QUANTITIES = frozenset({"duration", "size", "rate", "bandwidth", "percent"})
 COMPUTABLE = QUANTITIES | {"number"}
 
-_ARTICLES = {
+_TYPE_DESCRIPTIONS = {
     "any": "a value",
     "nodes": "nodes",
     "text": "a string",
@@ -42,17 +42,23 @@ EXAMPLES = {
     "nodes": "n1",
 }
 
-_PROPOSED = {"duration": "s", "size": "B", "rate": "/s", "bandwidth": "Mbit/s", "percent": "%"}
+_SUGGESTED_UNITS = {
+    "duration": "s",
+    "size": "B",
+    "rate": "/s",
+    "bandwidth": "Mbit/s",
+    "percent": "%",
+}
 
 
 def fits(got: str, want: str) -> bool:
     """Return whether a value of type `got` is valid where `want` is required."""
-    return got == want or "any" in (got, want) or got in _FITS.get(want, ())
+    return got == want or "any" in (got, want) or got in _COMPATIBLE_TYPES.get(want, ())
 
 
 def describe_type(type_name: str) -> str:
     """Return the name of a type for messages: "a duration", "nodes"."""
-    return _ARTICLES.get(type_name, f"a {type_name}")
+    return _TYPE_DESCRIPTIONS.get(type_name, f"a {type_name}")
 
 
 def with_unit(node: n.Expr, want: str, *, small: bool = False) -> str | None:
@@ -60,11 +66,11 @@ def with_unit(node: n.Expr, want: str, *, small: bool = False) -> str | None:
 
     Return None if `node` is not a bare number or the type has no unit.
     """
-    if not isinstance(node, n.Number) or want not in _PROPOSED:
+    if not isinstance(node, n.Number) or want not in _SUGGESTED_UNITS:
         return None
     if want == "percent" and isinstance(node.value, float) and 0 < node.value <= 1:
         return f"{float(Decimal(str(node.value)) * 100):g}%"  # 0.95 was meant as 95%.
-    unit = "ms" if want == "duration" and small else _PROPOSED[want]
+    unit = "ms" if want == "duration" and small else _SUGGESTED_UNITS[want]
     return f"{node.value}{unit}"
 
 

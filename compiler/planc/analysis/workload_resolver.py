@@ -23,10 +23,10 @@ from planc_vocabulary.protocols import get_protocol
 def workload(resolver: ExpressionResolver, symbol: Symbol) -> m.Workload | None:
     """Resolve a workload. Return None if its cluster or its client is unknown."""
     assert isinstance(symbol.node, n.Workload)
-    return _Workload(resolver, symbol, symbol.node).model()
+    return _WorkloadResolver(resolver, symbol, symbol.node).model()
 
 
-class _Workload:
+class _WorkloadResolver:
     def __init__(self, resolver: ExpressionResolver, symbol: Symbol, node: n.Workload) -> None:
         self.resolver = resolver
         self.problems = resolver.problems
@@ -82,9 +82,9 @@ class _Workload:
         model = self.resolver.names.model(cluster.key)
         if node is None or not isinstance(model, m.Cluster):
             return None
-        inside = self.scope.inner()
-        inside.nodes = {name: [cluster.key] for name in model.node_names}
-        return self.resolver.functions.nodes(node, inside)
+        node_scope = self.scope.inner()
+        node_scope.nodes = {name: [cluster.key] for name in model.node_names}
+        return self.resolver.functions.nodes(node, node_scope)
 
     def client(self) -> m.Reference | None:
         node = self.body.setting("client")
@@ -109,12 +109,12 @@ class _Workload:
         client = self.resolver.names.model(reference.key) if reference else None
         if isinstance(client, m.Client) and not self.body.broken:
             names = {name for name, _ in mix} or {each.name for each in client.operations}
-            done = [each for each in client.operations if each.name in names]
+            used_operations = [each for each in client.operations if each.name in names]
             lines = [each.span if each else None for each in (keys, values)]
             if values is not None and values.described is not None:
-                self.check_generated_values_used(done, values)
+                self.check_generated_values_used(used_operations, values)
                 lines[1] = None
-            check_workload_settings(self.problems, done, *lines)
+            check_workload_settings(self.problems, used_operations, *lines)
 
     def check_generated_values_used(self, operations: list[m.Operation], values: m.Values) -> None:
         """Report generated values that no operation sends, since the test would pass vacuously."""
@@ -153,12 +153,12 @@ class _Workload:
         cluster: m.Reference,
     ) -> None:
         if client.port is None and get_protocol(client.over).needs_port:
-            several = next((each for each in services if len(each.ports) != 1), None)
-            if several is not None:
+            ambiguous_service = next((each for each in services if len(each.ports) != 1), None)
+            if ambiguous_service is not None:
                 self.problems.report(
                     "client-port",
                     reference.span,
-                    f"`{client.name}` does not specify which port of `{several.name}` it uses",
+                    f"`{client.name}` does not specify which port of `{ambiguous_service.name}` it uses",
                     help=f"write `client {client.name} over {client.over} on port NAME`",
                 )
         CallResolver(self.resolver).check_client_port(client, services, reference.span)
@@ -215,8 +215,10 @@ class _Workload:
         model = self.resolver.names.model(client.key) if client else None
         if not isinstance(model, m.Client) or model.over != "sql":
             return ()
-        asked = [op.name for op in model.operations if parse_meaning(op.means).verb in VERBS]
-        return tuple((name, 1 / len(asked)) for name in asked)
+        operation_names = [
+            op.name for op in model.operations if parse_meaning(op.means).verb in VERBS
+        ]
+        return tuple((name, 1 / len(operation_names)) for name in operation_names)
 
     def check_sum(self, line: n.Mix | n.TransactionSteps, found: list[tuple[str, float]]) -> None:
         total = sum(share for _, share in found)
@@ -289,8 +291,8 @@ class _Workload:
         if line is None:
             return None
         if line.described is not None:
-            by = resolve_value_source(self.resolver, line.described, line.kind, self.scope)
-            return m.Values(span=line.span, form=line.kind, described=by)
+            source = resolve_value_source(self.resolver, line.described, line.kind, self.scope)
+            return m.Values(span=line.span, form=line.kind, described=source)
         if line.kind == "unique" or line.size is None:
             return m.Values(span=line.span, form="unique")
         size = self.resolver.amount(

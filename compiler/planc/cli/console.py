@@ -48,11 +48,11 @@ def print_line(text: str) -> None:
 
 
 def print_error(error: UsageError) -> None:
-    paint = colored(sys.stderr)
-    head = f"{RED}error{RESET}{BOLD}: " if paint else "error: "
-    print(f"{head}{error.message}{RESET if paint else ''}", file=sys.stderr)
+    use_color = colored(sys.stderr)
+    head = f"{RED}error{RESET}{BOLD}: " if use_color else "error: "
+    print(f"{head}{error.message}{RESET if use_color else ''}", file=sys.stderr)
     if error.help:
-        label = f"{CYAN}help{RESET}" if paint else "help"
+        label = f"{CYAN}help{RESET}" if use_color else "help"
         print(f"{label}: {error.help}", file=sys.stderr)
 
 

@@ -30,8 +30,8 @@ def split(arguments: Sequence[str]) -> tuple[list[str], list[str]]:
     own = list(arguments)
     if "--" not in own:
         return own, []
-    at = own.index("--")
-    return own[:at], own[at + 1 :]
+    separator_index = own.index("--")
+    return own[:separator_index], own[separator_index + 1 :]
 
 
 def _processes(text: str) -> str:
@@ -228,11 +228,11 @@ def ignored_options(options: argparse.Namespace) -> Iterator[str]:
 
 
 def pytest_options(options: argparse.Namespace) -> list[str]:
-    chosen = [
+    pytest_args = [
         part for name in "kmn" if (value := getattr(options, name)) for part in (f"-{name}", value)
     ]
-    chosen += ["-x"] if options.x else []
-    return [*chosen, "--pdb"] if options.pdb else chosen
+    pytest_args += ["-x"] if options.x else []
+    return [*pytest_args, "--pdb"] if options.pdb else pytest_args
 
 
 def real_time_concurrency(options: argparse.Namespace) -> int:

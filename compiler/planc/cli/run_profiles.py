@@ -19,8 +19,8 @@ def choose(config: Config, name: str | None) -> Profile | None:
         return None
     profiles = config.profiles
     if name not in profiles:
-        there = f"there are {', '.join(profiles)}" if profiles else "planc.yaml has no `profiles`"
-        raise UsageError(f"there is no profile `{name}`", suggestion(name, profiles, there))
+        hint = f"there are {', '.join(profiles)}" if profiles else "planc.yaml has no `profiles`"
+        raise UsageError(f"there is no profile `{name}`", suggestion(name, profiles, hint))
     return profiles[name]
 
 
@@ -33,8 +33,8 @@ def complete(options: argparse.Namespace, config: Config, profile: Profile | Non
     """Fill in the options that were not given, from the profile or else from the defaults."""
     from planc.cli.arguments import backend_name
 
-    wanted = gates_of(config, profile)
-    chosen = {} if profile is None else {
+    gates = gates_of(config, profile)
+    profile_defaults = {} if profile is None else {
         "on": profile.backend and backend_name(profile.backend),
         "repeat": profile.repeat,
         "n": profile.processes and str(profile.processes),
@@ -46,14 +46,14 @@ def complete(options: argparse.Namespace, config: Config, profile: Profile | Non
         "coverage": profile.coverage,
         "stretch": profile.stretch,
     }  # fmt: skip
-    otherwise = {
+    project_defaults = {
         "on": config.backend,
         "repeat": 1,
         # The gate `code-coverage` needs a measurement.
-        "coverage": wanted.code_coverage is not None,
+        "coverage": gates.code_coverage is not None,
         "stretch": 1.0,
     }
-    for defaults in (chosen, otherwise):
+    for defaults in (profile_defaults, project_defaults):
         for name, value in defaults.items():
             if getattr(options, name) is None:
                 setattr(options, name, value)

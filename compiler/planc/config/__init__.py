@@ -94,20 +94,20 @@ def find_root(start: str | os.PathLike[str] = ".") -> str:
     while True:
         if any(os.path.exists(os.path.join(folder, marker)) for marker in MARKERS):
             return folder
-        above = os.path.dirname(folder)
-        if above == folder:
-            here = os.getcwd()
-            return here if os.path.join(first, "").startswith(os.path.join(here, "")) else first
-        folder = above
+        parent = os.path.dirname(folder)
+        if parent == folder:
+            cwd = os.getcwd()
+            return cwd if os.path.join(first, "").startswith(os.path.join(cwd, "")) else first
+        folder = parent
 
 
 def config_path(root: str | os.PathLike[str]) -> str:
     """Return the path of the configuration file. Raise ConfigError if there are two."""
     paths = [os.path.join(root, name) for name in CONFIGS]
-    there = [path for path in paths if os.path.exists(path)]
-    if len(there) > 1:
+    existing = [path for path in paths if os.path.exists(path)]
+    if len(existing) > 1:
         raise ConfigError(f"both {' and '.join(CONFIGS)} exist: keep only one")
-    return there[0] if there else paths[0]
+    return existing[0] if existing else paths[0]
 
 
 def load_config(root: str | os.PathLike[str]) -> Config:
@@ -149,19 +149,19 @@ def read_plain(text: str) -> dict[str, str] | None:
     """
     found: dict[str, str] = {}
     for line in text.splitlines():
-        name, colon, word = line.partition(": ")
-        word = word.strip()
+        name, colon, value = line.partition(": ")
+        value = value.strip()
         if not line.strip() or line.startswith("#"):
             continue
-        if not colon or name not in PLAIN or name in found or not _is_word(word):
+        if not colon or name not in PLAIN or name in found or not _is_plain_scalar(value):
             return None
-        found[name] = word
+        found[name] = value
     return found
 
 
-def _is_word(text: str) -> bool:
+def _is_plain_scalar(text: str) -> bool:
     """Return whether YAML would parse this text as the identical string."""
     letters = text.replace("/", "").replace("_", "").replace("-", "")
     special = text.lower() in ("yes", "no", "on", "off", "true", "false", "null", "y", "n")
-    ends = text[:1].isalpha() and text[-1:].isalpha() and "//" not in text
-    return letters.isascii() and letters.isalpha() and ends and not special
+    has_plain_ends = text[:1].isalpha() and text[-1:].isalpha() and "//" not in text
+    return letters.isascii() and letters.isalpha() and has_plain_ends and not special

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 _CACHE_FILE = os.path.join(".planc", "config.json")
-_RULES = ("__init__.py", "validation.py", "schema.py", "percentage_type.py")
+_VALIDATION_MODULES = ("__init__.py", "validation.py", "schema.py", "percentage_type.py")
 """The modules that define validation and its result."""
 
 
@@ -25,7 +25,7 @@ def load_cached(root: str | os.PathLike[str], text: str) -> dict[str, Any] | Non
         with open(os.path.join(root, _CACHE_FILE), encoding="utf-8") as file:
             cached = json.load(file)
         settings: dict[str, Any] = cached["settings"]
-        same = cached["text"] == text and cached["rules"] == _rules()
+        same = cached["text"] == text and cached["rules"] == _validation_fingerprint()
         return settings if same and isinstance(settings, dict) else None
     except (OSError, ValueError, KeyError, TypeError):
         return None
@@ -37,7 +37,9 @@ def store_cached(root: str | os.PathLike[str], text: str, settings: dict[str, An
 
     path = os.path.join(root, _CACHE_FILE)
     try:
-        content = json.dumps({"text": text, "rules": _rules(), "settings": settings})
+        content = json.dumps(
+            {"text": text, "rules": _validation_fingerprint(), "settings": settings}
+        )
         os.makedirs(os.path.dirname(path), exist_ok=True)
         write_atomically(path, content)
     except (OSError, TypeError):
@@ -45,7 +47,7 @@ def store_cached(root: str | os.PathLike[str], text: str, settings: dict[str, An
         return
 
 
-def _rules() -> list[list[int]]:
+def _validation_fingerprint() -> list[list[int]]:
     folder = os.path.dirname(__file__)
-    found = (os.stat(os.path.join(folder, name)) for name in _RULES)
+    found = (os.stat(os.path.join(folder, name)) for name in _VALIDATION_MODULES)
     return [[each.st_size, each.st_mtime_ns] for each in found]

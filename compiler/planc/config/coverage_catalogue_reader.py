@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 _COVERABLE = re.compile(r"[A-Za-z_]\w*(-\w+)*")
-_IDS = ("id", "name", "key")
+_ID_FIELDS = ("id", "name", "key")
 
 
 def rows_in(text: str) -> dict[str, str]:
@@ -27,8 +27,8 @@ def rows_in(text: str) -> dict[str, str]:
     import yaml
 
     found: dict[str, str] = {}
-    for row, sentence in _rows(yaml.load(text, Loader=yaml.BaseLoader), inside=True):
-        found[row] = found.get(row) or sentence
+    for row, description in _rows(yaml.load(text, Loader=yaml.BaseLoader), inside=True):
+        found[row] = found.get(row) or description
     return found
 
 
@@ -84,10 +84,10 @@ def _rows(data: Any, *, inside: bool) -> Iterator[tuple[str, str]]:
 def _row(item: Any) -> Iterator[tuple[str, str]]:
     """Yield the row of a list item. Its ID is the item itself, its `id` field or its first key."""
     if isinstance(item, dict):
-        named = [word for word in _IDS if isinstance(item.get(word), str)]
-        if named:
-            others = (value for word, value in item.items() if word != named[0])
-            yield item[named[0]], next(filter(None, map(_description, others)), "")
+        id_fields = [word for word in _ID_FIELDS if isinstance(item.get(word), str)]
+        if id_fields:
+            others = (value for word, value in item.items() if word != id_fields[0])
+            yield item[id_fields[0]], next(filter(None, map(_description, others)), "")
         else:
             yield from ((str(row), _description(values)) for row, values in list(item.items())[:1])
     elif isinstance(item, str) and item.strip():

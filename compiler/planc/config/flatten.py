@@ -39,13 +39,13 @@ def flatten_config(root: str | os.PathLike[str]) -> FlatConfig:
     if node is None or data is None:
         return FlatConfig()
     values = File.model_validate(data).model_dump(by_alias=True, exclude_unset=True)
-    lines = {".".join(map(str, place)): line for place, line in key_lines(node)}
-    return FlatConfig(dict(_rows("", values)), lines)
+    lines = {".".join(map(str, key_path)): line for key_path, line in key_lines(node)}
+    return FlatConfig(dict(_flatten("", values)), lines)
 
 
-def _rows(before: str, value: Any) -> Iterator[tuple[str, Any]]:
+def _flatten(prefix: str, value: Any) -> Iterator[tuple[str, Any]]:
     if isinstance(value, dict) and value:
         for name, inner in value.items():
-            yield from _rows(f"{before}.{name}" if before else str(name), inner)
-    elif before:
-        yield before, value
+            yield from _flatten(f"{prefix}.{name}" if prefix else str(name), inner)
+    elif prefix:
+        yield prefix, value

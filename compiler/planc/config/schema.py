@@ -23,7 +23,7 @@ class Section(BaseModel):
     )
 
 
-def _inside(text: str) -> str:
+def _validate_project_folder(text: str) -> str:
     parts = text.replace("\\", "/").split("/")
     absolute = text.startswith(("/", "\\")) or ":" in parts[0]
     if absolute or ".." in parts or not text.strip("./ "):
@@ -39,10 +39,10 @@ def _word(text: str) -> str:
 
 def _removed_path(text: str) -> str:
     try:
-        return _inside(text)
+        return _validate_project_folder(text)
     except ValueError as error:
-        wanted = "must be a deleted plan or plan directory, such as `plans/old.plan`"
-        raise ValueError(wanted) from error
+        message = "must be a deleted plan or plan directory, such as `plans/old.plan`"
+        raise ValueError(message) from error
 
 
 def _severity(text: str) -> str:
@@ -52,7 +52,7 @@ def _severity(text: str) -> str:
 
 
 Severity = Annotated[str, AfterValidator(_severity)]
-Folder = Annotated[str, AfterValidator(_inside)]
+Folder = Annotated[str, AfterValidator(_validate_project_folder)]
 NonEmptyString = Annotated[str, AfterValidator(_word)]
 Removed = Annotated[str, AfterValidator(_removed_path)]
 

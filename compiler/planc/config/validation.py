@@ -30,7 +30,7 @@ def read(text: str) -> dict[str, Any]:
         node = yaml.compose(text, Loader=yaml.SafeLoader)
         data = yaml.safe_load(text)
     except yaml.YAMLError as error:
-        raise ConfigError(_not_yaml(error)) from error
+        raise ConfigError(_format_yaml_error(error)) from error
     except RecursionError as error:
         raise ConfigError(f"{CONFIG} is not valid YAML: it is nested too deeply") from error
     if data is None or node is None:
@@ -39,33 +39,39 @@ def read(text: str) -> dict[str, Any]:
         raise ConfigError(f"{CONFIG}:1: must contain settings such as `backend: sim`")
     lines = dict(key_lines(node))
     again = "appears twice; keep only one"
-    wrong = [(line, f"`{name}`: {again}") for line, name in _duplicate_keys(node)]
+    errors = [(line, f"`{name}`: {again}") for line, name in _duplicate_keys(node)]
     try:
-        found = File.model_validate(data)
+        validated = File.model_validate(data)
     except ValidationError as error:
-        wrong += [_format_error(each, data, lines) for each in error.errors()]
-    if wrong:
-        raise ConfigError("\n".join(f"{CONFIG}:{line}: {what}" for line, what in sorted(wrong)))
-    return _settings(found, data, lines)
+        errors += [_format_error(each, data, lines) for each in error.errors()]
+    if errors:
+        raise ConfigError(
+            "\n".join(f"{CONFIG}:{line}: {message}" for line, message in sorted(errors))
+        )
+    return _settings(validated, data, lines)
 
 
-def _settings(found: File, data: Mapping[str, Any], lines: Mapping[Path, int]) -> dict[str, Any]:
+def _settings(
+    validated: File, data: Mapping[str, Any], lines: Mapping[Path, int]
+) -> dict[str, Any]:
     """Return the settings that the file sets. Run settings keep their original form."""
-    settings: dict[str, Any] = {name: getattr(found, name) for name in PLAIN if name in data}
-    if found.backends:
-        settings["backends"] = found.backends
+    settings: dict[str, Any] = {name: getattr(validated, name) for name in PLAIN if name in data}
+    if validated.backends:
+        settings["backends"] = validated.backends
     if "lint" in data:
-        settings["lint"] = found.lint.model_dump()
+        settings["lint"] = validated.lint.model_dump()
     if "hunt" in data:
-        settings["hunt"] = found.hunt.model_dump()
-    if found.removed:
+        settings["hunt"] = validated.hunt.model_dump()
+    if validated.removed:
         settings["removed"] = {
             path: [lines["removed", values], reason]
-            for (path, reason), values in zip(found.removed.items(), data["removed"], strict=True)
+            for (path, reason), values in zip(
+                validated.removed.items(), data["removed"], strict=True
+            )
         }
     running = {name: data[name] for name in RunSettings.model_fields if data.get(name) is not None}
     if "catalogue" in running:
-        running["catalogue"] = found.catalogue
+        running["catalogue"] = validated.catalogue
     if running:
         settings["running"] = running
     return settings
@@ -85,7 +91,7 @@ def _format_error(error: Any, data: Any, lines: Mapping[Path, int]) -> tuple[int
 def _error_text(error: Any, path: Path, data: Any) -> str:
     kind, given = error["type"], error["input"]
     if kind in ("extra_forbidden", "invalid_key"):
-        return _unknown(path)
+        return _unknown_key_message(path)
     if kind == "value_error":
         return str(error["ctx"]["error"])
     if given is None:
@@ -102,16 +108,16 @@ def _error_text(error: Any, path: Path, data: Any) -> str:
     if kind == "bool_type":
         return f"must be true or false, but is {_format_value(given)}"
     if kind.startswith(("int", "float")):
-        whole = "whole " if kind.startswith("int") else ""
-        return f"must be a {whole}number, but is {_format_value(given)}"
+        qualifier = "whole " if kind.startswith("int") else ""
+        return f"must be a {qualifier}number, but is {_format_value(given)}"
     limit = {"greater_than_equal": ("at least", "ge"), "less_than_equal": ("at most", "le")}
     if kind in limit:
-        words, key = limit[kind]
-        return f"must be {words} {error['ctx'][key]:g}, but is {given}"
+        phrase, key = limit[kind]
+        return f"must be {phrase} {error['ctx'][key]:g}, but is {given}"
     return f"{error['msg']}, but is {_format_value(given)}"
 
 
-def _unknown(path: Path) -> str:
+def _unknown_key_message(path: Path) -> str:
     model: type[BaseModel] = File
     if "gates" in path[:-1]:
         model = Gates
@@ -158,7 +164,7 @@ def _format_value(value: Any) -> str:
     return str(value)
 
 
-def _not_yaml(error: yaml.YAMLError) -> str:
+def _format_yaml_error(error: yaml.YAMLError) -> str:
     mark = getattr(error, "problem_mark", None)
     place = f"{CONFIG}:{mark.line + 1}" if mark is not None else CONFIG
     problem = getattr(error, "problem", None) or str(error)
@@ -173,19 +179,19 @@ def key_lines(root: yaml.Node) -> Iterator[tuple[Path, int]]:
     revisited.
     """
     yield (), root.start_mark.line + 1
-    waiting: list[tuple[Path, yaml.Node]] = [((), root)]
+    pending: list[tuple[Path, yaml.Node]] = [((), root)]
     seen: set[int] = set()
-    while waiting:
-        path, node = waiting.pop()
+    while pending:
+        path, node = pending.pop()
         if id(node) in seen:
             continue
         seen.add(id(node))
-        for part, where, value in _inside_of(node):
-            yield (*path, part), where.start_mark.line + 1
-            waiting.append(((*path, part), value))
+        for part, key_node, value in _children(node):
+            yield (*path, part), key_node.start_mark.line + 1
+            pending.append(((*path, part), value))
 
 
-def _inside_of(node: yaml.Node) -> Iterator[tuple[str | int, yaml.Node, yaml.Node]]:
+def _children(node: yaml.Node) -> Iterator[tuple[str | int, yaml.Node, yaml.Node]]:
     if isinstance(node, yaml.MappingNode):
         yield from ((str(key.value), key, value) for key, value in node.value)
     elif isinstance(node, yaml.SequenceNode):

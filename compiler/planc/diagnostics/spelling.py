@@ -22,8 +22,8 @@ def nearest(word: str, known: Iterable[str]) -> str | None:
     for candidate in sorted(set(known)):
         if abs(len(candidate) - len(word)) > limit:
             continue
-        begins_alike = candidate[:2].lower() == lowered[:2]
-        found = (_distance(lowered, candidate.lower()), -begins_alike, candidate)
+        same_prefix = candidate[:2].lower() == lowered[:2]
+        found = (_distance(lowered, candidate.lower()), -same_prefix, candidate)
         if found[0] <= limit and found[0] < len(word) and (best is None or found < best):
             best = found
     return best[2] if best else _reordered(lowered, known)
@@ -55,14 +55,14 @@ def did_you_mean(word: str, known: Iterable[str]) -> str:
 
 
 def _distance(a: str, b: str) -> int:
-    two_above: list[int] = []
-    above = list(range(len(b) + 1))
+    second_previous_row: list[int] = []
+    previous_row = list(range(len(b) + 1))
     for i, left in enumerate(a, 1):
         row = [i]
         for j, right in enumerate(b, 1):
-            cost = min(above[j] + 1, row[j - 1] + 1, above[j - 1] + (left != right))
+            cost = min(previous_row[j] + 1, row[j - 1] + 1, previous_row[j - 1] + (left != right))
             if i > 1 and j > 1 and left == b[j - 2] and a[i - 2] == right:
-                cost = min(cost, two_above[j - 2] + 1)
+                cost = min(cost, second_previous_row[j - 2] + 1)
             row.append(cost)
-        two_above, above = above, row
-    return above[-1]
+        second_previous_row, previous_row = previous_row, row
+    return previous_row[-1]

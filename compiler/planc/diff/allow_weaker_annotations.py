@@ -81,13 +81,13 @@ class Allows:
         """Attach the accepting annotation to a change, if the change needs one and one exists."""
         if not change.is_unaccepted:
             return change
-        found = self._for(change)
+        found = self._find_annotation(change)
         if found is None:
             return change
         found.accepted += 1
         return change.changed(allowed=found.allow)
 
-    def _for(self, change: Change) -> _NewAllow | None:
+    def _find_annotation(self, change: Change) -> _NewAllow | None:
         own: Mapping[ScenarioRef, list[_NewAllow]] = self.scenario_pairs
         if change.scenario is not None:
             for each in own.get(ScenarioRef(change.plan, change.scenario), ()):
@@ -103,20 +103,25 @@ class Allows:
         Also return the old annotations that would accept one of `changes` if they were new.
         """
         found = []
-        open_ = {(each.plan, each.scenario) for each in changes if each.is_unaccepted}
+        unaccepted = {(each.plan, each.scenario) for each in changes if each.is_unaccepted}
         for former, allow, plan, scenario in self.stale:
-            if any(at == plan and scenario in (None, scenario_ref) for at, scenario_ref in open_):
+            if any(
+                plan_path == plan and scenario in (None, scenario_ref)
+                for plan_path, scenario_ref in unaccepted
+            ):
                 subject = "`allow weaker` existed before and accepts no new changes"
                 reason = f'"{allow.reason}"'
                 found.append(Change(NEUTRAL, "allow", subject, reason, reason, former.span,
                                     allow.span, plan, scenario))  # fmt: skip
         for added in (
-            e for held in (*self.plans.values(), *self.scenario_pairs.values()) for e in held
+            e
+            for annotations in (*self.plans.values(), *self.scenario_pairs.values())
+            for e in annotations
         ):
             number = added.accepted
-            does = f"accepts {number} change{'' if number == 1 else 's'}" if number else \
+            effect = f"accepts {number} change{'' if number == 1 else 's'}" if number else \
                 "accepts nothing: nothing here is weaker"  # fmt: skip
-            subject = f"`allow weaker` {does}"
+            subject = f"`allow weaker` {effect}"
             found.append(Change(NEUTRAL, "allow", subject, "", f'"{added.allow.reason}"',
                                 None, added.allow.span, added.plan, added.scenario))  # fmt: skip
         for allow, plan, scenario in self.removed:

@@ -40,28 +40,33 @@ def compare_blocks(differ: Differ, old: Body, new: Body, scope: Scope) -> None:
     if forms[0] == forms[1]:
         return
     kinds = ([kind_of(each) for each in before], [kind_of(each) for each in after])
-    pairs = pair(forms[0], forms[1], kinds, lambda i, j: _bonus(differ, before[i], after[j], scope))
+    pairs = pair(
+        forms[0],
+        forms[1],
+        kinds,
+        lambda i, j: _similarity_bonus(differ, before[i], after[j], scope),
+    )
     for i, j in pairs.changed:
-        if _is_grace(before, i) and _is_grace(after, j):
-            _grace(differ, before[i], after[j], scope)
+        if _is_grace_period(before, i) and _is_grace_period(after, j):
+            _compare_grace_periods(differ, before[i], after[j], scope)
         elif not is_inlined_fault(differ, [before[i]], [after[j]], scope):
             compare_statements(differ, before[i], after[j], scope)
-    left = ([before[i] for i in pairs.removed], [after[j] for j in pairs.added])
-    if not is_inlined_fault(differ, *left, scope):
+    unpaired = ([before[i] for i in pairs.removed], [after[j] for j in pairs.added])
+    if not is_inlined_fault(differ, *unpaired, scope):
         for i in pairs.removed:
-            report_removed(differ, before[i], grace=_is_grace(before, i))
+            report_removed(differ, before[i], grace=_is_grace_period(before, i))
         for j in pairs.added:
-            report_added(differ, after[j], grace=_is_grace(after, j))
+            report_added(differ, after[j], grace=_is_grace_period(after, j))
     moved = find_inversions(
         [*pairs.same, *pairs.changed], lambda i: isinstance(before[i], FLOATING)
     )
     report_reordering(differ, moved, before, after)
 
 
-_SOONER = stricter_edit_caveats.always("later failures are no longer observed")
+_EARLIER_CHECK_CAVEAT = stricter_edit_caveats.always("later failures are no longer observed")
 
 
-def _is_grace(body: Sequence[m.Statement], position: int) -> bool:
+def _is_grace_period(body: Sequence[m.Statement], position: int) -> bool:
     """Return whether a statement is a `wait` that gives the system time before a check."""
     if not isinstance(body[position], m.Wait):
         return False
@@ -71,12 +76,14 @@ def _is_grace(body: Sequence[m.Statement], position: int) -> bool:
     return False
 
 
-def _grace(differ: Differ, old: m.Statement, new: m.Statement, scope: Scope) -> None:
+def _compare_grace_periods(
+    differ: Differ, old: m.Statement, new: m.Statement, scope: Scope
+) -> None:
     assert isinstance(old, m.Wait)
     assert isinstance(new, m.Wait)
     verdict = strictness.compare_amounts(*differ.forms(old.duration, new.duration, scope), WEAKER)
     differ.add(verdict, "window", "the time before a check", old.duration, new.duration, scope,
-               lines=(old.span, new.span), caveat=_SOONER)  # fmt: skip
+               lines=(old.span, new.span), caveat=_EARLIER_CHECK_CAVEAT)  # fmt: skip
 
 
 def report_reordering(
@@ -164,14 +171,14 @@ def match_locals(differ: Differ, old: Body, new: Body, scope: Scope) -> Scope:
             before.remove(one)
             after.remove(other)
     for same in (True, False):
-        _renamed(differ, before, after, names, scope, same)
+        _match_renamed_locals(differ, before, after, names, scope, same)
     for side, binds in enumerate((before, after)):
         for each in binds:
             names[side][each.name] = differ.new_local()
     return scope.inner(*names)
 
 
-def _renamed(
+def _match_renamed_locals(
     differ: Differ,
     old: list[m.Bind],
     new: list[m.Bind],
@@ -215,7 +222,7 @@ def kind_of(statement: m.Statement) -> object:
     return statement.kind
 
 
-def _bonus(differ: Differ, old: m.Statement, new: m.Statement, scope: Scope) -> float:
+def _similarity_bonus(differ: Differ, old: m.Statement, new: m.Statement, scope: Scope) -> float:
     """Return extra similarity for statements that share a fault, a time or a subject."""
     match old, new:
         case m.FaultInjection(name=a), m.FaultInjection(name=b):
@@ -236,13 +243,13 @@ def _bonus(differ: Differ, old: m.Statement, new: m.Statement, scope: Scope) -> 
                 names = old.expectation.name, getattr(new.expectation, "name", None)
                 return 0.5 if differ.same(*names, scope) else 0.0
             if isinstance(old.expectation, m.ExpectCondition):
-                return 0.3 if _alike(differ, old, new, scope) else 0.0
+                return 0.3 if _share_subject(differ, old, new, scope) else 0.0
             measured = isinstance(old.expectation, m.ExpectMeasure)
             return 0.3 if measured or isinstance(old.expectation, m.ExpectHistory) else 0.0
     return 0.0
 
 
-def _alike(differ: Differ, old: m.Expect, new: m.Expect, scope: Scope) -> bool:
+def _share_subject(differ: Differ, old: m.Expect, new: m.Expect, scope: Scope) -> bool:
     """Return whether two conditions have a common subject."""
     a, b = (getattr(each.expectation, "condition", None) for each in (old, new))
     before, after = (condition_comparison.subjects(form) for form in differ.forms(a, b, scope))
@@ -259,7 +266,7 @@ def report_removed(differ: Differ, statement: m.Statement, *, grace: bool) -> No
         kind,
         kind,
         statement,
-        caveat=_SOONER if grace else stricter_edit_caveats.more_faults,
+        caveat=_EARLIER_CHECK_CAVEAT if grace else stricter_edit_caveats.more_faults,
     )
 
 

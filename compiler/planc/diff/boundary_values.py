@@ -50,11 +50,11 @@ def constant_of(form: Form) -> Any:
         case ("=", _, value):
             return value
         case ("Interval", *rows):
-            return _drawn(
+            return _random_range(
                 *(constant_of(dict(rows)[name]) for name in ("low", "high")), spread=False
             )
         case ("Spread", *rows):
-            return _drawn(
+            return _random_range(
                 *(constant_of(dict(rows)[name]) for name in ("center", "spread")), spread=True
             )
         case ("ListOf", *_):
@@ -66,7 +66,7 @@ def constant_of(form: Form) -> Any:
     return UNKNOWN
 
 
-def _drawn(a: Any, b: Any, *, spread: bool) -> Any:
+def _random_range(a: Any, b: Any, *, spread: bool) -> Any:
     if not _is_number(a) or not _is_number(b):
         return UNKNOWN
     return RandomRange(a - b, a + b) if spread else RandomRange(a, b)
@@ -85,14 +85,14 @@ def _is_number(value: Any) -> bool:
 
 def boundary_values(form: Form, seen: Comparands) -> list[Any]:
     """Return the values of a subject on which conditions may disagree."""
-    constants = [end for each in seen.constants for end in _ends(each)]
+    constants = [end for each in seen.constants for end in _bounds(each)]
     numbers = {each for each in constants if _is_number(each)}
     found: list[Any] = list(_numeric_boundaries(numbers, *_range(form))) if numbers else []
     others = [each for each in constants if not _is_number(each)]
-    words = [each for each in others if isinstance(each, str)]
+    strings = [each for each in others if isinstance(each, str)]
     parts = [each for each in seen.parts if isinstance(each, str)]
-    if words or parts or seen.patterns or None in others:
-        found += regex_samples.examples(seen.patterns, [*words, *parts])
+    if strings or parts or seen.patterns or None in others:
+        found += regex_samples.examples(seen.patterns, [*strings, *parts])
     if seen.parts and not _is_text(form):
         found += [[], list(seen.parts), *([each] for each in seen.parts)]
     found += [each for each in others if not isinstance(each, str)]
@@ -101,20 +101,20 @@ def boundary_values(form: Form, seen: Comparands) -> list[Any]:
     return list({(type(each), repr(each)): each for each in found}.values())
 
 
-def _ends(value: Any) -> tuple[Any, ...]:
+def _bounds(value: Any) -> tuple[Any, ...]:
     return (value.low, value.high) if isinstance(value, RandomRange) else (value,)
 
 
 def _numeric_boundaries(
-    numbers: set[float], low: float, high: float, whole: bool
+    numbers: set[float], low: float, high: float, is_integer: bool
 ) -> Iterator[float]:
     """Yield the numbers, one below, one above and one between each pair, within the valid range."""
     points = sorted(numbers)
     steps = [points[0] - 1, *points, points[-1] + 1]
     between = [(a + b) / 2 for a, b in pairwise(steps)]
-    if whole:
-        near = {math.floor(each) + step for each in points for step in (-1, 0, 1, 2)}
-        steps, between = sorted(near), []
+    if is_integer:
+        neighbours = {math.floor(each) + step for each in points for step in (-1, 0, 1, 2)}
+        steps, between = sorted(neighbours), []
     yield from sorted({each for each in (*steps, *between, low, high)
                        if low <= each <= high and math.isfinite(each)})  # fmt: skip
 

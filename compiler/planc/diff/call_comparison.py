@@ -17,7 +17,7 @@ _FAILURES: tuple[Form, ...] = (
     ("!=", ("=", "text", "ok"), ("name", "outcome")),
 )
 """Conditions after `has` that imply that the call failed."""
-_OF_ERRORS = (("name", "error"), ("name", "errors"))
+_ERROR_FIELDS = (("name", "error"), ("name", "errors"))
 
 
 def compare_calls(differ: Differ, old: m.Call, new: m.Call, scope: Scope) -> None:
@@ -60,15 +60,15 @@ def compare_outcomes(differ: Differ, old: m.CallOutcome, new: m.CallOutcome, sco
         verdict = condition_comparison.compare_conditions(before, after, differ.columns)
     elif old.form == new.form:
         verdict = None
-    elif _implied(old.form, before) == new.form:
+    elif _implied_outcome(old.form, before) == new.form:
         verdict = WEAKER
     else:
-        verdict = STRONGER if _implied(new.form, after) == old.form else DIFFERENT
+        verdict = STRONGER if _implied_outcome(new.form, after) == old.form else DIFFERENT
     kind = "condition" if verdict is DIFFERENT else "threshold"
     differ.add(verdict, kind, "the required outcome of the call", old, new, scope)
 
 
-def _implied(form: str, has: Form) -> str | None:
+def _implied_outcome(form: str, has: Form) -> str | None:
     """Return the plain outcome, `ok` or `fails`, that a more specific outcome implies."""
     if has is None:
         return "fails" if form == "late" else None
@@ -77,4 +77,4 @@ def _implied(form: str, has: Form) -> str | None:
         condition_comparison.compare_conditions(has, failure) in narrower for failure in _FAILURES
     ):
         return "fails"
-    return "ok" if condition_comparison.subjects(has).isdisjoint(_OF_ERRORS) else "fails"
+    return "ok" if condition_comparison.subjects(has).isdisjoint(_ERROR_FIELDS) else "fails"

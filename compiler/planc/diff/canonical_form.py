@@ -73,7 +73,7 @@ class Canonicalizer:
 
     def of(self, part: Any, env: Env) -> Form:
         if isinstance(part, Part):
-            special = _SPECIAL.get(type(part))
+            special = _CONVERTERS.get(type(part))
             return special(self, part, env) if special else self.plain(part, env)
         if type(part) is tuple:
             return tuple(self.of(each, env) for each in part)
@@ -202,9 +202,9 @@ class Canonicalizer:
 
     def loop(self, part: m.For, env: Env) -> Form:
         inner = {**env, part.name: ("local", depth(env))}
-        word = "FindLargest" if part.largest else "For"
+        tag = "FindLargest" if part.largest else "For"
         generated = part.generated and (part.generated.form, self.of(part.generated.count, env))
-        return (word, generated, self.of(part.values, env), self.block(part.body, inner))
+        return (tag, generated, self.of(part.values, env), self.block(part.body, inner))
 
     def together(self, part: m.Together, env: Env) -> Form:
         return ("Together", ordered(self.block(part.body, env)))
@@ -262,7 +262,7 @@ def split_transitions(machine: m.StateMachine) -> tuple[m.Transition, ...]:
     )
 
 
-_SPECIAL: dict[type[Part], Callable[[Canonicalizer, Any, Env], Form]] = {
+_CONVERTERS: dict[type[Part], Callable[[Canonicalizer, Any, Env], Form]] = {
     m.Constant: Canonicalizer.constant,
     m.Reference: Canonicalizer.reference,
     m.NodeReference: Canonicalizer.node,
@@ -313,13 +313,13 @@ def flat(op: str, form: Form) -> tuple[Form, ...]:
 def sort_floating(forms: list[tuple[bool, Form]]) -> list[Form]:
     """Sort each run of consecutive floating statements."""
     found: list[Form] = []
-    stretch: list[Form] = []
-    for floats, form in [*forms, (False, None)]:
-        if floats:
-            stretch.append(form)
+    floating_run: list[Form] = []
+    for is_floating, form in [*forms, (False, None)]:
+        if is_floating:
+            floating_run.append(form)
             continue
-        found += sorted(stretch, key=repr)
-        stretch = []
+        found += sorted(floating_run, key=repr)
+        floating_run = []
         found.append(form)
     return found[:-1]
 
@@ -327,11 +327,11 @@ def sort_floating(forms: list[tuple[bool, Form]]) -> list[Form]:
 def leaves(form: Form) -> list[str]:
     """Return the scalar values in a form, from which similarity is computed."""
     found: list[str] = []
-    waiting = [form]
-    while waiting:
-        current = waiting.pop()
+    pending = [form]
+    while pending:
+        current = pending.pop()
         if type(current) is tuple:
-            waiting.extend(current)
+            pending.extend(current)
         else:
             found.append(repr(current))
     return found

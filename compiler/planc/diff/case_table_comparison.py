@@ -15,7 +15,9 @@ from planc.diff.statement_pairing import pair
 
 RowComparator = Callable[[list[tuple[dict[str, Form], dict[str, Form]]]], Verdict]
 """Compares different values of variables by their effect on the scenario."""
-_REPLACED = stricter_edit_caveats.always("the scenario no longer runs with the previous value")
+_REPLACED_VALUE_CAVEAT = stricter_edit_caveats.always(
+    "the scenario no longer runs with the previous value"
+)
 
 
 def compare_tables(differ: Differ, old: m.Scenario, new: m.Scenario) -> Scope:
@@ -25,7 +27,9 @@ def compare_tables(differ: Differ, old: m.Scenario, new: m.Scenario) -> Scope:
     for a, b in match_names([e.name for e in old.loops], [e.name for e in new.loops]):
         one = next((each for each in old.loops if each.name == a), None)
         other = next((each for each in new.loops if each.name == b), None)
-        unify_names(differ, names, a, b, [_listed(differ, one, 0), _listed(differ, other, 1)])
+        unify_names(
+            differ, names, a, b, [_loop_values(differ, one, 0), _loop_values(differ, other, 1)]
+        )
         loops.append((one, other))
     columns = [each.cases.columns if each.cases else () for each in (old, new)]
     pairs = match_names(list(columns[0]), list(columns[1]))
@@ -80,7 +84,7 @@ def unify_names(
         names[1][new] = form
 
 
-def _listed(differ: Differ, loop: m.Loop | None, side: int) -> Sequence[Form]:
+def _loop_values(differ: Differ, loop: m.Loop | None, side: int) -> Sequence[Form]:
     """Return the values of a loop, if they are a literal list."""
     if loop is None:
         return ()
@@ -91,8 +95,8 @@ def _listed(differ: Differ, loop: m.Loop | None, side: int) -> Sequence[Form]:
 def _column(differ: Differ, table: m.Cases | None, name: str | None, side: int) -> Sequence[Form]:
     if table is None or name not in table.columns:
         return ()
-    canon, at = (differ.old_canon, differ.new_canon)[side], table.columns.index(name)
-    return [canon.of(row[at], {}) for row in table.rows]
+    canon, column_index = (differ.old_canon, differ.new_canon)[side], table.columns.index(name)
+    return [canon.of(row[column_index], {}) for row in table.rows]
 
 
 def compare_loop_values(
@@ -114,7 +118,7 @@ def compare_loop_values(
         verdict = compare_rows([({old.name: a}, {new.name: b}) for a, b in pairs if a != b])
     # The order of the values is irrelevant.
     differ.add(verdict, "cases", "the values", old.values, new.values, lines=(old.span, new.span),
-               caveat=_REPLACED if replaced else None)  # fmt: skip
+               caveat=_REPLACED_VALUE_CAVEAT if replaced else None)  # fmt: skip
 
 
 def compare_cases(
@@ -137,15 +141,21 @@ def compare_cases(
     kinds = ([0] * len(before), [0] * len(after))
     found = pair(before, after, kinds)
     for i, j in found.changed:
-        one = {old.columns[at]: form for (at, _), form in zip(shared, before[i], strict=True)}
-        other = {new.columns[at]: form for (_, at), form in zip(shared, after[j], strict=True)}
+        one = {
+            old.columns[column_index]: form
+            for (column_index, _), form in zip(shared, before[i], strict=True)
+        }
+        other = {
+            new.columns[column_index]: form
+            for (_, column_index), form in zip(shared, after[j], strict=True)
+        }
         differ.add(
             compare_rows([(one, other)]),
             "cases",
             "a row of the table",
             old.rows[i],
             new.rows[j],
-            caveat=_REPLACED,
+            caveat=_REPLACED_VALUE_CAVEAT,
         )
     for i in found.removed:
         differ.add(WEAKER, "cases", "a row of the table", old.rows[i], None)

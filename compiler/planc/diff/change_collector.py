@@ -146,13 +146,13 @@ class Differ:
 def lets_of(side: Revision, part: Any) -> list[str]:
     """Return the keys of the `let` declarations that a part uses, directly or indirectly."""
     found: dict[str, None] = {}
-    waiting = [part]
-    while waiting:
-        for item in m.walk(waiting.pop()):
+    pending = [part]
+    while pending:
+        for item in m.walk(pending.pop()):
             if isinstance(item, m.Reference) and item.means == "let" and item.key not in found:
                 found[item.key] = None
                 let = side.let(item.key)
-                waiting += [let.value] if let else []
+                pending += [let.value] if let else []
     return list(found)
 
 

@@ -24,13 +24,15 @@ NOT_CHECKED = stricter_edit_caveats.always(
 OTHER_ROUTE = stricter_edit_caveats.always("a client no longer stays with one node")
 
 _NEVER: Form = ("=", "bool", False)
-_SPREAD = {"leader": 0, "sticky": 1, "any": 2, "each": 2}
+_ROUTE_RANKS = {"leader": 0, "sticky": 1, "any": 2, "each": 2}
 """A rank for the number of nodes that one client's requests reach."""
 
 
 def compare_routes(old: str | None, new: str | None) -> Verdict | None:
     """Compare two routes. A client that calls fewer nodes observes fewer inconsistencies."""
-    return by_size(_SPREAD.get(old or "sticky", 1), _SPREAD.get(new or "sticky", 1), STRONGER)
+    return by_size(
+        _ROUTE_RANKS.get(old or "sticky", 1), _ROUTE_RANKS.get(new or "sticky", 1), STRONGER
+    )
 
 
 def holds_more(
@@ -47,31 +49,33 @@ def compare_operations(differ: Differ, old: m.Client, new: m.Client) -> None:
     for name in sorted({*before, *after}):
         a, b = before.get(name), after.get(name)
         if not differ.same(a, b, Scope()):
-            verdict = _operation(differ, a, b) if a and b else DIFFERENT
-            refuses = a and b and not differ.same(a.fails_when, b.fails_when, Scope())
+            verdict = _compare_operation(differ, a, b) if a and b else DIFFERENT
+            failure_condition_changed = (
+                a and b and not differ.same(a.fails_when, b.fails_when, Scope())
+            )
             differ.add(verdict, "client", f"an operation of `{new.name}` ({name})", a, b,
-                       caveat=NOT_CHECKED if refuses else None)  # fmt: skip
+                       caveat=NOT_CHECKED if failure_condition_changed else None)  # fmt: skip
 
 
-def _operation(differ: Differ, old: m.Operation, new: m.Operation) -> Verdict:
+def _compare_operation(differ: Differ, old: m.Operation, new: m.Operation) -> Verdict:
     one, other = (e.changed(returns=None, fails_when=None, unknown_when=None) for e in (old, new))
     if not differ.same(one, other, Scope()):
         return DIFFERENT
-    steps = (
-        _returned(*differ.forms(old.returns, new.returns, Scope())),
+    verdicts = (
+        _compare_returns(*differ.forms(old.returns, new.returns, Scope())),
         holds_more(differ, old.fails_when, new.fails_when, STRONGER),
         holds_more(differ, old.unknown_when, new.unknown_when, WEAKER),
     )
-    verdict = combine_verdicts(filter(None, steps))
+    verdict = combine_verdicts(filter(None, verdicts))
     return DIFFERENT if verdict is NEUTRAL else verdict
 
 
-def _returned(old: Form, new: Form) -> Verdict | None:
+def _compare_returns(old: Form, new: Form) -> Verdict | None:
     """Compare `returns` clauses. No clause, a constant or `or none` checks less of the response."""
     if old == new:
         return None
     for one, other, verdict in ((old, new, WEAKER), (new, old, STRONGER)):
-        reads = one is not None and one[0] != "="
-        if reads and (other is None or other[0] == "=" or other == ("or_none", one)):
+        reads_response = one is not None and one[0] != "="
+        if reads_response and (other is None or other[0] == "=" or other == ("or_none", one)):
             return verdict
     return DIFFERENT

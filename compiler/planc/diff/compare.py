@@ -76,8 +76,8 @@ def compare(old: Snapshot, new: Snapshot) -> Comparison:
     broken = [BrokenPlan(path, side, found)
               for side, snapshot in (("previous", old), ("current", new))
               for path, found in sorted(snapshot.broken.items())]  # fmt: skip
-    left_out = {each.path for each in broken}
-    sides = Revision(_without(old, left_out)), Revision(_without(new, left_out))
+    excluded = {each.path for each in broken}
+    sides = Revision(_without(old, excluded)), Revision(_without(new, excluded))
     changes = _Comparator(*sides).changes()
     titles = {plan.path: plan.title for side in sides for plan in side.snapshot.plans.values()}
     return Comparison(tuple(changes), tuple(broken), tuple(sorted(titles.items())))
@@ -174,12 +174,12 @@ class _Comparator:
             texts = (text_of_seed(old.seed), text_of_seed(new.seed))
             differ.add(DIFFERENT, "seed", "the seed", texts=texts)
         compare_simulators(differ, old, new, (None, None))
-        for word, before, after in (
+        for field_name, before, after in (
             ("owner", old.owner, new.owner),
             ("about", old.about, new.about),
         ):
             if before != after:
-                differ.add(NEUTRAL, "header", f"`{word}`", texts=(before, after))
+                differ.add(NEUTRAL, "header", f"`{field_name}`", texts=(before, after))
         for each in differ.found:
             change = each.change.changed(old_span=lines[0], new_span=lines[1])
             self.found.append(change.changed(plan=new.path, subject=f"{change.subject} (plan)"))
@@ -191,12 +191,12 @@ class _Comparator:
             differ = Differ(self.old, self.new)
             severities = (old.plan.severity, new.plan.severity)
             compare_scenarios(differ, old.scenario, new.scenario, severities)
-            place = {
+            location = {
                 "plan": new.plan.path,
                 "scenario": new.scenario.name,
                 "head": new.scenario.title.span,
             }
-            self.keep(differ.found, [ScenarioRef(new.plan.path, new.scenario.name)], **place)
+            self.keep(differ.found, [ScenarioRef(new.plan.path, new.scenario.name)], **location)
         elif old:
             name, path = old.scenario.name, self.matches.files.get(old.plan.path, old.plan.path)
             self.found.append(Change(WEAKER, "scenario", "scenario", f'"{name}"', "",

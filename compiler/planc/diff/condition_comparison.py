@@ -34,11 +34,11 @@ Columns = Mapping[Form, Sequence[Any]]
 """All values of each table column or loop variable."""
 NO_COLUMNS: Columns = {}
 
-_END: Form = ("end",)
+_BOUND_KEY: Form = ("end",)
 """The key under which an assignment selects the lower or upper bound of random ranges."""
 _MAX_ASSIGNMENTS = 20_000
 """The maximum number of value combinations to evaluate."""
-_COMPARED: Mapping[str, Callable[[Any, Any], bool]] = {
+_COMPARISON_OPERATORS: Mapping[str, Callable[[Any, Any], bool]] = {
     "==": operator.eq,
     "!=": operator.ne,
     "<": operator.lt,
@@ -53,19 +53,19 @@ def compare_conditions(old: Form, new: Form, columns: Columns = NO_COLUMNS) -> V
         return None
     space = _ValueSpace(columns)
     tests = space.test(old), space.test(new)
-    tried = {
+    candidate_values = {
         form: columns.get(form) or boundary_values(form, seen) for form, seen in space.seen.items()
     }
-    if math.prod(map(len, tried.values())) > _MAX_ASSIGNMENTS:
+    if math.prod(map(len, candidate_values.values())) > _MAX_ASSIGNMENTS:
         return _compare_remainders(old, new, columns)
-    more = fewer = False
-    for assignment in _assignments(tried, space.ends):
+    accepts_more = accepts_fewer = False
+    for assignment in _assignments(candidate_values, space.ends):
         before, after = (_holds(test, assignment) for test in tests)
-        more |= after and not before
-        fewer |= before and not after
-        if more and fewer:
+        accepts_more |= after and not before
+        accepts_fewer |= before and not after
+        if accepts_more and accepts_fewer:
             return DIFFERENT
-    return WEAKER if more else STRONGER if fewer else NEUTRAL
+    return WEAKER if accepts_more else STRONGER if accepts_fewer else NEUTRAL
 
 
 def subjects(form: Form) -> frozenset[Form]:
@@ -84,8 +84,8 @@ def _compare_remainders(old: Form, new: Form, columns: Columns) -> Verdict:
         if len(removed) < len(before) and (len(before) > 1 or len(after) > 1):
             if removed and added:
                 return compare_conditions((op, *removed), (op, *added), columns) or DIFFERENT
-            lost = WEAKER if op == "and" else STRONGER
-            return lost if removed else lost.mirrored
+            removal_verdict = WEAKER if op == "and" else STRONGER
+            return removal_verdict if removed else removal_verdict.mirrored
     return DIFFERENT
 
 
@@ -135,7 +135,7 @@ class _ValueSpace:
         return (0, 1) if any(isinstance(each, RandomRange) for each in constants) else (0,)
 
     def comparison(self, op: str, left: Form, right: Form) -> Predicate:
-        compare, (a, b) = _COMPARED[op], (constant_of(left), constant_of(right))
+        compare, (a, b) = _COMPARISON_OPERATORS[op], (constant_of(left), constant_of(right))
         if a is not UNKNOWN and b is not UNKNOWN:
             return lambda assignment: compare(
                 resolve_bound(a, assignment), resolve_bound(b, assignment)
@@ -153,10 +153,10 @@ class _ValueSpace:
             return lambda assignment: compare(assignment[left], assignment[right])
         # When two subjects are compared, only the sign of their difference matters.
         first, second = sorted((left, right), key=repr)
-        apart = ("apart", first, second)
-        self.about(apart).constants.append(0)
+        difference = ("apart", first, second)
+        self.about(difference).constants.append(0)
         sign = 1 if first == left else -1
-        return lambda assignment: compare(sign * assignment[apart], 0)
+        return lambda assignment: compare(sign * assignment[difference], 0)
 
     def search(self, whole: Form, part: Form) -> Predicate:
         if whole[0] == "ListOf":
@@ -186,17 +186,19 @@ class _ValueSpace:
         return lambda assignment: bool(assignment[form])
 
 
-def _assignments(tried: Mapping[Form, Sequence[Any]], ends: Iterable[int]) -> Iterator[Assignment]:
+def _assignments(
+    candidate_values: Mapping[Form, Sequence[Any]], ends: Iterable[int]
+) -> Iterator[Assignment]:
     """Yield every combination of values, once for each bound of the random ranges."""
     for end in ends:
-        for chosen in product(*tried.values()):
-            yield {**dict(zip(tried, chosen, strict=True)), _END: end}
+        for chosen in product(*candidate_values.values()):
+            yield {**dict(zip(candidate_values, chosen, strict=True)), _BOUND_KEY: end}
 
 
 def resolve_bound(value: Any, assignment: Assignment) -> Any:
     """Return a constant, or the bound of a random range that the assignment selects."""
     if isinstance(value, RandomRange):
-        return value.high if assignment[_END] else value.low
+        return value.high if assignment[_BOUND_KEY] else value.low
     return value
 
 

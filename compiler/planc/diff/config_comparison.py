@@ -47,7 +47,7 @@ class Settings:
         return Span(CONFIG, 0, 0, line, 1, line, 1)
 
 
-_AT_LEAST = (
+_MINIMUM_GATES = (
     "success-rate",
     "total-success-rate",
     *SEVERITIES,
@@ -55,10 +55,10 @@ _AT_LEAST = (
     "plan-coverage",
     "power",
 )
-_AT_MOST = ("inconclusive-rate", "total-inconclusive-rate", "unavailable-rate", "trend")
+_MAXIMUM_GATES = ("inconclusive-rate", "total-inconclusive-rate", "unavailable-rate", "trend")
 _NUMBERS: Mapping[str, Verdict] = {
-    **dict.fromkeys(_AT_LEAST, STRONGER),
-    **dict.fromkeys(_AT_MOST, WEAKER),
+    **dict.fromkeys(_MINIMUM_GATES, STRONGER),
+    **dict.fromkeys(_MAXIMUM_GATES, WEAKER),
     "repeat": STRONGER,
     "stretch": STRONGER,
 }
@@ -76,7 +76,7 @@ def compare(old: Settings, new: Settings) -> Iterator[Change]:
         if a != b or (name in old.values) != (name in new.values):
             declared = new.weaker.get(name)
             is_new = declared is not None and old.weaker.get(name) != declared
-            verdict = _change(name, old, new)
+            verdict = _compare_setting(name, old, new)
             allowed = m.Suppression(
                 span=new.span(f"weaker.{name}"), rule="weaker", reason=declared or ""
             )
@@ -84,15 +84,15 @@ def compare(old: Settings, new: Settings) -> Iterator[Change]:
                 verdict,
                 "settings",
                 f"`{name}`",
-                _shown(name, a),
-                _shown(name, b),
+                _format_value(name, a),
+                _format_value(name, b),
                 old.span(name) if a is not None else None,
                 new.span(name) if b is not None else None,
                 CONFIG,
                 allowed=allowed if is_new and verdict is WEAKER else None,
             )
 
-    yield from _rows(old, new)
+    yield from _compare_catalogue_rows(old, new)
     for name in sorted(new.weaker):
         if old.weaker.get(name) != new.weaker[name] and not _is_weakened(name, old, new):
             subject = f"`weaker: {name}` of {CONFIG} accepts nothing: the setting is not weaker"
@@ -104,7 +104,7 @@ ROW = "catalogue"
 """`weaker: {catalogue.con-split: REASON}` accepts the removal of a row."""
 
 
-def _rows(old: Settings, new: Settings) -> Iterator[Change]:
+def _compare_catalogue_rows(old: Settings, new: Settings) -> Iterator[Change]:
     """Yield the removed and added catalogue rows. A removed row no longer has to be covered."""
     before, after = old.catalogue, new.catalogue
     if before is None or after is None:
@@ -114,21 +114,21 @@ def _rows(old: Settings, new: Settings) -> Iterator[Change]:
                  for side in (before, after)]  # fmt: skip
         if all(spans):
             continue
-        name, gone = f"{ROW}.{row}", spans[1] is None
+        name, is_removed = f"{ROW}.{row}", spans[1] is None
         reason = new.weaker.get(name)
         declared = m.Suppression(
             span=new.span(f"weaker.{name}"), rule="weaker", reason=reason or ""
         )
-        is_new = gone and reason is not None and old.weaker.get(name) != reason
-        yield Change(WEAKER if gone else STRONGER, "covers", "a row of the catalogue",
-                     row if gone else "", "" if gone else row, spans[0], spans[1], after.file,
+        is_new = is_removed and reason is not None and old.weaker.get(name) != reason
+        yield Change(WEAKER if is_removed else STRONGER, "covers", "a row of the catalogue",
+                     row if is_removed else "", "" if is_removed else row, spans[0], spans[1], after.file,
                      allowed=declared if is_new else None)  # fmt: skip
 
 
 def rows_lost(old: Settings, new: Settings) -> dict[str, str]:
     """Return the rows that were removed without a reason, each with its file."""
     file = old.catalogue.file if old.catalogue else ""
-    return {each.old: file for each in _rows(old, new) if each.is_unaccepted}
+    return {each.old: file for each in _compare_catalogue_rows(old, new) if each.is_unaccepted}
 
 
 def _is_weakened(name: str, old: Settings, new: Settings) -> bool:
@@ -136,10 +136,10 @@ def _is_weakened(name: str, old: Settings, new: Settings) -> bool:
         row = name.removeprefix(f"{ROW}.")
         existing = [row in side.catalogue.lines if side.catalogue else False for side in (old, new)]
         return existing == [True, False]
-    return _change(name, old, new) is WEAKER
+    return _compare_setting(name, old, new) is WEAKER
 
 
-def _change(name: str, old: Settings, new: Settings) -> Verdict:
+def _compare_setting(name: str, old: Settings, new: Settings) -> Verdict:
     """Compare the effective values. A profile's setting overrides that of the project."""
     if name.startswith("profiles."):
         profile = name.split(".")[1]
@@ -161,34 +161,34 @@ def _effective_value(name: str, declared: Settings) -> Any:
 
 
 def _verdict(name: str, old: Any, new: Any) -> Verdict:
-    last = name.rpartition(".")[2]
-    if last in _NO_VERDICT or old == new:
+    setting = name.rpartition(".")[2]
+    if setting in _NO_VERDICT or old == new:
         return NEUTRAL
-    if last in ("tags", "severity", "changed-since"):
+    if setting in ("tags", "severity", "changed-since"):
         return DIFFERENT  # It selects other scenarios.
-    if last in _LISTS:
-        return _of_lists(last, old or [], new or [])
+    if setting in _LISTS:
+        return _compare_lists(setting, old or [], new or [])
     if old is None or new is None:
-        is_requirement = last in _STRICTER_WHEN_SET or name.startswith("profiles.")
+        is_requirement = setting in _STRICTER_WHEN_SET or name.startswith("profiles.")
         return DIFFERENT if not is_requirement else STRONGER if old is None else WEAKER
-    if last in _NUMBERS:
-        return by_size(old, new, _NUMBERS[last]) or NEUTRAL
+    if setting in _NUMBERS:
+        return by_size(old, new, _NUMBERS[setting]) or NEUTRAL
     return DIFFERENT
 
 
-def _of_lists(last: str, old: list[str], new: list[str]) -> Verdict:
-    if last == "select" and not (old and new):
+def _compare_lists(setting: str, old: list[str], new: list[str]) -> Verdict:
+    if setting == "select" and not (old and new):
         return WEAKER if new else STRONGER  # An empty selection enables all rules.
-    return by_set(old, new, _LISTS[last]) or NEUTRAL
+    return by_set(old, new, _LISTS[setting]) or NEUTRAL
 
 
-def _shown(name: str, value: Any) -> str:
+def _format_value(name: str, value: Any) -> str:
     if value is None:
         return ""
     if isinstance(value, list):
         return ", ".join(map(str, value)) or "none"
     if isinstance(value, bool):
         return str(value).lower()
-    if name.rpartition(".")[2] in (*_AT_LEAST, *_AT_MOST):
+    if name.rpartition(".")[2] in (*_MINIMUM_GATES, *_MAXIMUM_GATES):
         return f"{value * 100:.6g}%"
     return str(value)

@@ -30,12 +30,12 @@ def compare_loops(differ: Differ, old: m.For, new: m.For, scope: Scope) -> None:
         )
     elif old.generated or new.generated:
         differ.add(DIFFERENT, "step", "the generated values", old, new, scope)
-    _values(differ, old, new, scope)
+    _compare_loop_values(differ, old, new, scope)
     name = differ.new_local()
     compare_blocks(differ, old.body, new.body, scope.inner({old.name: name}, {new.name: name}))
 
 
-def _values(differ: Differ, old: m.For, new: m.For, scope: Scope) -> None:
+def _compare_loop_values(differ: Differ, old: m.For, new: m.For, scope: Scope) -> None:
     before, after = differ.forms(old.values, new.values, scope)
     if before == after:
         return
@@ -48,7 +48,7 @@ def _values(differ: Differ, old: m.For, new: m.For, scope: Scope) -> None:
         )
         verdict = wider.mirrored if forms == {"like"} else wider
         caveat = stricter_edit_caveats.always("the same number of values covers more cases")
-    elif forms != {None} or not (_matters(old.body) and _matters(new.body)):
+    elif forms != {None} or not (_affects_verdict(old.body) and _affects_verdict(new.body)):
         verdict = DIFFERENT
     elif old.largest and new.largest:
         verdict = _compare_searches(constant_of(before), constant_of(after))
@@ -56,7 +56,9 @@ def _values(differ: Differ, old: m.For, new: m.For, scope: Scope) -> None:
     else:
         verdict = _compare_iterables(differ, before, after)
         if verdict is DIFFERENT and before[0] == after[0] == "ListOf":
-            verdict = _replaced(differ, old, new, (items(before), items(after)), scope)
+            verdict = _compare_replaced_values(
+                differ, old, new, (items(before), items(after)), scope
+            )
             caveat = stricter_edit_caveats.always(
                 "the block no longer runs with the previous value"
             )
@@ -65,7 +67,7 @@ def _values(differ: Differ, old: m.For, new: m.For, scope: Scope) -> None:
     )
 
 
-def _matters(body: tuple[m.Statement, ...]) -> bool:
+def _affects_verdict(body: tuple[m.Statement, ...]) -> bool:
     """Return whether a block checks, injects or calls something."""
     called = any(isinstance(each, m.Invoke) for each in m.walk(body))
     return called or any(removal_effect(each)[1] is WEAKER for each in body)
@@ -78,7 +80,7 @@ def _compare_iterables(differ: Differ, old: Form, new: Form) -> Verdict:
     return strictness.compare_node_sets(old, new, differ.sizes) or DIFFERENT
 
 
-def _replaced(
+def _compare_replaced_values(
     differ: Differ, old: m.For, new: m.For, values: tuple[tuple[Form, ...], ...], scope: Scope
 ) -> Verdict:
     """Compare two lists of equal length by the effect of each value on the block."""
@@ -104,14 +106,14 @@ def by_values(
     `shared` binds the variables identically in both revisions. If the block itself changed, the
     result is *different*.
     """
-    alike = differ.old_canon.block(old, shared.old) == differ.new_canon.block(new, shared.new)
+    same_body = differ.old_canon.block(old, shared.old) == differ.new_canon.block(new, shared.new)
     trial = differ.part()
-    for scope in bound if alike and len(bound) <= _MOST_VALUES else ():
+    for scope in bound if same_body and len(bound) <= _MAX_VALUES else ():
         compare_blocks(trial, old, new, scope)
     return DIFFERENT if trial.verdict is NEUTRAL else trial.verdict
 
 
-_MOST_VALUES = 100
+_MAX_VALUES = 100
 
 
 def _compare_searches(old: object, new: object) -> Verdict:
@@ -134,7 +136,7 @@ def compare_conditionals(differ: Differ, old: m.When, new: m.When, scope: Scope)
     )
     if wider is not None:
         then, otherwise = (
-            any(_matters(getattr(each, branch)) for each in (old, new))
+            any(_affects_verdict(getattr(each, branch)) for each in (old, new))
             for branch in ("body", "otherwise")
         )
         # A condition that holds less often executes its block less often.

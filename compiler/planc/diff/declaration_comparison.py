@@ -47,7 +47,7 @@ def compare(
         if isinstance(old, m.Cluster) and isinstance(new, m.Cluster):
             compare_clusters(differ, old, new, scope)
         else:
-            _COMPARED[type(new)](differ, old, new)
+            _COMPARATORS[type(new)](differ, old, new)
         if len(differ.found) == before:
             differ.add(DIFFERENT, _KIND[type(new)], f"the {new.kind} `{new.name}`", old, new)
 
@@ -75,9 +75,15 @@ def compare_clusters(differ: Differ, old: m.Cluster, new: m.Cluster, scope: Scop
     elif not differ.same(old.members, new.members, scope):
         counts = [differ.forms(a.count, b.count, scope)
                   for a, b in zip(old.members, new.members, strict=False)]  # fmt: skip
-        steps = [step for pair in counts if (step := strictness.compare_amounts(*pair, STRONGER))]
-        whole = len(old.members) == len(new.members) and services[0] == services[1] and steps
-        verdict = combine_verdicts(steps) if whole else DIFFERENT
+        verdicts = [
+            item_verdict
+            for pair in counts
+            if (item_verdict := strictness.compare_amounts(*pair, STRONGER))
+        ]
+        is_comparable = (
+            len(old.members) == len(new.members) and services[0] == services[1] and verdicts
+        )
+        verdict = combine_verdicts(verdicts) if is_comparable else DIFFERENT
         differ.add(
             verdict,
             "nodes",
@@ -108,13 +114,13 @@ def compare_links(differ: Differ, old: m.Cluster, new: m.Cluster) -> None:
         return
     a, b = old.links, new.links
     rates = [each.rate if each.rate is not None else float("inf") for each in (a, b)]
-    steps = (
+    verdicts = (
         by_size(a.delay, b.delay, STRONGER),
         by_size(a.jitter, b.jitter, STRONGER),
         by_size(a.loss or 0.0, b.loss or 0.0, STRONGER),
         by_size(rates[0], rates[1], WEAKER),
     )
-    found = [each for each in steps if each]
+    found = [each for each in verdicts if each]
     differ.add(combine_verdicts(found) if found else None, "cluster", subject, a, b)
 
 
@@ -123,14 +129,14 @@ def compare_links(differ: Differ, old: m.Cluster, new: m.Cluster) -> None:
 
 def compare_workloads(differ: Differ, old: m.Workload, new: m.Workload) -> None:
     name = f"`{new.name}`"
-    one, no_time, endless = ("=", "number", 1), ("=", "duration", 0), ("=", "number", inf)
-    longer = stricter_edit_caveats.either(
+    one, zero_duration, unlimited = ("=", "number", 1), ("=", "duration", 0), ("=", "number", inf)
+    load_caveat = stricter_edit_caveats.either(
         stricter_edit_caveats.longer_load, stricter_edit_caveats.heavier_load
     )
     for field, more, default, caveat in (
         ("clients", STRONGER, one, stricter_edit_caveats.heavier_load),
-        ("think", WEAKER, no_time, stricter_edit_caveats.heavier_load),
-        ("operations", STRONGER, endless, longer),
+        ("think", WEAKER, zero_duration, stricter_edit_caveats.heavier_load),
+        ("operations", STRONGER, unlimited, load_caveat),
     ):
         a, b = getattr(old, field), getattr(new, field)
         before, after = differ.forms(a, b, EMPTY_SCOPE)
@@ -151,8 +157,10 @@ def compare_workloads(differ: Differ, old: m.Workload, new: m.Workload) -> None:
                    caveat=stricter_edit_caveats.always(
                        "the other operations become rarer"))  # fmt: skip
     for field, (order, caveat) in workload_comparison.ORDERS.items():
-        step = order(differ, getattr(old, field), getattr(new, field))
-        compare_attribute(differ, "workload", f"`{field}` of {name}", old, new, field, step, caveat)
+        item_verdict = order(differ, getattr(old, field), getattr(new, field))
+        compare_attribute(
+            differ, "workload", f"`{field}` of {name}", old, new, field, item_verdict, caveat
+        )
     for field in ("cluster", "client", "processes"):
         compare_attribute(differ, "workload", f"`{field}` of {name}", old, new, field)
 
@@ -162,15 +170,17 @@ def compare_timeouts(differ: Differ, old: m.Workload, new: m.Workload) -> None:
     if differ.same(old.timeout, new.timeout, EMPTY_SCOPE):
         return
     sides = ((differ.old, old), (differ.new, new))
-    waits = [part.timeout or timeout_of(side.declarations.get(part.client.key), part)
+    effective_timeouts = [part.timeout or timeout_of(side.declarations.get(part.client.key), part)
              for side, part in sides]  # fmt: skip
-    verdict = strictness.compare_amounts(*differ.forms(waits[0], waits[1], EMPTY_SCOPE), WEAKER)
+    verdict = strictness.compare_amounts(
+        *differ.forms(effective_timeouts[0], effective_timeouts[1], EMPTY_SCOPE), WEAKER
+    )
     texts = [f"{each.value:g}s" if isinstance(each, m.Constant) else side.text(each.span)
-             for each, (side, _) in zip(waits, sides, strict=True)]  # fmt: skip
+             for each, (side, _) in zip(effective_timeouts, sides, strict=True)]  # fmt: skip
     differ.add(verdict or NEUTRAL, "timeout", f"the timeout of `{new.name}`",
                old.timeout, new.timeout, texts=(texts[0], texts[1]),
                lines=(line(old.timeout, old), line(new.timeout, new)),
-               caveat=stricter_edit_caveats.shorter_timeout(number_of(waits[1])))  # fmt: skip
+               caveat=stricter_edit_caveats.shorter_timeout(number_of(effective_timeouts[1])))  # fmt: skip
 
 
 def timeout_of(client: m.AnyDeclaration | None, around: m.Item) -> m.Constant:
@@ -184,8 +194,8 @@ def shares(side: Revision, load: m.Workload) -> dict[str, float]:
     likely.
     """
     client = side.declarations.get(load.client.key)
-    every = client.operations if isinstance(client, m.Client) else ()
-    return dict(load.mix) or {each.name: 1 / len(every) for each in every}
+    operations = client.operations if isinstance(client, m.Client) else ()
+    return dict(load.mix) or {each.name: 1 / len(operations) for each in operations}
 
 
 def compare_workload_rates(differ: Differ, old: m.Workload, new: m.Workload) -> None:
@@ -210,17 +220,17 @@ def compare_rates(
     if old is None or new is None:
         return DIFFERENT if old is not new else None
     pairs = ((old.start, new.start), (old.end or old.start, new.end or new.start))
-    steps = [strictness.compare_amounts(*differ.forms(*pair, scope), STRONGER) for pair in pairs]
-    if old.over is not None and new.over is not None and not any(steps):
+    verdicts = [strictness.compare_amounts(*differ.forms(*pair, scope), STRONGER) for pair in pairs]
+    if old.over is not None and new.over is not None and not any(verdicts):
         # A longer ramp stays longer near its start.
         start, end = differ.new_canon.of((new.start, new.end), scope.new)
         rising = strictness.compare_amounts(start, end, WEAKER)
-        steps.append(
+        verdicts.append(
             strictness.compare_amounts(
                 *differ.forms(old.over, new.over, scope), rising or DIFFERENT
             )
         )
-    found = [each for each in steps if each]
+    found = [each for each in verdicts if each]
     return combine_verdicts(found) if found else None
 
 
@@ -306,15 +316,15 @@ def compare_clients(differ: Differ, old: m.Client, new: m.Client) -> None:
     for field, verdict in (
         ("unknown_on", by_set(old.unknown_on, new.unknown_on, WEAKER)),
         ("fail_on", by_set(old.fail_on, new.fail_on, STRONGER)),
-        ("ok_on", _by_accepted(old.ok_on, new.ok_on)),
+        ("ok_on", _compare_ok_statuses(old.ok_on, new.ok_on)),
         ("absent_on", by_set(old.absent_on, new.absent_on, WEAKER)),
     ):
         declared = [", ".join(map(str, getattr(each, field))) or "nothing" for each in (old, new)]
-        words = field.replace("_", " ")
+        setting = field.replace("_", " ")
         differ.add(
             verdict,
             "client",
-            f"`{words}` of {name}",
+            f"`{setting}` of {name}",
             old,
             new,
             texts=(declared[0], declared[1]),
@@ -337,7 +347,7 @@ def _lease_text(client: m.Client) -> str:
     return "until released" if client.lease is None else f"{client.lease:g}s"
 
 
-def _by_accepted(old: tuple[int, ...], new: tuple[int, ...]) -> Verdict | None:
+def _compare_ok_statuses(old: tuple[int, ...], new: tuple[int, ...]) -> Verdict | None:
     """Compare `ok on`. Fewer acknowledgements check less, and so do errors that count as
     successes.
     """
@@ -465,7 +475,7 @@ def listed(
             differ.add(lost.mirrored, kind, subject, None, each)
 
 
-_COMPARED: dict[type[m.AnyDeclaration], Callable[[Differ, Any, Any], None]] = {
+_COMPARATORS: dict[type[m.AnyDeclaration], Callable[[Differ, Any, Any], None]] = {
     m.Workload: compare_workloads,
     m.Service: compare_services,
     m.Client: compare_clients,

@@ -65,7 +65,10 @@ class _Unmatched(Generic[T]):
         In this class, the second argument of a callback is whether the entity is from the new
         revision.
         """
-        before, after = _once(self.old, key, False), _once(self.new, key, True)
+        before, after = (
+            _index_by_unique_key(self.old, key, False),
+            _index_by_unique_key(self.new, key, True),
+        )
         for value, a in before.items():
             if (b := after.get(value)) is not None:
                 self.take(a, b)
@@ -94,36 +97,38 @@ class _Unmatched(Generic[T]):
         del self.new[new]
 
 
-def _once(things: dict[str, T], key: Callable[[T, bool], object], new: bool) -> dict[object, str]:
+def _index_by_unique_key(
+    entities: dict[str, T], key: Callable[[T, bool], object], new: bool
+) -> dict[object, str]:
     found: dict[object, str] = {}
-    twice = set()
-    for name, thing in things.items():
-        value = key(thing, new)
+    duplicates = set()
+    for name, entity in entities.items():
+        value = key(entity, new)
         if value in found:
-            twice.add(value)
+            duplicates.add(value)
         found[value] = name
-    return {value: name for value, name in found.items() if value not in twice}
+    return {value: name for value, name in found.items() if value not in duplicates}
 
 
 # --- files --------------------------------------------------------------------------------------
 
 
 def _plans(old: Revision, new: Revision) -> list[tuple[m.Plan | None, m.Plan | None]]:
-    left = _Unmatched(dict(old.snapshot.plans), dict(new.snapshot.plans))
-    left.by(lambda plan, _: plan.path)
-    left.by(lambda plan, _: plan.title)
-    left.by_similarity(lambda plan, _: _titles(plan), _anywhere, 0.5)
-    if len(old.snapshot.plans) == len(new.snapshot.plans) == len(left.old) == 1:
-        left.take(*left.old, *left.new)
+    unmatched = _Unmatched(dict(old.snapshot.plans), dict(new.snapshot.plans))
+    unmatched.by(lambda plan, _: plan.path)
+    unmatched.by(lambda plan, _: plan.title)
+    unmatched.by_similarity(lambda plan, _: _titles(plan), _no_grouping, 0.5)
+    if len(old.snapshot.plans) == len(new.snapshot.plans) == len(unmatched.old) == 1:
+        unmatched.take(*unmatched.old, *unmatched.new)
     pairs: list[tuple[m.Plan | None, m.Plan | None]] = [
-        (old.snapshot.plans[a], new.snapshot.plans[b]) for a, b in left.found
+        (old.snapshot.plans[a], new.snapshot.plans[b]) for a, b in unmatched.found
     ]
-    pairs += [(each, None) for each in left.old.values()]
-    pairs += [(None, each) for each in left.new.values()]
+    pairs += [(each, None) for each in unmatched.old.values()]
+    pairs += [(None, each) for each in unmatched.new.values()]
     return pairs
 
 
-def _anywhere(thing: object, new: bool) -> object:
+def _no_grouping(entity: object, new: bool) -> object:
     return None
 
 
@@ -133,12 +138,12 @@ def _titles(plan: m.Plan) -> Form:
 
 def _libraries(old: Revision, new: Revision) -> dict[str, str]:
     names = [_names_by_file(side) for side in (old, new)]
-    left = _Unmatched(names[0], names[1])
-    for path in list(left.old):
-        if path in left.new:
-            left.take(path, path)
-    left.by_similarity(lambda held, _: held, _anywhere, 0.5)
-    return dict(left.found)
+    unmatched = _Unmatched(names[0], names[1])
+    for path in list(unmatched.old):
+        if path in unmatched.new:
+            unmatched.take(path, path)
+    unmatched.by_similarity(lambda declared_names, _: declared_names, _no_grouping, 0.5)
+    return dict(unmatched.found)
 
 
 def _names_by_file(side: Revision) -> dict[str, Form]:
@@ -171,22 +176,22 @@ class _DeclarationMatcher:
         return {k: each for k, each in side.declarations.items() if k not in self.own[which]}
 
     def pairs(self) -> list[tuple[m.AnyDeclaration, m.AnyDeclaration]]:
-        left = self.left
-        for key, each in list(left.old.items()):
+        unmatched = self.left
+        for key, each in list(unmatched.old.items()):
             path, _, name = key.partition("#")
             moved = f"{self.files.get(path, path)}#{name}"
-            if moved in left.new and left.new[moved].kind == each.kind:
+            if moved in unmatched.new and unmatched.new[moved].kind == each.kind:
                 self.take(key, moved)
-        self.after(lambda: left.by(lambda each, _: (each.kind, each.name)))
+        self.after(lambda: unmatched.by(lambda each, _: (each.kind, each.name)))
         for _ in range(2):  # A renamed declaration may refer to another one.
             self.after(self.by_meaning)
-        self.after(lambda: left.by_similarity(self.form, self.place, _MIN_SIMILARITY))
+        self.after(lambda: unmatched.by_similarity(self.form, self.place, _MIN_SIMILARITY))
         self.copies()
-        for side, rest in ((self.old, left.old), (self.new, left.new)):
+        for side, rest in ((self.old, unmatched.old), (self.new, unmatched.new)):
             side.ids |= {key: next(self.numbers) for key in rest if key not in side.ids}
         for side, keys in zip((self.old, self.new), self.own, strict=True):
             side.ids |= dict.fromkeys(keys, -1)
-        found = [(self.old.declarations[a], self.new.declarations[b]) for a, b in left.found]
+        found = [(self.old.declarations[a], self.new.declarations[b]) for a, b in unmatched.found]
         for one, other in found:
             name_nodes(self.new, one, other)
             name_plants(self.old, self.new, one, other)
@@ -255,8 +260,8 @@ def name_plants(
     This applies only to bugs with explicit settings. For the others, the name itself is the switch.
     """
     if isinstance(one, m.Service) and isinstance(other, m.Service):
-        before = {each.name: each for each in one.plants if _switched(each)}
-        after = {each.name: each for each in other.plants if _switched(each)}
+        before = {each.name: each for each in one.plants if _has_explicit_settings(each)}
+        after = {each.name: each for each in other.plants if _has_explicit_settings(each)}
         canons = (Canonicalizer(old), Canonicalizer(new))
         removed = {
             canons[0].plain(each, {}, "name"): name
@@ -269,7 +274,7 @@ def name_plants(
                 new.plants[other.key, name] = former
 
 
-def _switched(plant: m.PlantedBug) -> bool:
+def _has_explicit_settings(plant: m.PlantedBug) -> bool:
     return bool(plant.env or plant.params or plant.args)
 
 
@@ -296,17 +301,17 @@ class _ScenarioMatcher:
              for plan in side.snapshot.plans.values() for i, each in enumerate(plan.scenarios)}
             for side in (self.old, self.new)
         ]  # fmt: skip
-        left = _Unmatched(scenario_pairs[0], scenario_pairs[1])
-        left.by(lambda located, new: (self.place(located, new), located.scenario.name))
-        left.by(lambda located, _: located.scenario.name)
-        left.by_similarity(self.form, _anywhere, SAME)
-        left.by_similarity(self.form, self.place, _MIN_SIMILARITY)
+        unmatched = _Unmatched(scenario_pairs[0], scenario_pairs[1])
+        unmatched.by(lambda located, new: (self.place(located, new), located.scenario.name))
+        unmatched.by(lambda located, _: located.scenario.name)
+        unmatched.by_similarity(self.form, _no_grouping, SAME)
+        unmatched.by_similarity(self.form, self.place, _MIN_SIMILARITY)
         found: list[tuple[LocatedScenario | None, LocatedScenario | None]] = []
-        for a, b in left.found:
+        for a, b in unmatched.found:
             self.own_clusters(scenario_pairs[0][a].scenario, scenario_pairs[1][b].scenario)
             found.append((scenario_pairs[0][a], scenario_pairs[1][b]))
-        found += [(each, None) for each in left.old.values()]
-        found += [(None, each) for each in left.new.values()]
+        found += [(each, None) for each in unmatched.old.values()]
+        found += [(None, each) for each in unmatched.new.values()]
         return found
 
     def place(self, located: LocatedScenario, new: bool) -> str:

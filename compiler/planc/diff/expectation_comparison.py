@@ -46,7 +46,7 @@ _IMPLIES = {
 }
 """Pairs of a property and a property that it implies (Viotti and Vukolic, 2016)."""
 
-_EASIER = {
+_EASIER_WINDOWS = {
     *(("during faults", each) for each in ("outside faults", "before faults", "after heal")),
     ("outside faults", "before faults"),
     ("outside faults", "after heal"),
@@ -55,7 +55,7 @@ _EASIER = {
 """Pairs of a window and an easier window, which is a calmer or shorter part of the run."""
 
 
-_DILUTED = stricter_edit_caveats.always("other operations dilute the previous ones")
+_DILUTION_CAVEAT = stricter_edit_caveats.always("other operations dilute the previous ones")
 
 
 def compare_expectations(
@@ -108,10 +108,10 @@ def compare_condition(
     kind = "condition" if verdict is DIFFERENT else "threshold"
     texts = None
     if never[0] != never[1]:
-        words = ["never" if each else "always" for each in never]
+        keywords = ["never" if each else "always" for each in never]
         texts = (
-            f"{words[0]} {differ.old.text(old.span)}",
-            f"{words[1]} {differ.new.text(new.span)}",
+            f"{keywords[0]} {differ.old.text(old.span)}",
+            f"{keywords[1]} {differ.new.text(new.span)}",
         )
     differ.add(verdict, kind, "the condition", old, new, scope, texts=texts)
 
@@ -129,10 +129,10 @@ def compare_windows(
         return
     forms = (old.form if old else None, new.form if new else None)
     # Over the whole run, calm periods compensate for faults in an average, but hide nothing else.
-    easier = {*_EASIER, ("during faults", None) if averaged else (None, "during faults")}
+    easier = {*_EASIER_WINDOWS, ("during faults", None) if averaged else (None, "during faults")}
     verdict = WEAKER if forms in easier else STRONGER if forms[::-1] in easier else DIFFERENT
     contained = forms[1] is None or forms == ("before faults", "outside faults")
-    caveat = _DILUTED if averaged else None
+    caveat = _DILUTION_CAVEAT if averaged else None
     if not contained:
         caveat = stricter_edit_caveats.always("the previous window is no longer checked")
     shown = [
@@ -149,21 +149,21 @@ def compare_history_checks(
 ) -> None:
     if differ.same(old, new, scope):
         return
-    steps: list[Verdict] = []
+    verdicts: list[Verdict] = []
     if old.property != new.property:
-        step = DIFFERENT
+        part_verdict = DIFFERENT
         if (old.property, new.property) in _IMPLIES:
-            step = WEAKER
+            part_verdict = WEAKER
         elif (new.property, old.property) in _IMPLIES:
-            step = STRONGER
-        steps.append(step.mirrored if old.negated else step)
+            part_verdict = STRONGER
+        verdicts.append(part_verdict.mirrored if old.negated else part_verdict)
     if old.negated != new.negated or old.model != new.model:
-        steps.append(DIFFERENT)
-    steps += compare_coverage(differ, old.workload, new.workload, scope)
+        verdicts.append(DIFFERENT)
+    verdicts += compare_coverage(differ, old.workload, new.workload, scope)
     parts = compare_coverage(differ, old.window, new.window, scope)
-    steps += [each.mirrored if old.negated else each for each in parts]
+    verdicts += [each.mirrored if old.negated else each for each in parts]
     differ.add(
-        combine_verdicts(steps) if steps else DIFFERENT,
+        combine_verdicts(verdicts) if verdicts else DIFFERENT,
         "expectation",
         "the history property",
         old,
@@ -180,18 +180,18 @@ def compare_log_checks(
 ) -> None:
     """Compare the forbidden log lines by pattern, nodes and window."""
     compare_windows(differ, old.window, new.window, scope, (old, new))
-    steps = [*compare_coverage(differ, old.target, new.target, scope)]
+    verdicts = [*compare_coverage(differ, old.target, new.target, scope)]
     patterns = differ.forms(old.pattern, new.pattern, scope)
     before, after = (
         ("matches", ("line",), pattern, re.IGNORECASE if each.ignoring_case else 0)
         for pattern, each in zip(patterns, (old, new), strict=True)
     )
-    step = condition_comparison.compare_conditions(before, after)
-    if step is not None:
-        steps.append(step.mirrored)
+    part_verdict = condition_comparison.compare_conditions(before, after)
+    if part_verdict is not None:
+        verdicts.append(part_verdict.mirrored)
     if not differ.same(old.excepted, new.excepted, scope):
-        steps.append(compare_exceptions(differ, old, new, scope))
-    verdict = combine_verdicts(steps) if steps else None
+        verdicts.append(compare_exceptions(differ, old, new, scope))
+    verdict = combine_verdicts(verdicts) if verdicts else None
     texts = (differ.old.text(old.span), differ.new.text(new.span))
     differ.add(verdict, "expectation", "the forbidden log lines", old, new, scope,
                texts=texts)  # fmt: skip
@@ -201,15 +201,18 @@ def compare_reached_checks(
     differ: Differ, old: m.ExpectReached, new: m.ExpectReached, scope: Scope
 ) -> None:
     """Compare the state to reach, the nodes and the window. A shorter window is stronger."""
-    steps: list[Verdict] = []
+    verdicts: list[Verdict] = []
     if not differ.same(old.name, new.name, scope):
-        steps.append(DIFFERENT)
-    steps += [step.mirrored for step in compare_coverage(differ, old.target, new.target, scope)]
+        verdicts.append(DIFFERENT)
+    verdicts += [
+        part_verdict.mirrored
+        for part_verdict in compare_coverage(differ, old.target, new.target, scope)
+    ]
     if not differ.same(old.window, new.window, scope):
         widened = WEAKER if new.window is None else STRONGER if old.window is None else DIFFERENT
-        steps.append(widened)
+        verdicts.append(widened)
     texts = (differ.old.text(old.span), differ.new.text(new.span))
-    verdict = combine_verdicts(steps) if steps else None
+    verdict = combine_verdicts(verdicts) if verdicts else None
     differ.add(verdict, "expectation", "the state that must be reached", old, new, scope,
                texts=texts)  # fmt: skip
 
@@ -299,7 +302,7 @@ _COUNTS_MORE = dict.fromkeys(_BOUNDED, WEAKER) | {(b, a): STRONGER for a, b in _
 """A lower limit is easier to meet for a measure that counts more operations."""
 
 
-_OUTLIERS = stricter_edit_caveats.always("a mean and a percentile detect different outliers")
+_OUTLIER_CAVEAT = stricter_edit_caveats.always("a mean and a percentile detect different outliers")
 
 
 def compare_measures(
@@ -310,8 +313,8 @@ def compare_measures(
     lines = (old.span, new.span)
     if a.name != b.name:
         shown = (differ.old.text(a.span), differ.new.text(b.span))
-        floors = {old.form, new.form} <= {">", ">="}
-        verdict = _COUNTS_MORE.get((a.name, b.name), DIFFERENT) if floors else DIFFERENT
+        are_lower_bounds = {old.form, new.form} <= {">", ">="}
+        verdict = _COUNTS_MORE.get((a.name, b.name), DIFFERENT) if are_lower_bounds else DIFFERENT
         differ.add(verdict, "expectation", "the measure", a, b, scope,
                    texts=shown, lines=lines)  # fmt: skip
     if a.stat != b.stat and a.metric is None:
@@ -330,24 +333,24 @@ def compare_measures(
             scope,
             texts=shown,
             lines=lines,
-            caveat=None if b.stat == "max" or "mean" not in (a.stat, b.stat) else _OUTLIERS,
+            caveat=None if b.stat == "max" or "mean" not in (a.stat, b.stat) else _OUTLIER_CAVEAT,
         )
-    looked = [
+    coverage_verdicts = [
         *compare_coverage(differ, a.of, b.of, scope),
         *compare_coverage(differ, a.workload, b.workload, scope),
     ]
-    if looked:
+    if coverage_verdicts:
         shown = (differ.old.text(a.span), differ.new.text(b.span))
-        verdict = combine_verdicts(looked)
+        verdict = combine_verdicts(coverage_verdicts)
         differ.add(verdict, "window", "the measure", a, b, scope, texts=shown, lines=lines,
-                   caveat=_DILUTED if _averaged(old, new) else None)  # fmt: skip
+                   caveat=_DILUTION_CAVEAT if _averaged(old, new) else None)  # fmt: skip
     metrics = ((a.stat, a.metric, a.labels), (b.stat, b.metric, b.labels))
     if a.metric is not None and not differ.same(*metrics, scope):
         shown = (differ.old.text(a.span), differ.new.text(b.span))
-        named = differ.same(metrics[0][1:], metrics[1][1:], scope) and old.form == new.form
+        same_series = differ.same(metrics[0][1:], metrics[1][1:], scope) and old.form == new.form
         verdict = (
             compare_aggregates(a.stat, b.stat, old.form)
-            if named
+            if same_series
             else _compare_labels(differ, old, new, scope)
         )
         differ.add(verdict, "expectation", "the metric", a, b, scope, texts=shown, lines=lines)
@@ -387,7 +390,7 @@ def _compare_labels(
     return by_set(labels[0], labels[1], WEAKER if old.form[0] == "<" else STRONGER) or DIFFERENT
 
 
-_EXTREMES = ("min", "mean", "max")
+_ORDERED_AGGREGATES = ("min", "mean", "max")
 """The aggregates of a metric over time, in increasing order."""
 
 
@@ -395,9 +398,13 @@ def compare_aggregates(old: str | None, new: str | None, form: str) -> Verdict:
     """Compare two aggregates. For example, the mean is below any limit that the maximum is
     below.
     """
-    if old not in _EXTREMES or new not in _EXTREMES or form not in ("<", "<=", ">", ">="):
+    if (
+        old not in _ORDERED_AGGREGATES
+        or new not in _ORDERED_AGGREGATES
+        or form not in ("<", "<=", ">", ">=")
+    ):
         return DIFFERENT
-    higher = _EXTREMES.index(new) > _EXTREMES.index(old)
+    higher = _ORDERED_AGGREGATES.index(new) > _ORDERED_AGGREGATES.index(old)
     return STRONGER if higher == (form in ("<", "<=")) else WEAKER
 
 
@@ -438,8 +445,8 @@ def comparison_form(op: str, what: Form, value: Form, amount: Form) -> Form:
             middle, share = constant_of(value), constant_of(amount)
             if middle is UNKNOWN or share is UNKNOWN:
                 return None
-            away = share * abs(middle)
-            ends = [("=", "number", end) for end in (middle - away, middle + away)]
+            tolerance = share * abs(middle)
+            ends = [("=", "number", end) for end in (middle - tolerance, middle + tolerance)]
             return ("and", ("<=", ends[0], what), ("<=", what, ends[1]))
         case "baseline":
             return None

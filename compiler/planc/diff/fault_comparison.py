@@ -15,9 +15,11 @@ HEALING = ("start", "resume")
 """The fault statements that heal instead of injecting."""
 
 _LARGER: dict[str, Verdict] = {"harder": STRONGER, "milder": WEAKER}
-_HARDER = {kind: _LARGER[word.larger] for kind, word in FAULTS.items() if word.larger}
+_VERDICT_OF_LARGER_AMOUNT = {
+    kind: _LARGER[word.larger] for kind, word in FAULTS.items() if word.larger
+}
 """The verdict of increasing a fault's amount. For a limit, a larger amount is milder."""
-_AROUND_ZERO = ("skew", "jump", "drift")
+_SIGNED_AMOUNT_FAULTS = ("skew", "jump", "drift")
 
 _ONE: Form = ("=", "number", 1)
 _MILDER = {
@@ -89,10 +91,10 @@ def compare_fault_amounts(
         return
     if before is None or after is None:
         verdict: Verdict | None = DIFFERENT
-    elif new.name in _AROUND_ZERO:
+    elif new.name in _SIGNED_AMOUNT_FAULTS:
         verdict = strictness.compare_offsets(before, after, STRONGER)
-    elif new.name in _HARDER:
-        verdict = strictness.compare_amounts(before, after, _HARDER[new.name])
+    elif new.name in _VERDICT_OF_LARGER_AMOUNT:
+        verdict = strictness.compare_amounts(before, after, _VERDICT_OF_LARGER_AMOUNT[new.name])
     else:
         verdict = DIFFERENT
     differ.add(verdict, "fault-amount", f"the amount of {word}", old.amount, new.amount, scope,
@@ -245,7 +247,9 @@ def compare_fault_uses(differ: Differ, old: m.FaultUse, new: m.FaultUse, scope: 
     """
     same = differ.old.identity(old.key) == differ.new.identity(new.key)
     if not same or len(old.arguments) != len(new.arguments):
-        trial = _expanded(differ, old, new, differ.forms(old.arguments, new.arguments, scope))
+        trial = _compare_expanded(
+            differ, old, new, differ.forms(old.arguments, new.arguments, scope)
+        )
         differ.add(_verdict_of(trial), "fault", "the fault", old, new, scope, caveat=trial.caveat)
         return
     for position, (one, other) in enumerate(zip(old.arguments, new.arguments, strict=True)):
@@ -257,7 +261,7 @@ def compare_fault_uses(differ: Differ, old: m.FaultUse, new: m.FaultUse, scope: 
             shared = [differ.new_local() for _ in old.arguments]
             given = [(*shared[:position], form, *shared[position + 1 :])
                      for form in differ.forms(one, other, scope)]  # fmt: skip
-            trial = _expanded(differ, old, new, (given[0], given[1]))
+            trial = _compare_expanded(differ, old, new, (given[0], given[1]))
             differ.add(
                 _verdict_of(trial),
                 "fault-amount",
@@ -269,7 +273,9 @@ def compare_fault_uses(differ: Differ, old: m.FaultUse, new: m.FaultUse, scope: 
             )
 
 
-def _expanded(differ: Differ, old: m.FaultUse, new: m.FaultUse, given: tuple[Form, Form]) -> Differ:
+def _compare_expanded(
+    differ: Differ, old: m.FaultUse, new: m.FaultUse, given: tuple[Form, Form]
+) -> Differ:
     """Compare the statements of two declared faults after substituting their arguments."""
     from planc.diff.block_comparison import compare_blocks  # Blocks contain faults.
 
@@ -278,7 +284,7 @@ def _expanded(differ: Differ, old: m.FaultUse, new: m.FaultUse, given: tuple[For
     if (
         isinstance(one, m.FaultDeclaration)
         and isinstance(other, m.FaultDeclaration)
-        and trial.depth <= _DEEPEST
+        and trial.depth <= _MAX_EXPANSION_DEPTH
     ):
         names = (dict(zip(fault.parameters, forms, strict=False))
                  for fault, forms in zip((one, other), given, strict=True))  # fmt: skip
@@ -286,7 +292,7 @@ def _expanded(differ: Differ, old: m.FaultUse, new: m.FaultUse, given: tuple[For
     return trial
 
 
-_DEEPEST = 4
+_MAX_EXPANSION_DEPTH = 4
 """The maximum depth to which nested fault declarations are expanded, which can be exponential."""
 
 

@@ -26,7 +26,7 @@ from planc.diff.referenced_code_discovery import (
 
 SUFFIX = ".plan"
 _LINK, _FILES = "120000", ("100644", "100755")
-_QUIET = {
+_GIT_ENVIRONMENT = {
     "GIT_OPTIONAL_LOCKS": "0",
     "GIT_TERMINAL_PROMPT": "0",
     "GIT_NO_LAZY_FETCH": "1",
@@ -34,7 +34,7 @@ _QUIET = {
     "GIT_ALLOW_PROTOCOL": "none",
     "LC_ALL": "C",
 }
-_SAFE = ("-c", "core.fsmonitor=false", "-c", "core.hooksPath=/dev/null", "--no-pager")
+_SAFE_GIT_OPTIONS = ("-c", "core.fsmonitor=false", "-c", "core.hooksPath=/dev/null", "--no-pager")
 
 
 class GitError(Exception):
@@ -136,14 +136,14 @@ class Repository:
             if target in blobs:
                 _write(folder, path, data[blobs[target]])
         code = {path: name for path, name in others.items() if path.endswith(PYTHON)}
-        for path, held in self._code(code, {path: data[name] for path, name in blobs.items()}):
-            _write(folder, path, held)
-        given = {each for path, name in blobs.items()
+        for path, source in self._code(code, {path: data[name] for path, name in blobs.items()}):
+            _write(folder, path, source)
+        included = {each for path, name in blobs.items()
                  for each in included_files(data[name], posixpath.dirname(path))}  # fmt: skip
-        given = with_schema_refs(
-            given, lambda it: self.content(others[it]) if it in others else None
+        included = with_schema_refs(
+            included, lambda it: self.content(others[it]) if it in others else None
         )
-        for path in given & {*others}:
+        for path in included & {*others}:
             _write(folder, path, self.content(others[path]))
         if (rows := _catalogue(folder)) in others:
             _write(folder, rows, next(self._contents([others[rows]])))
@@ -163,18 +163,20 @@ class Repository:
         for path in existing:
             inner = path.removesuffix("/__init__.py").removesuffix(PYTHON)
             by_name.setdefault(inner.rpartition("/")[2], []).append(path)
-        words = {part for path, data in plans.items() for place in possible_references(data, "")
-                 for part in parts_of(place.name)}  # fmt: skip
+        module_names = {part for path, data in plans.items() for location in possible_references(data, "")
+                 for part in parts_of(location.name)}  # fmt: skip
         done: set[str] = set()
-        while fresh := words - done:
-            done |= fresh
-            chosen = [path for word in sorted(fresh) for path in by_name.get(word, ())]
-            words = set()
+        while unvisited := module_names - done:
+            done |= unvisited
+            chosen = [
+                path for module_name in sorted(unvisited) for path in by_name.get(module_name, ())
+            ]
+            module_names = set()
             for path, data in zip(
                 chosen, self._contents([existing[e] for e in chosen]), strict=True
             ):
                 yield path, data
-                words |= {part for name, _ in imports(data, path) for part in parts_of(name)}
+                module_names |= {part for name, _ in imports(data, path) for part in parts_of(name)}
 
     def _tree(self, commit: str) -> Iterator[tuple[str, str, str, str]]:
         for row in self._read("ls-tree", "-r", "-z", commit).split(b"\0"):
@@ -216,8 +218,10 @@ class Repository:
     def _run(
         self, arguments: tuple[str, ...], input: bytes = b""
     ) -> subprocess.CompletedProcess[bytes]:
-        command = ["git", *_SAFE, *arguments]
-        environment = {k: v for k, v in os.environ.items() if k not in _REDIRECTING} | _QUIET
+        command = ["git", *_SAFE_GIT_OPTIONS, *arguments]
+        environment = {
+            k: v for k, v in os.environ.items() if k not in _REPOSITORY_OVERRIDE_VARIABLES
+        } | _GIT_ENVIRONMENT
         try:
             return subprocess.run(
                 command, cwd=self.root, env=environment, input=input, capture_output=True
@@ -236,16 +240,22 @@ class Repository:
         return ""
 
 
-_REDIRECTING = ("GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_EXTERNAL_DIFF", "GIT_PREFIX")
+_REPOSITORY_OVERRIDE_VARIABLES = (
+    "GIT_DIR",
+    "GIT_WORK_TREE",
+    "GIT_INDEX_FILE",
+    "GIT_EXTERNAL_DIFF",
+    "GIT_PREFIX",
+)
 """Variables that a git hook sets, which would point git at something other than the project."""
 
 
 def _write(folder: Path, path: str, data: bytes) -> None:
-    place = folder / path
+    location = folder / path
     if ".." in PurePosixPath(path).parts:
         return
-    place.parent.mkdir(parents=True, exist_ok=True)
-    place.write_bytes(data)
+    location.parent.mkdir(parents=True, exist_ok=True)
+    location.write_bytes(data)
 
 
 def _catalogue(folder: Path) -> str:

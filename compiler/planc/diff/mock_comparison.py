@@ -13,7 +13,7 @@ from planc.diff.canonical_form import Form
 from planc.diff.change import DIFFERENT, STRONGER, Verdict, by_size, combine_verdicts
 from planc.diff.change_collector import Differ, Scope
 
-_AT_ONCE: Form = ("=", "duration", 0)
+_NO_DELAY: Form = ("=", "duration", 0)
 
 
 def compare_mock_routes(differ: Differ, old: m.Mock, new: m.Mock) -> None:
@@ -38,19 +38,19 @@ def compare_mock_routes(differ: Differ, old: m.Mock, new: m.Mock) -> None:
 
 def _compare_replies(differ: Differ, old: m.MockRoute, new: m.MockRoute) -> Verdict:
     fails = [[each for each in route.replies if _is_failure(each)] for route in (old, new)]
-    answers = [[each for each in route.replies if not _is_failure(each)] for route in (old, new)]
-    if len(answers[0]) != len(answers[1]):
+    successes = [[each for each in route.replies if not _is_failure(each)] for route in (old, new)]
+    if len(successes[0]) != len(successes[1]):
         return DIFFERENT
     shares = [sum(each.probability or 0.0 for each in side) for side in fails]
-    steps = [by_size(shares[0], shares[1], STRONGER)]
-    for a, b in zip(*answers, strict=True):
+    verdicts = [by_size(shares[0], shares[1], STRONGER)]
+    for a, b in zip(*successes, strict=True):
         if not differ.same(a.changed(after=None), b.changed(after=None), Scope()):
             return DIFFERENT
         delays = differ.forms(a.after, b.after, Scope())
-        steps.append(
-            strictness.compare_amounts(delays[0] or _AT_ONCE, delays[1] or _AT_ONCE, STRONGER)
+        verdicts.append(
+            strictness.compare_amounts(delays[0] or _NO_DELAY, delays[1] or _NO_DELAY, STRONGER)
         )
-    found = [each for each in steps if each]
+    found = [each for each in verdicts if each]
     return combine_verdicts(found) if found else DIFFERENT
 
 

@@ -16,7 +16,7 @@ from planc.diff.declaration_usage import DeclarationUsage
 from planc.diff.referenced_code_discovery import CodeReference, code_references
 from planc.diff.revision_snapshot import Revision
 
-_SHOWN = 3
+_MAX_LISTED_FILES = 3
 
 
 @dataclass
@@ -39,7 +39,7 @@ def compare(
     for reference, use in after.items():
         path = use.item.span.path
         previous = reference._replace(folder=posixpath.dirname(former.get(path, path)))
-        sides = (_inside(old, previous), _inside(new, reference))
+        sides = (_relative_file_hashes(old, previous), _relative_file_hashes(new, reference))
         if previous not in before or not all(sides) or sides[0] == sides[1]:
             continue
         both = {*sides[0]} & {*sides[1]}
@@ -66,7 +66,7 @@ def _uses(side: Revision, usage: DeclarationUsage | None) -> dict[CodeReference,
     return found
 
 
-def _inside(side: Revision, reference: CodeReference) -> dict[str, str]:
+def _relative_file_hashes(side: Revision, reference: CodeReference) -> dict[str, str]:
     """Return the files of a reference, relative to the folder of the referring plan."""
     code = side.snapshot.code.get(reference, {})
     if reference.copied:
@@ -78,6 +78,8 @@ def _subject(reference: CodeReference, changed: list[str]) -> str:
     if reference.copied:
         return f"the file {reference.name}"
     paths = [posixpath.normpath(posixpath.join(reference.folder, each)) for each in changed]
-    shown = ", ".join(paths[:_SHOWN])
-    more = f" and {len(changed) - _SHOWN} more" if len(changed) > _SHOWN else ""
+    shown = ", ".join(paths[:_MAX_LISTED_FILES])
+    more = (
+        f" and {len(changed) - _MAX_LISTED_FILES} more" if len(changed) > _MAX_LISTED_FILES else ""
+    )
     return f"the code of `{reference.name}` ({shown}{more})"

@@ -25,11 +25,11 @@ from planc.syntax import parse
 from planc.syntax.traversal import walk
 
 SUFFIX = ".py"
-_NAMED = re.compile(rb'"([A-Za-z_][\w.]*):[\w.]+"')
+_PYTHON_REFERENCE = re.compile(rb'"([A-Za-z_][\w.]*):[\w.]+"')
 _SCRIPT = re.compile(r"[\w./-]+\.py\b")
 _RUN_AS_MAIN = re.compile(r"(?<![\w-])-m\s+(\w[\w.]*)")
 _ENTRY = re.compile(r"(?<![\w.])([^\W\d][\w.]*):[^\W\d]")
-_REFERRED = re.compile(rb"""\$ref["']?\s*:\s*["']?([^\s"'#,}:]+)(?![^\s"'#,}])""")
+_SCHEMA_REF = re.compile(rb"""\$ref["']?\s*:\s*["']?([^\s"'#,}:]+)(?![^\s"'#,}])""")
 _IMPORT = re.compile(
     rb"^[ \t]*(?:from[ \t]+([.\w]+)[ \t]+import[ \t]+(\([^)]*\)|[^\n#;]+)|import[ \t]+([^\n#;]+))",
     re.MULTILINE,
@@ -75,20 +75,20 @@ def code_references(part: Part) -> Iterator[tuple[CodeReference, m.Item]]:
         if isinstance(item, m.Service):
             yield from ((CodeReference(folder, path, copied=True), item) for _, path in item.copies)
         match item:
-            case m.Service(python=str() as named) | m.Client(python=str() as named):
-                yield CodeReference(item.folder, _module(named)), item
-            case m.PythonCall(reference=named):
-                yield CodeReference(folder, _module(named)), item
+            case m.Service(python=str() as target) | m.Client(python=str() as target):
+                yield CodeReference(item.folder, _module(target)), item
+            case m.PythonCall(reference=target):
+                yield CodeReference(folder, _module(target)), item
             case (
                 m.For(
                     generated=m.GeneratedValues(form="python"),
-                    values=m.Constant(value=str() as named),
+                    values=m.Constant(value=str() as target),
                 )
-                | m.Values(form="python", described=m.Constant(value=str() as named))
+                | m.Values(form="python", described=m.Constant(value=str() as target))
             ):
-                yield CodeReference(folder, _module(named)), item
-            case m.ExpectHistory(model=str() as named) if ":" in named:
-                yield CodeReference(folder, _module(named)), item
+                yield CodeReference(folder, _module(target)), item
+            case m.ExpectHistory(model=str() as target) if ":" in target:
+                yield CodeReference(folder, _module(target)), item
             case m.Constant(value=str() as text):
                 yield from ((CodeReference(folder, each), item) for each in _SCRIPT.findall(text))
             case m.Template(parts=parts):
@@ -113,7 +113,7 @@ def possible_references(data: bytes, folder: str) -> set[CodeReference]:
     Module and script names only occur inside string literals, and their patterns do not depend on
     the plan grammar. Searching the raw text for them spares parsing every unchanged plan.
     """
-    modules = {each.decode() for each in _NAMED.findall(data)}
+    modules = {each.decode() for each in _PYTHON_REFERENCE.findall(data)}
     scripts = programs_in_command(data.decode("utf-8", "replace"))
     copies = {CodeReference(folder, path, copied=True) for path in included_files(data, folder)}
     return {CodeReference(folder, each) for each in (*modules, *scripts)} | copies
@@ -123,7 +123,9 @@ def included_files(data: bytes, folder: str) -> set[str]:
     """Return the candidate paths of the files that a plan copies to nodes or loads as schemas."""
     # Both constructs contain this word, so most plans need not be parsed.
     names = _included_names(data) if b"file" in data else ()
-    paths = {posixpath.normpath(posixpath.join(at, name)) for name in names for at in (folder, "")}
+    paths = {
+        posixpath.normpath(posixpath.join(base, name)) for name in names for base in (folder, "")
+    }
     return {path for path in paths if not path.startswith(("/", "../"))}
 
 
@@ -143,16 +145,16 @@ def _included_names(data: bytes) -> tuple[str, ...]:
 def with_schema_refs(paths: Iterable[str], read: Callable[[str], bytes | None]) -> set[str]:
     """Return some files and the files that the `$ref` entries of their schemas may name."""
     found: set[str] = set()
-    waiting = list(paths)
-    while waiting:
-        path = waiting.pop()
+    pending = list(paths)
+    while pending:
+        path = pending.pop()
         if path in found or path.startswith(("/", "../")):
             continue
         found.add(path)
         text = read(path) if path.endswith((".json", ".yaml", ".yml")) else None
-        for name in _REFERRED.findall(text or b""):
+        for name in _SCHEMA_REF.findall(text or b""):
             relative = unquote(name.decode("utf-8", "replace"))
-            waiting.append(posixpath.normpath(posixpath.join(posixpath.dirname(path), relative)))
+            pending.append(posixpath.normpath(posixpath.join(posixpath.dirname(path), relative)))
     return found
 
 
@@ -164,14 +166,14 @@ def files_of(reference: CodeReference, files: Files) -> dict[str, str]:
     if reference.copied:
         return {path: files.hash(path) for path in with_schema_refs([reference.name], files.data)}
     found: dict[str, str] = {}
-    near = (reference.folder, posixpath.join(reference.folder, _SYSTEMS), "", _SOURCE)
-    waiting = _resolve(reference.name, near, files)
-    while waiting:
-        path = waiting.pop()
+    search_folders = (reference.folder, posixpath.join(reference.folder, _SYSTEMS), "", _SOURCE)
+    pending = _resolve(reference.name, search_folders, files)
+    while pending:
+        path = pending.pop()
         if path not in found:
             found[path] = files.hash(path)
             for name, folders in imports(files.data(path) or b"", path):
-                waiting += _resolve(name, folders, files)
+                pending += _resolve(name, folders, files)
     return found
 
 
@@ -212,12 +214,16 @@ def imports_as_written(data: bytes, path: str) -> Iterator[tuple[str, Sequence[s
 
     A name that is imported from a module may itself be a module.
     """
-    above = [posixpath.dirname(path)]
-    while above[-1]:
-        above.append(posixpath.dirname(above[-1]))
+    ancestors = [posixpath.dirname(path)]
+    while ancestors[-1]:
+        ancestors.append(posixpath.dirname(ancestors[-1]))
     for dots, module, name in _imported(data):
-        whole = ".".join(filter(None, (module, name)))
-        yield (f".{whole}", above[dots - 1 : dots]) if dots else (whole, above)
+        qualified_name = ".".join(filter(None, (module, name)))
+        yield (
+            (f".{qualified_name}", ancestors[dots - 1 : dots])
+            if dots
+            else (qualified_name, ancestors)
+        )
 
 
 @lru_cache(maxsize=4096)

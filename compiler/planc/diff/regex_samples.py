@@ -19,12 +19,12 @@ LONGEST = 40
 _MAX_PARSES = 20_000
 """The maximum number of ways in which a pattern may match a sample. More would take too long."""
 _MAX_SAMPLES = 60
-_MIXED = 12
+_MAX_CONCATENATED = 12
 """The number of samples that are concatenated pairwise."""
 _ANY = "~"
 _PLAIN = ("", _ANY, "a", "0")
 """Strings that few patterns treat specially."""
-_NEIGHBOURS: tuple[Callable[[str], str], ...] = (
+_VARIATIONS: tuple[Callable[[str], str], ...] = (
     lambda text: _ANY + text,
     lambda text: text + _ANY,
     lambda text: f"{_ANY}\n{text}",
@@ -50,10 +50,10 @@ def examples(patterns: Iterable[str], words: Iterable[str] = ()) -> list[str]:
     found = [*([word] for word in words), *map(samples, patterns)]
     first = list(dict.fromkeys(each[0] for each in found if each))
     mixed = ["".join(first), *("".join(first[:i] + first[i + 1 :]) for i in range(len(first)))]
-    mixed += [one + other for one, other in permutations(first[:_MIXED], 2)]
+    mixed += [one + other for one, other in permutations(first[:_MAX_CONCATENATED], 2)]
     bases = [text for each in found for text in each[:8]]
-    around = [f(each) for each in bases for f in _NEIGHBOURS]
-    texts = [*(text for each in found for text in each), *mixed, *around, *_PLAIN]
+    variations = [f(each) for each in bases for f in _VARIATIONS]
+    texts = [*(text for each in found for text in each), *mixed, *variations, *_PLAIN]
     whole = {each[0] for each in found if each}
     return list(dict.fromkeys(text for text in texts if len(text) <= LONGEST or text in whole))
 
@@ -113,26 +113,26 @@ def _options(op: Any, argument: Any) -> list[str]:
     return []
 
 
-def _repeated(least: int, most: int, inner: Any) -> list[str]:
+def _repeated(min_count: int, max_count: int, inner: Any) -> list[str]:
     options = _sequence(inner)
-    most = min(int(most), LONGEST)
-    numbers = dict.fromkeys((least, min(least + 1, most), most))
+    max_count = min(int(max_count), LONGEST)
+    numbers = dict.fromkeys((min_count, min(min_count + 1, max_count), max_count))
     generated = [options[0] * number for number in numbers if number <= LONGEST]
-    return [*generated, *(each * max(least, 1) for each in options[1:] if most)] or [""]
+    return [*generated, *(each * max(min_count, 1) for each in options[1:] if max_count)] or [""]
 
 
 def _members(argument: Sequence[Any]) -> Iterator[str]:
     """Yield members of a character class: the bounds of its ranges, or some non-members if it is
     negated.
     """
-    named = [text for op, value in argument for text in _of_class(str(op), value)]
+    named = [text for op, value in argument for text in _class_members(str(op), value)]
     if argument and str(argument[0][0]) == "NEGATE":
         yield from [each for each in (_ANY, "a", "0", " ", "Z") if each not in named] or [""]
         return
     yield from dict.fromkeys(named)
 
 
-def _of_class(op: str, value: Any) -> Iterable[str]:
+def _class_members(op: str, value: Any) -> Iterable[str]:
     match op:
         case "LITERAL":
             return (chr(value),)
@@ -160,11 +160,15 @@ def _count_parses(items: Iterable[Any]) -> float:
             case "ASSERT" | "ASSERT_NOT":
                 number *= _count_parses(argument[1])
             case "MAX_REPEAT" | "MIN_REPEAT" | "POSSESSIVE_REPEAT":
-                least, most, inner = argument
-                most = min(int(most), LONGEST)
+                min_count, max_count, inner = argument
+                max_count = min(int(max_count), LONGEST)
                 each = _count_parses(inner)
-                fixed = least == most and each == 1
-                number *= 1 if fixed else (most - min(least, most) + 1) * min(each, 1e9) ** most
+                fixed = min_count == max_count and each == 1
+                number *= (
+                    1
+                    if fixed
+                    else (max_count - min(min_count, max_count) + 1) * min(each, 1e9) ** max_count
+                )
             case "GROUPREF_EXISTS" | "GROUPREF":
                 number *= 2
     return number

@@ -30,13 +30,13 @@ class Removals:
 
     @classmethod
     def between(cls, old: Revision, new: Revision) -> Removals:
-        before, now = old.snapshot.removed, new.snapshot.removed
-        same = {path for path, entry in now.items()
+        before, after = old.snapshot.removed, new.snapshot.removed
+        same = {path for path, entry in after.items()
                 if path in before and before[path].reason == entry.reason}  # fmt: skip
         return cls(
-            {path: entry for path, entry in now.items() if path not in same},
-            {path: entry for path, entry in now.items() if path in same},
-            {path: entry for path, entry in before.items() if path not in now},
+            {path: entry for path, entry in after.items() if path not in same},
+            {path: entry for path, entry in after.items() if path in same},
+            {path: entry for path, entry in before.items() if path not in after},
             frozenset({*new.snapshot.plans, *new.snapshot.broken}),
         )
 
@@ -51,15 +51,15 @@ class Removals:
 
     def listed(self, changes: Iterable[Change]) -> Iterator[Change]:
         """Yield the added and deleted entries, and the old entries that no longer apply."""
-        open_ = {self._gone(each) for each in changes if each.is_unaccepted} - {""}
+        unaccepted = {self._gone(each) for each in changes if each.is_unaccepted} - {""}
         for path, entry in self.added.items():
             plans = self.accepted.get(path, [])
-            subject = f"`removed: {path}` of planc.yaml {self._does(path, plans)}"
+            subject = f"`removed: {path}` of planc.yaml {self._describe_effect(path, plans)}"
             # An entry that accepts a single plan is listed under that plan.
             plan = plans[0] if len(set(plans)) == 1 else entry.span.path
             yield Change(NEUTRAL, "allow", subject, "", f'"{entry.reason}"', None, entry.span, plan)
         for path, entry in self.stale.items():
-            for plan in sorted(each for each in open_ if _within(each, path)):
+            for plan in sorted(each for each in unaccepted if _within(each, path)):
                 subject = (
                     f"`removed: {path}` of planc.yaml existed before and accepts no new changes"
                 )
@@ -69,7 +69,7 @@ class Removals:
             yield Change(NEUTRAL, "allow", f"`removed: {path}`", f'"{entry.reason}"', "",
                          entry.span, None, entry.span.path)  # fmt: skip
 
-    def _does(self, path: str, plans: list[str]) -> str:
+    def _describe_effect(self, path: str, plans: list[str]) -> str:
         if plans:
             return f"accepts {len(plans)} change{'' if len(plans) == 1 else 's'}"
         if any(_within(each, path) for each in self.present):

@@ -45,18 +45,18 @@ class Evaluator:
         self.work = 0
         """The number of expressions and nodes that were visited."""
         self._constants: dict[str, Value] = {}
-        self._of_clusters: dict[str, Value] = {}
+        self._cluster_dependent_constants: dict[str, Value] = {}
         self._cluster_uses = 0
 
     def start(self, name: str, nodes: Value) -> None:
         self.clusters[name] = nodes
         self.later.discard(name)
-        self._of_clusters.clear()
+        self._cluster_dependent_constants.clear()
 
     def reset(self, later: set[str]) -> None:
         """Forget all clusters, before the next test."""
         self.clusters, self.later = {}, later
-        self._of_clusters.clear()
+        self._cluster_dependent_constants.clear()
 
     def visit(self, part: object, names: Names) -> None:
         """Evaluate every expression in a part of the model."""
@@ -124,8 +124,8 @@ class Evaluator:
         """Return the candidates of a target that needs a port. `any` picks one that has it."""
         value = self.value(target, names)
         nodes = as_nodes(value) if require_nodes(self.findings, value, target.span) else None
-        drawn = isinstance(target, m.Apply) and target.function == "any_of"
-        return nodes.some() if nodes and drawn else nodes
+        is_random = isinstance(target, m.Apply) and target.function == "any_of"
+        return nodes.some() if nodes and is_random else nodes
 
     # --- names ----------------------------------------------------------------------------------
 
@@ -142,12 +142,14 @@ class Evaluator:
         """Evaluate a `let` of a file once, or once for each set of clusters if it names one."""
         if key in self._constants:
             return self._constants[key]
-        if key in self._of_clusters:
+        if key in self._cluster_dependent_constants:
             self._cluster_uses += 1
-            return self._of_clusters[key]
+            return self._cluster_dependent_constants[key]
         declared, before = self.declared(key), self._cluster_uses
         value = self.side(declared.value, {}) if isinstance(declared, m.Let) else UNKNOWN
-        (self._constants if self._cluster_uses == before else self._of_clusters)[key] = value
+        (self._constants if self._cluster_uses == before else self._cluster_dependent_constants)[
+            key
+        ] = value
         return value
 
     def _cluster(self, reference: m.Reference) -> Value:
@@ -178,12 +180,12 @@ class Evaluator:
             return compute("-", 0, left)
         if op not in ("and", "or"):
             return compute(op, left, self.value(operands[1], names))
-        decisive = op == "or"
-        if left is decisive:
+        short_circuit_value = op == "or"
+        if left is short_circuit_value:
             return left
         with self.findings.reached(Reach.ALWAYS if isinstance(left, bool) else Reach.UNKNOWN):
             right = self.value(operands[1], names)
-        return right if isinstance(left, bool) or right is decisive else UNKNOWN
+        return right if isinstance(left, bool) or right is short_circuit_value else UNKNOWN
 
     def _conditional(self, choice: m.Conditional, names: Names) -> Value:
         test = self.value(choice.condition, names)
@@ -199,9 +201,9 @@ class Evaluator:
         function = apply.function
         if function in ("url", "endpoint"):
             return self._address(apply, names)
-        given = [self.value(each, names) for each in apply.arguments]
+        arguments = [self.value(each, names) for each in apply.arguments]
         if function == "group":
-            return as_nodes(tuple(given)) or UNKNOWN
+            return as_nodes(tuple(arguments)) or UNKNOWN
         if function == "others" and not self.has_sides:
             self.findings.failure(
                 "others-alone",
@@ -209,24 +211,26 @@ class Evaluator:
                 "`others` means the nodes on no other side, but there is no other side here",
                 "name the nodes; `others` is for a partition, or for links between two sides",
             )
-        if not given:
+        if not arguments:
             return UNKNOWN
         if function in ("first", "last"):
-            return item_of(self.findings, given[0], 0 if function == "first" else -1, apply.span)
+            return item_of(
+                self.findings, arguments[0], 0 if function == "first" else -1, apply.span
+            )
         if function in ("count", "len"):
-            exact = isinstance(given[0], Nodes) and given[0].exact and apply.by is None
-            items = given[0].members if exact else given[0]
+            exact = isinstance(arguments[0], Nodes) and arguments[0].exact and apply.by is None
+            items = arguments[0].members if exact else arguments[0]
             return len(items) if isinstance(items, tuple | str) else UNKNOWN
         if function in BUILTINS:
-            return call_builtin(BUILTINS[function], given)
-        target = given[0 if function == "changed" else -1]
+            return call_builtin(BUILTINS[function], arguments)
+        target = arguments[0 if function == "changed" else -1]
         if apply.type == "nodes" and target is DATA:
             require_nodes(self.findings, target, apply.span)
         nodes = as_nodes(target)
         return (
             UNKNOWN
             if nodes is None
-            else select_nodes(self.findings, self.clusters, apply, given[0], nodes)
+            else select_nodes(self.findings, self.clusters, apply, arguments[0], nodes)
         )
 
     def _address(self, apply: m.Apply, names: Names) -> Value:

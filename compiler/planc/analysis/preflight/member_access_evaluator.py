@@ -9,7 +9,7 @@ from planc.analysis.preflight.node_sets import Nodes, one
 from planc.analysis.preflight.static_values import DATA, UNKNOWN, Record, Value
 from planc.source.span import Span
 
-_OF_A_NODE = (*NODE_FIELDS, "port", "ports", "address", "state")
+_RUNTIME_NODE_FIELDS = (*NODE_FIELDS, "port", "ports", "address", "state")
 """The fields that a node has at run time."""
 
 
@@ -31,7 +31,7 @@ def field_of(findings: Findings, owner: Value, field: str, span: Span) -> Value:
         return owner.fields.get(field, UNKNOWN)
     if not isinstance(owner, Nodes) or not require_nodes(findings, owner, span):
         return UNKNOWN
-    if field not in _OF_A_NODE:
+    if field not in _RUNTIME_NODE_FIELDS:
         if not owner.single:
             return node_named(findings, owner, field, span)
         message = f"a node has no field `{field}`"

@@ -40,12 +40,12 @@ def _nodes_in_role(
 ) -> Value:
     """Return the nodes that may have a role, from the whole clusters of the given nodes."""
     clusters = dict.fromkeys(node.cluster for node in nodes.members)
-    everyone = as_nodes(tuple(started.get(name, UNKNOWN) for name in clusters))
-    if everyone is None or not everyone.members:
+    all_nodes = as_nodes(tuple(started.get(name, UNKNOWN) for name in clusters))
+    if all_nodes is None or not all_nodes.members:
         return UNKNOWN
     roles = {"leader", "follower"} if apply.function == "followers" else {"leader"}
-    able = everyone.where(lambda node: not roles.isdisjoint(node.service.role_names()))
-    if not able.members:
+    eligible = all_nodes.where(lambda node: not roles.isdisjoint(node.service.role_names()))
+    if not eligible.members:
         findings.failure(
             "no-such-role",
             apply.span,
@@ -53,16 +53,16 @@ def _nodes_in_role(
             'declare it in the service: role leader when status.role == "leader"',
         )
         return UNKNOWN
-    return everyone.some() if len(roles) > 1 else able.some(single=apply.function == "leader")
+    return all_nodes.some() if len(roles) > 1 else eligible.some(single=apply.function == "leader")
 
 
 def require_status(findings: Findings, nodes: Nodes, span: Span) -> None:
-    silent = nodes.where(lambda node: node.service.status is None).members
-    if silent and (nodes.exact or silent == nodes.members) and findings.strict:
+    without_status = nodes.where(lambda node: node.service.status is None).members
+    if without_status and (nodes.exact or without_status == nodes.members) and findings.strict:
         findings.failure(
             "no-status",
             span,
-            f"`{silent[0].service.name}` does not declare a status request",
+            f"`{without_status[0].service.name}` does not declare a status request",
             'declare it in the service: status GET "/status" on PORT',
         )
 

@@ -63,8 +63,8 @@ def place(cluster: str, lines: Iterable[tuple[m.Nodes, m.Service, int]]) -> Node
 def require_port(findings: Findings, nodes: Nodes, port: str, span: Span, name: str) -> None:
     """Report a target that lacks a port. Given several nodes, a run uses those that have it."""
     lacking = nodes.where(lambda node: port not in node.service.port_names())
-    everyone = len(lacking.members) == len(nodes.members)
-    if lacking.members and (everyone or nodes.single):
+    all_lack_port = len(lacking.members) == len(nodes.members)
+    if lacking.members and (all_lack_port or nodes.single):
         ports = dict.fromkeys(
             each for node in lacking.members for each in node.service.port_names()
         )
@@ -73,23 +73,23 @@ def require_port(findings: Findings, nodes: Nodes, port: str, span: Span, name: 
             span,
             f"there is no port `{port}` on {lacking}",
             f"select nodes that have the port; these have {', '.join(ports) or 'none'}",
-            sure=everyone,
+            sure=all_lack_port,
         )
 
 
 def require_only_port(findings: Findings, nodes: Nodes, span: Span, help: str) -> None:
     """Report a use that names no port, where a node does not have exactly one."""
-    unclear = nodes.where(
+    ambiguous = nodes.where(
         lambda node: len(node.service.ports) > 1 or (findings.strict and not node.service.ports)
     )
-    if unclear.members:
-        ports = ", ".join(unclear.members[0].service.port_names()) or "none"
+    if ambiguous.members:
+        ports = ", ".join(ambiguous.members[0].service.port_names()) or "none"
         findings.failure(
             "missing-port",
             span,
-            f"no port is specified, and the ports of `{unclear.members[0].name}` are: {ports}",
+            f"no port is specified, and the ports of `{ambiguous.members[0].name}` are: {ports}",
             help,
-            sure=nodes.exact or unclear.members == nodes.members,
+            sure=nodes.exact or ambiguous.members == nodes.members,
         )
 
 

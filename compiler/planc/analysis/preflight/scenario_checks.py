@@ -24,26 +24,26 @@ def check_declarations(
     problems: DiagnosticSink, path: str, own: Iterable[str], declared: Declared
 ) -> None:
     """Check the amounts in the declarations of one file, given by their keys."""
-    of = Evaluator(Findings(problems, path), declared)
+    evaluator = Evaluator(Findings(problems, path), declared)
     for key in own:
         declaration = declared(key)
         if isinstance(declaration, m.Workload):
-            of.findings.visit(declaration.span)
-            check_workload(of, declaration)
+            evaluator.findings.visit(declaration.span)
+            check_workload(evaluator, declaration)
         elif isinstance(declaration, m.Service | m.Client | m.Mock):
             for part in m.walk(declaration):
                 if isinstance(part, m.HttpCall | m.MockReply):
                     time = part.timeout if isinstance(part, m.HttpCall) else part.after
-                    check_amount(of, limits.TIME_BOUND, time, {})
+                    check_amount(evaluator, limits.TIME_BOUND, time, {})
                 elif isinstance(part, m.Metrics):
-                    of.findings.within(limits.INTERVAL, part.every, part.span)
+                    evaluator.findings.within(limits.INTERVAL, part.every, part.span)
 
 
 def check_plan(
     problems: DiagnosticSink, plan: m.Plan, declared: Declared, *, strict: bool = False
 ) -> None:
     """Check every scenario of a plan that has no other errors."""
-    checks = _Scenarios(Evaluator(Findings(problems, plan.path, strict=strict), declared))
+    checks = _ScenarioChecker(Evaluator(Findings(problems, plan.path, strict=strict), declared))
     tests = 0
     for scenario in plan.scenarios:
         tests += checks.scenario(scenario)
@@ -51,7 +51,7 @@ def check_plan(
             return
 
 
-class _Scenarios:
+class _ScenarioChecker:
     def __init__(self, evaluator: Evaluator) -> None:
         self.evaluator = evaluator
         self.findings = evaluator.findings
@@ -75,7 +75,7 @@ class _Scenarios:
         mocks = [each for key in scenario.mocks if (each := evaluator.declared(key)) is not None]
         if not self._distinct(shared, scenario) or not self._distinct(mocks, scenario):
             return tests
-        samples = [[_bound(name, row) for row in sample(rows)] for name, rows in tables]
+        samples = [[_row_bindings(name, row) for row in sample(rows)] for name, rows in tables]
         evaluator.work = 0
         for rows in product(*samples):
             names = {name: value for row in rows for name, value in row.items()}
@@ -136,8 +136,8 @@ class _Scenarios:
             return UNKNOWN
         if (cluster.key, counts) not in self._node_sets:
             lines = zip(cluster.members, self._services(cluster), counts, strict=True)
-            whole = ((line, service, int(count or 0)) for line, service, count in lines)
-            self._node_sets[cluster.key, counts] = place(cluster.name, whole)
+            node_groups = ((line, service, int(count or 0)) for line, service, count in lines)
+            self._node_sets[cluster.key, counts] = place(cluster.name, node_groups)
         self.evaluator.work += len(self._node_sets[cluster.key, counts].members)
         return self._node_sets[cluster.key, counts]
 
@@ -163,10 +163,10 @@ class _Scenarios:
             self._after_ready(cluster.after_ready, nodes, names)
 
     def _after_ready(self, steps: m.AfterReady, nodes: Nodes, names: Names) -> None:
-        home = nodes.where(lambda node: not node.spare)
-        if home.members:
-            StatementChecker(self.evaluator, home).top(
-                steps.body, {**names, "node": one(home.members[0])}
+        active_nodes = nodes.where(lambda node: not node.spare)
+        if active_nodes.members:
+            StatementChecker(self.evaluator, active_nodes).top(
+                steps.body, {**names, "node": one(active_nodes.members[0])}
             )
 
     def _uses_of(self, key: str) -> list[m.Part]:
@@ -184,8 +184,8 @@ class _Scenarios:
 
     def _check_use(self, use: m.Part, service: m.Service) -> None:
         if isinstance(use, m.Member):
-            everyone = as_nodes(tuple(self.evaluator.clusters.values()))
-            if everyone is not None and not any(node.service.tls for node in everyone.members):
+            all_nodes = as_nodes(tuple(self.evaluator.clusters.values()))
+            if all_nodes is not None and not any(node.service.tls for node in all_nodes.members):
                 self.findings.failure(
                     "no-tls-port",
                     use.span,
@@ -197,7 +197,7 @@ class _Scenarios:
             self.evaluator.visit(use, {})
 
 
-def _bound(name: str | None, row: Value) -> Names:
+def _row_bindings(name: str | None, row: Value) -> Names:
     return {name: row} if name is not None else row.fields
 
 

@@ -31,8 +31,8 @@ from planc_vocabulary.protocols import get_protocol
 
 BUDGET = 200_000
 """The work budget for one scenario. Statements beyond it are checked at run time."""
-_SAMPLE = 64
-_SHORTEST_ROUND = 0.001
+_SAMPLE_SIZE = 64
+_MIN_REPEAT_INTERVAL = 0.001
 """The runtime pauses at least this long between two rounds of `repeat every`."""
 _HOOKS_ONLY = ("lie", "equivocate", "replay")
 """The byzantine faults that no link fault can emulate."""
@@ -42,7 +42,7 @@ Row = TypeVar("Row")
 
 def sample(rows: Sequence[Row]) -> list[Row]:
     """Return the first rows of a table, and those with the extreme numbers of each column."""
-    if len(rows) <= _SAMPLE:
+    if len(rows) <= _SAMPLE_SIZE:
         return list(rows)
     columns: dict[object, list[tuple[float, int]]] = {}
     for position, row in enumerate(rows):
@@ -51,7 +51,7 @@ def sample(rows: Sequence[Row]) -> list[Row]:
             if (value := number(cell)) is not None:
                 columns.setdefault(column, []).append((value, position))
     extremes = (pick(cells)[1] for cells in columns.values() for pick in (max, min))
-    return [rows[position] for position in dict.fromkeys((*extremes, *range(_SAMPLE)))]
+    return [rows[position] for position in dict.fromkeys((*extremes, *range(_SAMPLE_SIZE)))]
 
 
 class StatementChecker:
@@ -166,7 +166,7 @@ class StatementChecker:
                 rounds = check_amount(evaluator, limits.REPEATS, block.times, names) or 1
             case m.RepeatEvery():
                 if period := check_amount(evaluator, limits.INTERVAL, block.every, names):
-                    rounds = max(1, (self._length or 0) / max(period, _SHORTEST_ROUND))
+                    rounds = max(1, (self._length or 0) / max(period, _MIN_REPEAT_INTERVAL))
             case m.Pick():
                 with self.findings.reached(Reach.RANDOMLY):
                     return 1 + max((self._block(c.body, names) for c in block.choices), default=0)
@@ -199,23 +199,25 @@ class StatementChecker:
             rounds, reach = len(items), Reach.ALWAYS if values.exact else Reach.RANDOMLY
         elif type(values) is tuple:
             items, rounds = values, 1 if loop.largest else len(values)
-        tried = sample(items)
-        if len(tried) < len(items):
+        sampled = sample(items)
+        if len(sampled) < len(items):
             self._marks.add(UNKNOWN)
         with self.findings.reached(reach):
-            counts = [self._block(loop.body, ChainMap({loop.name: item}, names)) for item in tried]
+            counts = [
+                self._block(loop.body, ChainMap({loop.name: item}, names)) for item in sampled
+            ]
         return rounds * max(1, sum(counts) / max(1, len(counts)))
 
     # --- faults ---------------------------------------------------------------------------------
 
     def _declared_fault(self, use: m.FaultUse, names: Names) -> float:
-        given = tuple(self.evaluator.side(each, names) for each in use.arguments)
+        arguments = tuple(self.evaluator.side(each, names) for each in use.arguments)
         fault = self.evaluator.declared(use.key)
         # Without this cache, faults that invoke each other repeatedly take exponential time.
-        key = (use.key, given, self._length, self.findings.reach)
+        key = (use.key, arguments, self._length, self.findings.reach)
         if key not in self._faults and isinstance(fault, m.FaultDeclaration):
             self._faults[key] = self._block(
-                fault.body, dict(zip(use.parameters, given, strict=True))
+                fault.body, dict(zip(use.parameters, arguments, strict=True))
             )
         return self._faults.get(key, 1)
 
@@ -239,18 +241,18 @@ class StatementChecker:
             ):
                 require_hook(self.findings, nodes, fault.name, target.span)
         if fault.name == "flap" and amount:
-            lasts = number(evaluator.value(fault.duration, names)) or self._length or 0
-            return max(1, min(lasts, self._length or lasts) / amount)
+            duration = number(evaluator.value(fault.duration, names)) or self._length or 0
+            return max(1, min(duration, self._length or duration) / amount)
         return 1
 
     def _check_others(self, span: Span, sides: list[Nodes | None]) -> None:
         """Report an `others` for which the other sides leave no node."""
-        taken = as_nodes(tuple(filter(None, sides)))
-        if taken is None or not taken.exact or not taken.members or sides.count(None) > 1:
+        assigned = as_nodes(tuple(filter(None, sides)))
+        if assigned is None or not assigned.exact or not assigned.members or sides.count(None) > 1:
             return
-        clusters = dict.fromkeys(node.cluster for node in taken.members)
+        clusters = dict.fromkeys(node.cluster for node in assigned.members)
         everyone = as_nodes(tuple(self.evaluator.clusters[name] for name in clusters))
-        if everyone is not None and len(everyone.members) == len(taken.members):
+        if everyone is not None and len(everyone.members) == len(assigned.members):
             names = " and ".join(f"`{name}`" for name in clusters)
             message = (
                 f"`others` selects no node, because the other sides include all nodes of {names}"

@@ -15,7 +15,7 @@ Names = MutableMapping[str, Value]
 UNKNOWN: Value = object()
 DATA: Value = object()
 """An unknown value that is definitely not a node, such as a node's address."""
-_LONGEST = 200_000
+_MAX_JOINED_LENGTH = 200_000
 """Longer strings and lists are not joined, so that repeated doubling cannot exhaust memory."""
 SCALARS = (str, int, float, bool, type(None))
 BUILTINS: dict[str, Callable[..., Value]] = {
@@ -62,23 +62,23 @@ def join_text(parts: list[Value]) -> Value:
     if not all(type(part) in (str, int) for part in parts):
         return UNKNOWN
     pieces = list(map(str, parts))
-    return "".join(pieces) if sum(map(len, pieces)) <= _LONGEST else UNKNOWN
+    return "".join(pieces) if sum(map(len, pieces)) <= _MAX_JOINED_LENGTH else UNKNOWN
 
 
 def compute(op: str, left: Value, right: Value) -> Value:
     if op == "+" and (type(left), type(right)) in ((str, str), (tuple, tuple)):
-        return left + right if len(left) + len(right) <= _LONGEST else UNKNOWN
+        return left + right if len(left) + len(right) <= _MAX_JOINED_LENGTH else UNKNOWN
     if op == "in" and type(right) is tuple:
         return call_builtin(lambda item, items: item in items, [left, right])
     if not isinstance(left, SCALARS) or not isinstance(right, SCALARS):
         return UNKNOWN
     try:
-        found = constant_folding.fold(op, left, right)
+        folded = constant_folding.fold(op, left, right)
         # A product of products must not grow into an integer of millions of digits.
         return (
-            float(found)
-            if isinstance(found, int) and abs(found) > constant_folding.LARGEST
-            else found
+            float(folded)
+            if isinstance(folded, int) and abs(folded) > constant_folding.LARGEST
+            else folded
         )
     except (ArithmeticError, TypeError):
         return UNKNOWN

@@ -20,8 +20,8 @@ def check_amount(
         return None
     value = evaluator.value(amount, names)
     ends = dict.fromkeys((number(value), lowest(value)))
-    inside = all(evaluator.findings.within(limit, end, amount.span) for end in ends)
-    return number(value) if inside else None
+    within_limit = all(evaluator.findings.within(limit, end, amount.span) for end in ends)
+    return number(value) if within_limit else None
 
 
 def check_workload(evaluator: Evaluator, workload: m.Workload) -> None:
@@ -45,7 +45,7 @@ def check_workload(evaluator: Evaluator, workload: m.Workload) -> None:
     check_amount(evaluator, limits.OPERATIONS, workload.operations, {})
     if workload.values is not None:
         evaluator.findings.within(
-            limits.BYTES_IN_FLIGHT, clients * _size(evaluator, workload), workload.values.span
+            limits.BYTES_IN_FLIGHT, clients * _value_size(evaluator, workload), workload.values.span
         )
 
 
@@ -58,9 +58,9 @@ def check_run(
 ) -> None:
     """Check the totals of one `run`. `rate` replaces the rates of the workloads."""
     clients = sum(number(evaluator.value(each.clients, {})) or 1 for each in workloads)
-    counts = [_operations(evaluator, each, seconds, rate) for each in workloads]
+    counts = [_operation_count(evaluator, each, seconds, rate) for each in workloads]
     written = sum(
-        count * _size(evaluator, each) for count, each in zip(counts, workloads, strict=True)
+        count * _value_size(evaluator, each) for count, each in zip(counts, workloads, strict=True)
     )
     totals = (
         (limits.CLIENTS, clients),
@@ -72,13 +72,13 @@ def check_run(
             return
 
 
-def _operations(
+def _operation_count(
     evaluator: Evaluator, workload: m.Workload, seconds: float | None, rate: float | None
 ) -> float:
     """Return how many operations a workload sends, or 0 if that depends on the system's speed."""
-    most = number(evaluator.value(workload.operations, {}))
+    max_operations = number(evaluator.value(workload.operations, {}))
     if seconds is None:
-        return most or 0
+        return max_operations or 0
     if rate is None and workload.rate is not None:
         ramp = workload.rate
         start, end, over = (
@@ -86,14 +86,14 @@ def _operations(
         )
         rate = start
         if start is not None and end is not None and over:
-            rising = min(seconds, over)
-            mean = start + (end - start) * rising / (2 * over)
-            rate = (mean * rising + end * (seconds - rising)) / seconds
-    due = (rate or 0) * seconds
-    return due if most is None else min(due, most)
+            ramp_seconds = min(seconds, over)
+            mean = start + (end - start) * ramp_seconds / (2 * over)
+            rate = (mean * ramp_seconds + end * (seconds - ramp_seconds)) / seconds
+    scheduled = (rate or 0) * seconds
+    return scheduled if max_operations is None else min(scheduled, max_operations)
 
 
-def _size(evaluator: Evaluator, workload: m.Workload) -> float:
+def _value_size(evaluator: Evaluator, workload: m.Workload) -> float:
     values = workload.values
     return (
         values and check_amount(evaluator, limits.VALUE_SIZE, values.high or values.low, {})

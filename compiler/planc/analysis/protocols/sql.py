@@ -51,10 +51,10 @@ def _filter_parameters(texts: Sequence[m.Expression]) -> frozenset[str]:
 
 def _query(resolver: ExpressionResolver, node: n.SqlQuery, scope: Scope) -> m.SqlQuery:
     """Resolve a sequence of queries. Each can use the rows of the previous one."""
-    after = with_words(scope, PROTOCOLS["sql"].answer)
+    result_scope = with_words(scope, PROTOCOLS["sql"].answer)
     resolved = []
-    for place, text in enumerate(node.texts):
-        resolved.append(text_of(resolver, text, after if place else scope))
+    for position, text in enumerate(node.texts):
+        resolved.append(text_of(resolver, text, result_scope if position else scope))
     return m.SqlQuery(span=node.span, texts=tuple(resolved))
 
 
@@ -66,12 +66,12 @@ def _check_placeholders(resolver: ExpressionResolver, line: n.Operation) -> None
     used = {part.id for part in parts(line.action) if isinstance(part, n.Name)}
     unused = [each.id for each in line.parameters if each.id not in used]
     for text in texts if unused else ():
-        written = "".join(part if isinstance(part, str) else " " for part in text.parts)
-        if sign := _PLACEHOLDER.search(_QUOTED.sub("", written)):
+        sql = "".join(part if isinstance(part, str) else " " for part in text.parts)
+        if placeholder := _PLACEHOLDER.search(_QUOTED.sub("", sql)):
             resolver.problems.report(
                 "drivers-sign",
                 text.span,
-                f"no value is bound to `{sign.group().strip()}`",
+                f"no value is bound to `{placeholder.group().strip()}`",
                 help=f"write the parameter in braces: {{{unused[0]}}}",
             )
 

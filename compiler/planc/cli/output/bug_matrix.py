@@ -52,9 +52,11 @@ def show_rows(console: Console, matrix: Matrix) -> None:
         return
     ran = {name: rows for name, rows in covered.items() if not all(row.skipped for row in rows)}
     unproven = [name for name, rows in ran.items() if not proven_by(rows)]
-    words = f"rows with a scenario that caught a bug: {len(ran) - len(unproven)} of {len(covered)}"
-    words += f"; {len(covered) - len(ran)} skipped" if len(ran) < len(covered) else ""
-    console.print(words + (f"; not {', '.join(unproven)}" if unproven else ""), soft_wrap=True)
+    summary = (
+        f"rows with a scenario that caught a bug: {len(ran) - len(unproven)} of {len(covered)}"
+    )
+    summary += f"; {len(covered) - len(ran)} skipped" if len(ran) < len(covered) else ""
+    console.print(summary + (f"; not {', '.join(unproven)}" if unproven else ""), soft_wrap=True)
 
 
 def show_table(console: Console, matrix: Matrix) -> None:
@@ -62,32 +64,32 @@ def show_table(console: Console, matrix: Matrix) -> None:
     from rich.table import Table
     from rich.text import Text
 
-    named = sum(max(len(bug), 8) + 2 for bug in matrix.bugs) <= console.width - TITLE_WIDTH
-    heads = list(matrix.bugs) if named else [str(n + 1) for n in range(len(matrix.bugs))]
+    names_fit = sum(max(len(bug), 8) + 2 for bug in matrix.bugs) <= console.width - TITLE_WIDTH
+    headers = list(matrix.bugs) if names_fit else [str(n + 1) for n in range(len(matrix.bugs))]
     table = Table(box=None, pad_edge=False, header_style="bold", show_edge=False)
-    left = console.width - 16 - sum(max(len(head), 2) + 2 for head in heads)
-    if heads and left < MIN_WIDTH:
+    remaining_width = console.width - 16 - sum(max(len(header), 2) + 2 for header in headers)
+    if headers and remaining_width < MIN_WIDTH:
         show_list(console, matrix)
         return
     table.add_column(
         "scenario",
-        overflow="fold" if named else "ellipsis",
-        no_wrap=not named,
-        max_width=None if named else max(left, MIN_WIDTH),
+        overflow="fold" if names_fit else "ellipsis",
+        no_wrap=not names_fit,
+        max_width=None if names_fit else max(remaining_width, MIN_WIDTH),
     )
     table.add_column("healthy", no_wrap=True, min_width=12)
-    for head in heads:
-        table.add_column(head, no_wrap=True, min_width=max(len(head), 2))
+    for header in headers:
+        table.add_column(header, no_wrap=True, min_width=max(len(header), 2))
     for row in matrix.rows:
-        cells = [sign(row.cell(bug), named) for bug in matrix.bugs]
+        cells = [sign(row.cell(bug), names_fit) for bug in matrix.bugs]
         verdict = Text(row.healthy_verdict, STYLE.get(row.healthy_verdict, ""))
         table.add_row(Text(f"{row.line}  {row.title}"), verdict, *cells)
     console.print(table)
-    if not named:
+    if not names_fit:
         console.print()
         console.print("  ".join(f"{mark} {cell}" for cell, (mark, _) in SIGN.items() if cell))
-        for head, bug in zip(heads, matrix.bugs, strict=True):
-            console.print(f"{head:>4}  {bug}")
+        for header, bug in zip(headers, matrix.bugs, strict=True):
+            console.print(f"{header:>4}  {bug}")
 
 
 def show_list(console: Console, matrix: Matrix) -> None:
@@ -107,8 +109,8 @@ def sign(cell: Cell, in_words: bool) -> Text:
     from rich.text import Text
 
     mark, style = SIGN[cell]
-    word = cell.upper() if cell is Cell.MISSED else cell.value
-    return Text((word or mark) if in_words else mark, style)
+    label = cell.upper() if cell is Cell.MISSED else cell.value
+    return Text((label or mark) if in_words else mark, style)
 
 
 def show_violations(console: Console, matrix: Matrix) -> None:
@@ -125,8 +127,8 @@ def show_violations(console: Console, matrix: Matrix) -> None:
         table.add_column(name, no_wrap=True)
     table.add_column("by", no_wrap=True, overflow="ellipsis")
     names = [(bug, row.line, catches[0].concern) for row, bug, catches in caught]
-    taken = sum(max(6, *map(len, column)) + 2 for column in zip(*names, strict=True))
-    table.columns[-1].max_width = max(console.width - taken, MIN_WIDTH)
+    used_width = sum(max(6, *map(len, column)) + 2 for column in zip(*names, strict=True))
+    table.columns[-1].max_width = max(console.width - used_width, MIN_WIDTH)
     for row, bug, (first, *more) in caught:
         kind = Text(first.concern, "" if first.is_safety else "yellow")
         table.add_row(bug, row.line, kind, Text(in_short(first, len(more))))

@@ -19,10 +19,10 @@ def show_impact(ref: str, impact: Impact, selection: Selection) -> None:
     print(f"changed since {ref}: {len(affected)} of {total} scenarios can be affected{rest}")
     reasons = Counter(impact.reason(plan.source, each.title) for plan, each in affected)
     _list([f"{reason}: {n} scenario{'s' if n > 1 else ''}" for reason, n in reasons.items()])
-    for because in dict.fromkeys(each.because for each in omitted):
-        print(f"left out, because {because}:")
+    for omission_reason in dict.fromkeys(each.because for each in omitted):
+        print(f"left out, because {omission_reason}:")
         _list([f"{each.plan.source}:{each.scenario.line}  {each.scenario.title}"
-               for each in omitted if each.because == because])  # fmt: skip
+               for each in omitted if each.because == omission_reason])  # fmt: skip
     if impact.unused_files and omitted:
         print("changed, but not used by these plans:")
         _list(impact.unused_files)

@@ -38,8 +38,8 @@ def show(console: Console, results: Results) -> None:
                 _show_finding(console, pair)
     if results.missed_gate:
         _print(console, f"finding: {results.missed_gate}", "bold red")
-    clean = "yellow" if results.nothing_applied else "green"
-    _print(console, results.totals, "bold red" if results.findings else clean)
+    success_style = "yellow" if results.nothing_applied else "green"
+    _print(console, results.totals, "bold red" if results.findings else success_style)
 
 
 def _show_scenario(console: Console, scenario: ScenarioControls, width: int) -> None:
@@ -53,10 +53,10 @@ def _show_scenario(console: Console, scenario: ScenarioControls, width: int) -> 
         if pair.line != line:
             line = pair.line
             _print(console, f"  :{line.rpartition(':')[2]} {pair.expectation}")
-        word = pair.result.upper() if pair.result is Result.SURVIVED else pair.result.value
+        label = pair.result.upper() if pair.result is Result.SURVIVED else pair.result.value
         control = f"{pair.control:<{width}}  " if pair.control else ""
         reason = f": {pair.detail}" if pair.result in _EXPLAINED and pair.detail else ""
-        row = Text.assemble(f"      {control}", (word, _STYLES[pair.result]), reason)
+        row = Text.assemble(f"      {control}", (label, _STYLES[pair.result]), reason)
         console.print(row, soft_wrap=True)
 
 

@@ -56,9 +56,9 @@ class LineDisplay:
 
     def ended(self, outcome: ScenarioResult) -> None:
         self.number += 1
-        of = f"/{self.expected}" if self.expected else ""
+        total_suffix = f"/{self.expected}" if self.expected else ""
         print(
-            f"[{self.number}{of}] {outcome.verdict:<12} {outcome.line}  {outcome.title}"
+            f"[{self.number}{total_suffix}] {outcome.verdict:<12} {outcome.line}  {outcome.title}"
             f" ({outcome.wall:.1f} s)",
             flush=True,
         )
@@ -120,10 +120,10 @@ class LiveDisplay:
         done = len(progress.outcomes)
         if progress.expected is None:
             return Text(f"collecting scenarios  {now - self.began:.0f} s", "bright_black")
-        bad = sum(not each.ok for each in progress.outcomes)
+        not_passed = sum(not each.ok for each in progress.outcomes)
         line = Text(f"{done} of {progress.expected} scenarios", "bold")
-        if bad:
-            line.append(f", {bad} did not pass", "bold red")
+        if not_passed:
+            line.append(f", {not_passed} did not pass", "bold red")
         if hidden > 0:
             line.append(f", {hidden} more running")
         seed = "" if progress.seed is None else f", seed {progress.seed}"

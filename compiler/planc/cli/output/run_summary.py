@@ -57,8 +57,8 @@ def status_of(result: RunResult, reports: Path) -> int:
     if result.completed:
         if result.status == 0:
             return CLEAN
-        bad = {each.verdict for each in result.outcomes if not each.ok}
-        return INCONCLUSIVE if bad == {"inconclusive"} else FINDINGS
+        failing_verdicts = {each.verdict for each in result.outcomes if not each.ok}
+        return INCONCLUSIVE if failing_verdicts == {"inconclusive"} else FINDINGS
     if result.progress.error:
         raise UsageError(result.progress.error, result.progress.help)
     if result.interrupted or (result.status == INTERRUPTED and result.progress.running):

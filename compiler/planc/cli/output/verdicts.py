@@ -92,10 +92,10 @@ def show_failures(console: Console, outcomes: Sequence[ScenarioResult], reports:
         failures = _failures(reports / outcome.folder)
         console.print()
         _print(console, f"{outcome.line}  {outcome.title}", 2, "bold")
-        reason = _beyond(outcome.because, failures).replace("\n", "\n    ")
+        reason = _without_repeated_failure(outcome.because, failures).replace("\n", "\n    ")
         # An exit that the plan allows is only context, so it follows the failures.
-        exits = reason.startswith("node ") and "`mortal`" in reason.partition("\n")[0]
-        reason, background = ("", reason) if exits else (reason, "")
+        is_allowed_exit = reason.startswith("node ") and "`mortal`" in reason.partition("\n")[0]
+        reason, background = ("", reason) if is_allowed_exit else (reason, "")
         _print(console, f"  {outcome.verdict}{': ' if reason else ''}{reason}", 4, style)
         for failure in failures:
             for line, indent in _lines(failure):
@@ -117,7 +117,7 @@ def _failures(folder: Path) -> list[Failure]:
     ]
 
 
-def _beyond(because: str, failures: Sequence[Failure]) -> str:
+def _without_repeated_failure(because: str, failures: Sequence[Failure]) -> str:
     """Remove the first line of a reason if it only repeats one of the failures."""
     first, _, rest = because.partition("\n")
     repeated = any(first.startswith(f"{each.line}: {each.text}: ") for each in failures)

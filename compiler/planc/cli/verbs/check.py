@@ -18,18 +18,18 @@ if TYPE_CHECKING:
 
 
 def main(arguments: Sequence[str]) -> int:
-    if arguments and all(map(_is_plain, arguments)):
+    if arguments and all(map(_is_plan_file, arguments)):
         from planc import pipeline
         from planc.config import ConfigError
 
         try:
-            return _conclude(pipeline.check(arguments), "full")
+            return _report_result(pipeline.check(arguments), "full")
         except ConfigError:
             pass  # The slow path reports the error.
     return _with_options(arguments)
 
 
-def _is_plain(argument: str) -> bool:
+def _is_plan_file(argument: str) -> bool:
     """Return whether an argument is an existing plan file."""
     return not argument.startswith("-") and argument.endswith(".plan") and os.path.isfile(argument)
 
@@ -52,10 +52,10 @@ def _with_options(arguments: Sequence[str]) -> int:
     if options.on:
         require_backend(options.on)
     on = [options.on] if options.on else []
-    return _conclude(Project.of(options.paths).check(options.paths, on), options.output_format)
+    return _report_result(Project.of(options.paths).check(options.paths, on), options.output_format)
 
 
-def _conclude(result: Result, output_format: str) -> int:
+def _report_result(result: Result, output_format: str) -> int:
     if result.clean and output_format in ("full", "concise", "github"):
         if output_format == "full":
             number = len(result.plans)

@@ -24,7 +24,7 @@ from planc.project.project import Project
 if TYPE_CHECKING:
     from planc.diff import Comparison, Snapshot
 
-_PROGRESS_FROM = 40
+_MIN_PLANS_FOR_PROGRESS = 40
 """The number of plans from which progress is shown on a terminal."""
 
 
@@ -109,25 +109,25 @@ def _compare_with_commit(
             raise UsageError(error.message, error.help) from error
         old, new = _read(folder, str(project.root))
         comparison = compare(old, new)
-        wanted = [_inside(project, folder, path) for path in paths]
+        wanted = [_relative_path(project, folder, path) for path in paths]
         comparison = comparison.only(wanted) if wanted else comparison
         notes = (version.note,) if version.note else ()
-        named = (
+        label = (
             against if version.commit.startswith(against) else f"{against} ({version.commit[:10]})"
         )
-        return comparison, _context(old, new, options, named, notes)
+        return comparison, _context(old, new, options, label, notes)
 
 
-def _inside(project: Project, old: str, path: str) -> str:
+def _relative_path(project: Project, old: str, path: str) -> str:
     """Return a path relative to the root. It may exist only in the old version."""
-    inner = os.path.relpath(os.path.abspath(path), project.root).replace(os.sep, "/")
-    if inner == ".." or inner.startswith("../"):
+    relative = os.path.relpath(os.path.abspath(path), project.root).replace(os.sep, "/")
+    if relative == ".." or relative.startswith("../"):
         raise UsageError(f"`{path}` is outside the project", "name plans of this project")
-    if not os.path.exists(path) and not os.path.exists(os.path.join(old, inner)):
+    if not os.path.exists(path) and not os.path.exists(os.path.join(old, relative)):
         known = [each.as_posix() for root in (project.root, Path(old))
                  for each in (p.relative_to(root) for p in root.rglob(f"*{SUFFIX}"))]  # fmt: skip
-        raise UsageError(f"there is no `{path}` on either side", suggestion(inner, known))
-    return "" if inner == "." else inner
+        raise UsageError(f"there is no `{path}` on either side", suggestion(relative, known))
+    return "" if relative == "." else relative
 
 
 # --- two files, two folders ---------------------------------------------------------------------
@@ -175,7 +175,7 @@ def _progress() -> Callable[[int, int], None]:
     shown = stream.isatty() and not is_static
 
     def show_progress(done: int, total: int) -> None:
-        if shown and total >= _PROGRESS_FROM and (done % 10 == 0 or done == total):
+        if shown and total >= _MIN_PLANS_FOR_PROGRESS and (done % 10 == 0 or done == total):
             text = f"\rreading plans: {done} of {total}" if done < total else "\r\x1b[K"
             print(text, end="", file=stream, flush=True)
 

@@ -44,23 +44,25 @@ def main(arguments: Sequence[str]) -> int:
     return CLEAN
 
 
-def _find(plans: list[m.Plan], wanted: str) -> tuple[m.Plan, m.Scenario, str]:
+def _find(plans: list[m.Plan], query: str) -> tuple[m.Plan, m.Scenario, str]:
     """Find a scenario by its title or test name. Raises UsageError unless exactly one matches."""
     from planc.emit.python_names import name_all
 
-    every = [
+    candidates = [
         (plan, scenario, test)
         for plan in plans
         for scenario, test in zip(plan.scenarios, name_all(plan)[1], strict=True)
     ]
-    found = [each for each in every if wanted in (each[1].name, each[2])]
+    found = [each for each in candidates if query in (each[1].name, each[2])]
     if not found:
-        known = [name for _, scenario, test in every for name in (scenario.name, test)]
-        help = suggestion(wanted, known, "`planc list` shows the titles")
-        raise UsageError(f"there is no scenario `{wanted}`", help)
+        known = [name for _, scenario, test in candidates for name in (scenario.name, test)]
+        help = suggestion(query, known, "`planc list` shows the titles")
+        raise UsageError(f"there is no scenario `{query}`", help)
     if len(found) > 1:
-        where = ", ".join(plan.path for plan, _, _ in found)
-        raise UsageError(f"several plans have a scenario `{wanted}`: {where}", "name the plan too")
+        plan_paths = ", ".join(plan.path for plan, _, _ in found)
+        raise UsageError(
+            f"several plans have a scenario `{query}`: {plan_paths}", "name the plan too"
+        )
     return found[0]
 
 
@@ -68,32 +70,32 @@ def _target(project: Project, given: str | None, test: str) -> str:
     """Return the module's path relative to the root. An existing file is never overwritten."""
     root = project.root.absolute()
     path = Path(given).absolute() if given else root / FOLDER / f"{test}.py"
-    inner = os.path.relpath(path, root).replace(os.sep, "/")
-    if inner.startswith("../"):
+    relative = os.path.relpath(path, root).replace(os.sep, "/")
+    if relative.startswith("../"):
         raise UsageError(
             f"`{given}` is outside the project",
             "choose a path in the project, because services are found from its root",
         )
     if path.suffix != ".py" or not path.name.startswith("test_"):
-        raise UsageError(f"pytest would not find `{inner}`", "call it test_SOMETHING.py")
-    if inner.startswith(f"{project.config.generated}/"):
+        raise UsageError(f"pytest would not find `{relative}`", "call it test_SOMETHING.py")
+    if relative.startswith(f"{project.config.generated}/"):
         raise UsageError(
-            f"`{inner}` is in the folder of generated modules",
+            f"`{relative}` is in the folder of generated modules",
             "choose a folder of your own with --to",
         )
     if path.exists():
-        raise UsageError(f"`{inner}` exists already", "choose another file with --to")
-    return inner
+        raise UsageError(f"`{relative}` exists already", "choose another file with --to")
+    return relative
 
 
 def _write(project: Project, path: str, plan: m.Plan, scenario: m.Scenario) -> None:
     from planc.pipeline.eject import eject
 
     text = eject(plan, scenario, path)
-    place = project.root / path
+    destination = project.root / path
     try:
-        place.parent.mkdir(parents=True, exist_ok=True)
-        place.write_text(text, encoding="utf-8", newline="\n")
+        destination.parent.mkdir(parents=True, exist_ok=True)
+        destination.write_text(text, encoding="utf-8", newline="\n")
     except OSError as error:
         raise UsageError(f"cannot write `{path}`: {error.strerror}") from error
 

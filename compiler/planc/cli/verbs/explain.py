@@ -32,20 +32,21 @@ def main(arguments: Sequence[str]) -> int:
         metavar="PLAN|CODE",
         help="a plan file, a diagnostic code or name, or a lint rule (default: list all codes)",
     )
-    word: str | None = parser.read(arguments).code
-    if word is None:
+    query: str | None = parser.read(arguments).code
+    if query is None:
         _table()
         return CLEAN
-    if word.endswith(SUFFIX) or os.path.exists(word):
-        return _plan(word)
+    if query.endswith(SUFFIX) or os.path.exists(query):
+        return _plan(query)
     rules = _rules()
-    code = find_code(word) or rules.get(word.lower())
+    code = find_code(query) or rules.get(query.lower())
     if code is None:
         known = [name for each in all_codes().values() for name in (each.code, each.name)]
         known += rules
         raise UsageError(
-            f"there is no diagnostic `{word}`",
-            suggestion(word.upper(), known) or suggestion(word, known, "`planc explain` lists all"),
+            f"there is no diagnostic `{query}`",
+            suggestion(query.upper(), known)
+            or suggestion(query, known, "`planc explain` lists all"),
         )
     _show(code)
     return CLEAN
@@ -55,13 +56,13 @@ def _plan(path: str) -> int:
     from planc.show.plan_prose import explain
     from planc.show.text_formatting import SourceText
 
-    found = resolve_plans(Project.of([path]), [path])
-    if found is None:
+    snapshot = resolve_plans(Project.of([path]), [path])
+    if snapshot is None:
         return FINDINGS
-    if not found.plans:
+    if not snapshot.plans:
         raise UsageError(f"`{path}` is a library", "name a plan that uses it")
-    words = SourceText(found.sources)
-    _print("\n".join(explain(plan, words) for plan in found.plans.values()))
+    source_text = SourceText(snapshot.sources)
+    _print("\n".join(explain(plan, source_text) for plan in snapshot.plans.values()))
     return CLEAN
 
 

@@ -65,28 +65,28 @@ def _parser() -> Parser:
     return parser
 
 
-def _show_code(coverage: ProjectCoverage, found: Sequence[Gap], most: int) -> None:
+def _show_code(coverage: ProjectCoverage, gaps: Sequence[Gap], limit: int) -> None:
     from rich.table import Table
     from rich.text import Text
 
     lines, files = coverage.lines(), coverage.files.keys() - coverage.stale
     if lines:
         share, count = percent(sum(lines) / len(lines)), len(files)
-        unseen = [gap for gap in found if not gap.name and gap.path not in coverage.files]
+        unseen = [gap for gap in gaps if not gap.name and gap.path not in coverage.files]
         rest = f"; not counted: {len(unseen)} more that were never loaded" if unseen else ""
         print(f"{share} of {len(lines):,} lines ran, in {count} file{'s' * (count > 1)}{rest}")
-    if not found:
+    if not gaps:
         print("every function was run, and every file was loaded")
         return
     table = Table(box=None, pad_edge=False, header_style="bold")
     table.add_column("not run", overflow="fold")
     for name in ("lines", "commits"):
         table.add_column(name, justify="right", no_wrap=True)
-    for gap in found[:most]:
+    for gap in gaps[:limit]:
         table.add_row(Text(_describe(gap)), str(gap.lines), str(gap.changes))
     rich_console().print(table)
-    if len(found) > most:
-        print(f"and {len(found) - most} more: --most {len(found)}")
+    if len(gaps) > limit:
+        print(f"and {len(gaps) - limit} more: --most {len(gaps)}")
 
 
 def _describe(gap: Gap) -> str:
@@ -95,14 +95,16 @@ def _describe(gap: Gap) -> str:
     return f"{gap.path}  {'edited since the measurement' if gap.edited else 'never loaded'}"
 
 
-def _show_rows(rows: Sequence[CatalogueRow] | None, most: int) -> None:
+def _show_rows(rows: Sequence[CatalogueRow] | None, limit: int) -> None:
     if rows is None:
         print("planc.yaml has no `catalogue`, so there are no requirements to cover")
         return
-    left = [row for row in rows if not row.covered_by]
-    covers = f"scenarios cover {len(rows) - len(left)} of {len(rows)} rows of the catalogue"
-    print(f"{covers}; not covered:" if left else covers)
-    for row in left[:most]:
+    uncovered_rows = [row for row in rows if not row.covered_by]
+    covers = (
+        f"scenarios cover {len(rows) - len(uncovered_rows)} of {len(rows)} rows of the catalogue"
+    )
+    print(f"{covers}; not covered:" if uncovered_rows else covers)
+    for row in uncovered_rows[:limit]:
         print(f"  {row.id}  {row.says}".rstrip())
-    if len(left) > most:
-        print(f"  and {len(left) - most} more: --most {len(left)}")
+    if len(uncovered_rows) > limit:
+        print(f"  and {len(uncovered_rows) - limit} more: --most {len(uncovered_rows)}")

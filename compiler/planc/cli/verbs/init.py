@@ -39,7 +39,7 @@ def main(arguments: Sequence[str]) -> int:
 
 def starter_files() -> Iterator[tuple[str, bytes]]:
     """Yield the names and the contents of the project's files."""
-    yield from _below(resources.files("planc.cli") / "starter", "")
+    yield from _walk_files(resources.files("planc.cli") / "starter", "")
 
 
 def _is_preserved(path: Path) -> bool:
@@ -52,30 +52,30 @@ def _is_preserved(path: Path) -> bool:
 def refuse_to_overwrite(folder: Path, names: Sequence[str]) -> None:
     if folder.exists() and not folder.is_dir():
         raise UsageError(f"`{folder}` is a file", "name a folder: planc init DIR")
-    taken = [name for name in names if (folder / name).exists()]
-    if taken:
+    existing = [name for name in names if (folder / name).exists()]
+    if existing:
         raise UsageError(
-            f"`{folder / taken[0]}` already exists; nothing was written",
+            f"`{folder / existing[0]}` already exists; nothing was written",
             "name another folder: planc init DIR",
         )
 
 
-def _below(folder: Traversable, prefix: str) -> Iterator[tuple[str, bytes]]:
+def _walk_files(folder: Traversable, prefix: str) -> Iterator[tuple[str, bytes]]:
     for entry in sorted(folder.iterdir(), key=lambda each: each.name):
         if entry.is_dir() and entry.name != "__pycache__":
-            yield from _below(entry, f"{prefix}{entry.name}/")
+            yield from _walk_files(entry, f"{prefix}{entry.name}/")
         elif entry.is_file():
             yield f"{prefix}{entry.name}", entry.read_bytes()
 
 
 def _next_steps(folder: Path) -> None:
-    here = "" if folder == Path(".") else f"cd {folder} && "
+    cd_prefix = "" if folder == Path(".") else f"cd {folder} && "
     print("\ntry it:")
-    for command, sentence in (
+    for command, description in (
         ("planc check", "reports errors"),
         ("planc run", "runs the plan on the simulator"),
         ("planc run --on local", "runs it on real processes"),
         ("planc mutate", "shows that the scenarios catch the planted bug"),
         ("planc mutate --controls", "shows that each expectation can fail"),
     ):
-        print(f"  {here}{command:<23} # {sentence}")
+        print(f"  {cd_prefix}{command:<23} # {description}")

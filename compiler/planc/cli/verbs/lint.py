@@ -66,9 +66,9 @@ def _lint(
 ) -> int:
     root = str(project.root.absolute())
     files = project.files(paths)
-    inner = [_inside(root, path) for path in files]
-    work = apply_fixes if fix else lint_files
-    linted = work(root, inner, selection, catalogue=_rows(project))
+    relative = [_relative_path(root, path) for path in files]
+    run_linter = apply_fixes if fix else lint_files
+    linted = run_linter(root, relative, selection, catalogue=_catalogue_rows(project))
     for path, text in linted.texts.items():
         rewrite(Path(root, path), text)
     register_codes(each.code() for each in selection.rules())
@@ -77,7 +77,7 @@ def _lint(
     return FINDINGS if serious or linted.errors else CLEAN
 
 
-def _rows(project: Project) -> Iterable[str] | None:
+def _catalogue_rows(project: Project) -> Iterable[str] | None:
     """Return the rows of the project's catalogue, if planc.yaml names one."""
     if project.config.catalogue is None:
         return None
@@ -86,20 +86,22 @@ def _rows(project: Project) -> Iterable[str] | None:
     return read_catalogue(project)
 
 
-def _inside(root: str, path: Path) -> str:
-    inner = os.path.relpath(path.absolute(), root).replace(os.sep, "/")
-    if inner.startswith("../"):
-        raise UsageError(f"`{inner}` is outside the project", "name plans of this project")
-    return inner
+def _relative_path(root: str, path: Path) -> str:
+    relative = os.path.relpath(path.absolute(), root).replace(os.sep, "/")
+    if relative.startswith("../"):
+        raise UsageError(f"`{relative}` is outside the project", "name plans of this project")
+    return relative
 
 
 def _show(linted: LintResult, files: int, output_format: str) -> None:
-    every = Diagnostics([*linted.errors, *linted.found])
+    diagnostics = Diagnostics([*linted.errors, *linted.found])
     plain = output_format == "full"
     if linted.fixed and plain:
         print(f"{linted.fixed} finding{'' if linted.fixed == 1 else 's'} fixed")
-    if every or output_format in DOCUMENT_FORMATS:
-        text = render(every, linted.sources, output_format, color=colored(sys.stdout), verb="lint")
+    if diagnostics or output_format in DOCUMENT_FORMATS:
+        text = render(
+            diagnostics, linted.sources, output_format, color=colored(sys.stdout), verb="lint"
+        )
         print(text, end="")
     elif plain:
         print(f"{files} file{'' if files == 1 else 's'} linted: nothing to report")

@@ -54,13 +54,13 @@ def main(arguments: Sequence[str]) -> int:
     if result.has_errors:
         show_diagnostics(result, "full")
         return FINDINGS
-    found = compiled_plans(result)
+    compiled = compiled_plans(result)
     if options.rows:
-        _show_rows(rows_with_scenarios(found.plans, descriptions), options.format)
+        _show_rows(rows_with_scenarios(compiled.plans, descriptions), options.format)
     elif options.format == "json":
-        print(json.dumps([as_json(plan) for plan in found.plans], indent=2))
+        print(json.dumps([as_json(plan) for plan in compiled.plans], indent=2))
     else:
-        _show(found)
+        _show(compiled)
     return CLEAN
 
 
@@ -68,11 +68,11 @@ def as_json(plan: CompiledPlan) -> dict[str, Any]:
     return {**asdict(plan), "module": None}
 
 
-def _show_rows(rows: Sequence[CatalogueRow], form: str) -> None:
-    if form == "json":
+def _show_rows(rows: Sequence[CatalogueRow], output_format: str) -> None:
+    if output_format == "json":
         print(json.dumps([asdict(row) for row in rows], indent=2))
         return
-    if form == "markdown":
+    if output_format == "markdown":
         print("\n".join(markdown(rows)))
         return
     from rich.text import Text
@@ -80,36 +80,38 @@ def _show_rows(rows: Sequence[CatalogueRow], form: str) -> None:
     console = rich_console()
     for row in rows:
         console.print(Text.assemble((row.id, "bold"), f"  {row.says}".rstrip()), soft_wrap=True)
-        for by in row.covered_by:
-            console.print(Text(f"    {by.plan}:{by.line}  {by.scenario}"), soft_wrap=True)
-            for name, words in (("on", by.system), ("catches", ", ".join(by.catches))):
-                if words:
-                    console.print(Text(f"        {name} {words}", "bright_black"), soft_wrap=True)
+        for coverage in row.covered_by:
+            console.print(
+                Text(f"    {coverage.plan}:{coverage.line}  {coverage.scenario}"), soft_wrap=True
+            )
+            for name, values in (("on", coverage.system), ("catches", ", ".join(coverage.catches))):
+                if values:
+                    console.print(Text(f"        {name} {values}", "bright_black"), soft_wrap=True)
         if not row.covered_by:
             console.print(Text("    no scenario covers it", "yellow"), soft_wrap=True)
-    without = sum(not row.covered_by for row in rows)
-    console.print(f"{len(rows)} rows, {len(rows) - without} covered")
+    uncovered = sum(not row.covered_by for row in rows)
+    console.print(f"{len(rows)} rows, {len(rows) - uncovered} covered")
 
 
-def _show(found: Compiled) -> None:
+def _show(compiled: Compiled) -> None:
     from rich.text import Text
 
     console = rich_console()
-    for plan in found.plans:
+    for plan in compiled.plans:
         head = Text(plan.source, "bold")
         head.append(f"  {plan.title}")
         console.print(head, soft_wrap=True)
         for scenario in plan.scenarios:
             console.print(Text(f"  {scenario.line:>4}  {scenario.title}"), soft_wrap=True)
-            for name, words in (
+            for name, values in (
                 ("tests", (f"{scenario.test} ({scenario.cases} cases)",) if scenario.cases else ()),
                 ("tags", scenario.tags),
                 ("covers", scenario.covers),
                 ("catches", scenario.catches),
                 ("needs", scenario.needs),
             ):
-                if words:
-                    line = Text(f"        {name:<8}{', '.join(words)}", "bright_black")
+                if values:
+                    line = Text(f"        {name:<8}{', '.join(values)}", "bright_black")
                     console.print(line, soft_wrap=True)
-    scenarios = sum(len(plan.scenarios) for plan in found.plans)
-    console.print(f"{len(found.plans)} plans, {scenarios} scenarios")
+    scenarios = sum(len(plan.scenarios) for plan in compiled.plans)
+    console.print(f"{len(compiled.plans)} plans, {scenarios} scenarios")

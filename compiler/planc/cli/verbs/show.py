@@ -38,12 +38,12 @@ def main(arguments: Sequence[str]) -> int:
         help="the output format (default: text)",
     )
     options = parser.read(arguments)
-    found = resolve_plans(Project.of(options.paths), options.paths)
-    if found is None:
+    snapshot = resolve_plans(Project.of(options.paths), options.paths)
+    if snapshot is None:
         return FINDINGS
-    plans = chosen(list(found.plans.values()), options.scenario)
-    pictures = [build_diagrams(plan, SourceText(found.sources)) for plan in plans]
-    sys.stdout.write(_render(pictures, options.format))
+    plans = chosen(list(snapshot.plans.values()), options.scenario)
+    diagrams = [build_diagrams(plan, SourceText(snapshot.sources)) for plan in plans]
+    sys.stdout.write(_render(diagrams, options.format))
     return CLEAN
 
 
@@ -65,10 +65,10 @@ def chosen(plans: list[Plan], title: str | None) -> list[Plan]:
     return narrowed
 
 
-def _render(pictures: list[Diagrams], output_format: str) -> str:
+def _render(diagrams: list[Diagrams], output_format: str) -> str:
     from planc.show import mermaid, svg, terminal_renderer
 
     if output_format == "svg":
-        return svg.render(pictures)
+        return svg.render(diagrams)
     render = mermaid.render if output_format == "mermaid" else terminal_renderer.render
-    return "\n".join(render(each) for each in pictures)
+    return "\n".join(render(each) for each in diagrams)

@@ -22,8 +22,8 @@ def fingerprints(
     for item in diagnostics:
         source = sources.get(item.span.path)
         line = source.line(item.span.line).strip() if source else ""
-        words = (item.code, item.span.path, item.message, line)
-        seen[words] = seen.get(words, 0) + 1
-        text = "\0".join((*words, str(seen[words])))
+        key = (item.code, item.span.path, item.message, line)
+        seen[key] = seen.get(key, 0) + 1
+        text = "\0".join((*key, str(seen[key])))
         found.append((item, sha256(text.encode("utf-8", "backslashreplace")).hexdigest()[:32]))
     return found

@@ -21,20 +21,20 @@ def render(diagnostics: Diagnostics, sources: Mapping[str, SourceFile], color: b
 
 def _annotation(item: Diagnostic) -> str:
     span = item.span
-    place = {"file": span.path, "line": str(span.line), "endLine": str(span.end_line)}
+    fields = {"file": span.path, "line": str(span.line), "endLine": str(span.end_line)}
     if span.line == span.end_line:
-        place |= {"col": str(span.column), "endColumn": str(max(span.end_column, span.column))}
-    place["title"] = f"planc {item.code}"
-    properties = ",".join(f"{name}={_property(value)}" for name, value in place.items())
+        fields |= {"col": str(span.column), "endColumn": str(max(span.end_column, span.column))}
+    fields["title"] = f"planc {item.code}"
+    properties = ",".join(f"{name}={_escape_property(value)}" for name, value in fields.items())
     lines = [item.message]
     lines += [f"help: {item.help}"] if item.help else []
     lines += [f"note: {note}" for note in item.notes]
-    return f"::{_LEVELS[item.severity]} {properties}::{_data(chr(10).join(lines))}"
+    return f"::{_LEVELS[item.severity]} {properties}::{_escape_data(chr(10).join(lines))}"
 
 
-def _data(text: str) -> str:
+def _escape_data(text: str) -> str:
     return text.replace("%", "%25").replace("\r", "%0D").replace("\n", "%0A")
 
 
-def _property(text: str) -> str:
-    return _data(text).replace(":", "%3A").replace(",", "%2C")
+def _escape_property(text: str) -> str:
+    return _escape_data(text).replace(":", "%3A").replace(",", "%2C")

@@ -18,7 +18,7 @@ _SEVERITIES = {Severity.ERROR: "critical", Severity.WARNING: "minor", Severity.N
 
 
 def render(diagnostics: Diagnostics, sources: Mapping[str, SourceFile], color: bool) -> str:
-    rows = [_issue(item, known) for item, known in fingerprints(diagnostics, sources)]
+    rows = [_issue(item, digest) for item, digest in fingerprints(diagnostics, sources)]
     return json.dumps(rows, indent=2, ensure_ascii=False) + "\n"
 
 

@@ -28,16 +28,16 @@ def _record(item: Diagnostic) -> dict[str, Any]:
         "name": code.name if code else "",
         "severity": str(item.severity),
         "message": item.message,
-        **_place(item.span),
+        **_location(item.span),
         "label": item.label,
         "help": item.help,
         "notes": list(item.notes),
-        "related": [{"message": each.message, **_place(each.span)} for each in item.related],
-        "fix": [{"replacement": edit.replacement, **_place(edit.span)} for edit in item.fix],
+        "related": [{"message": each.message, **_location(each.span)} for each in item.related],
+        "fix": [{"replacement": edit.replacement, **_location(edit.span)} for edit in item.fix],
     }
 
 
-def _place(span: Span) -> dict[str, Any]:
+def _location(span: Span) -> dict[str, Any]:
     return {
         "path": span.path,
         "line": span.line,

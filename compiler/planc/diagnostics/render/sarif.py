@@ -28,8 +28,8 @@ def render(diagnostics: Diagnostics, sources: Mapping[str, SourceFile], verb: st
     if version := _version():
         driver["version"] = version
     results = [
-        _result(item, codes.index(item.code), known)
-        for item, known in fingerprints(diagnostics, sources)
+        _result(item, codes.index(item.code), digest)
+        for item, digest in fingerprints(diagnostics, sources)
     ]
     run = {
         "tool": {"driver": driver},
@@ -76,12 +76,12 @@ def _result(item: Diagnostic, rule: int, fingerprint: str) -> dict[str, Any]:
         "ruleIndex": rule,
         "level": _LEVELS[item.severity],
         "message": {"text": "\n".join(lines)},
-        "locations": [{"physicalLocation": _place(item.span)}],
+        "locations": [{"physicalLocation": _physical_location(item.span)}],
         "partialFingerprints": {"plancFinding/v1": fingerprint},
     }
     if item.related:
         result["relatedLocations"] = [
-            {"physicalLocation": _place(each.span), "message": {"text": each.message}}
+            {"physicalLocation": _physical_location(each.span), "message": {"text": each.message}}
             for each in item.related
         ]
     if item.fix:
@@ -89,7 +89,7 @@ def _result(item: Diagnostic, rule: int, fingerprint: str) -> dict[str, Any]:
     return result
 
 
-def _place(span: Span) -> dict[str, Any]:
+def _physical_location(span: Span) -> dict[str, Any]:
     return {"artifactLocation": _file(span.path), "region": _region(span)}
 
 

@@ -39,20 +39,20 @@ def to_diagnostics(comparison: Comparison, context: RenderContext) -> Iterator[D
 
 
 def to_diagnostic(change: Change, context: RenderContext) -> Diagnostic:
-    place = change.new_span or change.head
+    span = change.new_span or change.head
     related: tuple[Related, ...] = ()
-    if place is None:
-        place = Span(change.plan, 0, 0, 1, 1, 1, 1)
+    if span is None:
+        span = Span(change.plan, 0, 0, 1, 1, 1, 1)
     if change.old_span is not None:
         related = (Related(change.old_span, "previous version"),)
-    where = f'"{change.scenario}": ' if change.scenario is not None else ""
+    scenario_prefix = f'"{change.scenario}": ' if change.scenario is not None else ""
     notes = [format_affected(change, all=True), KINDS[change.kind]]
     if change.allowed is not None:
         notes.insert(0, f'allowed: "{change.allowed.reason}"')
     return Diagnostic(
         CODES[change.verdict],
-        f"{change.verdict}: {where}{change.text}",
-        place,
+        f"{change.verdict}: {scenario_prefix}{change.text}",
+        span,
         notes=tuple(each for each in notes if each),
         help=_fix(change, context) if change.is_unaccepted else "",
         related=related,

@@ -26,7 +26,7 @@ def render(comparison: Comparison, context: RenderContext) -> str:
                 "path": each.path,
                 "side": each.side,
                 "diagnostics": [
-                    {"code": item.code, "message": item.message, "place": _place(item.span)}
+                    {"code": item.code, "message": item.message, "place": _location(item.span)}
                     for item in each.diagnostics
                 ],
             }
@@ -47,14 +47,16 @@ def _change(change: Change) -> dict[str, Any]:
         "subject": change.subject,
         "old": change.old or None,
         "new": change.new or None,
-        "old_place": _place(change.old_span),
-        "new_place": _place(change.new_span),
+        "old_place": _location(change.old_span),
+        "new_place": _location(change.new_span),
         "reaches": [{"plan": each.plan, "scenario": each.scenario} for each in change.reaches],
-        "allowed": {"reason": allowed.reason, "place": _place(allowed.span)} if allowed else None,
+        "allowed": {"reason": allowed.reason, "place": _location(allowed.span)}
+        if allowed
+        else None,
     }
 
 
-def _place(span: Span | None) -> dict[str, Any] | None:
+def _location(span: Span | None) -> dict[str, Any] | None:
     if span is None:
         return None
     return {

@@ -15,8 +15,8 @@ from planc.diff.compare import Comparison
 from planc.diff.render import RenderContext
 from planc.diff.render.shared_text import by_plan, format_affected, format_lines, summary
 
-_LONGEST = 60_000
-_UNFOLDED = 5
+_MAX_LENGTH = 60_000
+_MAX_EXPANDED = 5
 """The maximum number of weakened plans for which the sections are expanded."""
 _SIGNS = {
     Verdict.WEAKER: "🔴 weaker",
@@ -37,10 +37,10 @@ MARK = "<!-- planc diff -->"
 def render(comparison: Comparison, context: RenderContext) -> str:
     head = [MARK, "### Changes in the plans", ""]
     plans = by_plan(comparison)
-    spread = f" in {len(plans)} files" if len(plans) > 1 else ""
-    sentence = f"**{summary(comparison)}**{spread} against {code(context.against)}"
-    open_ = sum(each.is_unaccepted for each in comparison.changes)
-    allowed = comparison.count(Verdict.WEAKER) - open_
+    file_count = f" in {len(plans)} files" if len(plans) > 1 else ""
+    sentence = f"**{summary(comparison)}**{file_count} against {code(context.against)}"
+    unaccepted = sum(each.is_unaccepted for each in comparison.changes)
+    allowed = comparison.count(Verdict.WEAKER) - unaccepted
     if allowed:
         sentence += f"; {allowed} of the weaker ones allowed by their author"
     head += [f"{sentence}.", "", *(f"> {escape(note)}\n" for note in context.notes)]
@@ -49,46 +49,46 @@ def render(comparison: Comparison, context: RenderContext) -> str:
         plan for plan, changes in plans.items() if any(each.is_unaccepted for each in changes)
     ]
     for plan in dict.fromkeys([*weaker, *plans]):
-        shown = plan in weaker and len(weaker) <= _UNFOLDED
+        shown = plan in weaker and len(weaker) <= _MAX_EXPANDED
         blocks.append(_plan(comparison, plan, plans[plan], shown))
-    return _fitted(head, blocks) + (f"\n{_LEGEND}" if weaker else "")
+    return _join_within_limit(head, blocks) + (f"\n{_LEGEND}" if weaker else "")
 
 
-def _fitted(head: list[str], blocks: list[str]) -> str:
+def _join_within_limit(head: list[str], blocks: list[str]) -> str:
     text = "\n".join(head)
     for number, block in enumerate(blocks):
-        if len(text) + len(block) > _LONGEST:
+        if len(text) + len(block) > _MAX_LENGTH:
             return f"{text}\n... and {len(blocks) - number} more plans: run `planc diff`.\n"
         text += f"\n{block}"
     return text
 
 
-def _plan(comparison: Comparison, plan: str, changes: list[Change], unfolded: bool) -> str:
+def _plan(comparison: Comparison, plan: str, changes: list[Change], expanded: bool) -> str:
     title = dict(comparison.titles).get(plan, "")
     counts = summary(Comparison(tuple(changes)))
     head = f"<code>{html(plan)}</code> {html(title)}: {counts}"
-    lines = [f"<details{' open' if unfolded else ''}><summary>{head}</summary>", ""]
+    lines = [f"<details{' open' if expanded else ''}><summary>{head}</summary>", ""]
     lines += ["| | lines | change |", "| --- | --- | --- |"]
     lines += [_row(each) for each in changes]
     return "\n".join([*lines, "", "</details>", ""])
 
 
 def _row(change: Change) -> str:
-    words = [escape_message(change.subject)]
+    cell_lines = [escape_message(change.subject)]
     if change.old and change.old == change.new:
-        words[0] += f": {code(change.new)}"
+        cell_lines[0] += f": {code(change.new)}"
     elif change.old and change.new:
-        words[0] += f": {code(change.old)} → {code(change.new)}"
+        cell_lines[0] += f": {code(change.old)} → {code(change.new)}"
     elif change.old or change.new:
-        gone = "removed" if change.old else "added"
-        words[0] += f": {gone} {code(change.old or change.new)}"
+        action = "removed" if change.old else "added"
+        cell_lines[0] += f": {action} {code(change.old or change.new)}"
     if change.scenario is not None:
-        words.insert(0, f"*{escape(change.scenario)}*")
+        cell_lines.insert(0, f"*{escape(change.scenario)}*")
     if reached := format_affected(change, all=True):
-        words.append(escape(reached))
+        cell_lines.append(escape(reached))
     if change.allowed is not None:
-        words.append(f"allowed: “{escape(change.allowed.reason)}”")
-    return f"| {_SIGNS[change.verdict]} | {_lines(change)} | {'<br>'.join(words)} |"
+        cell_lines.append(f"allowed: “{escape(change.allowed.reason)}”")
+    return f"| {_SIGNS[change.verdict]} | {_lines(change)} | {'<br>'.join(cell_lines)} |"
 
 
 def _lines(change: Change) -> str:

@@ -7,7 +7,7 @@ from __future__ import annotations
 from planc.diff.change import Change, Verdict
 from planc.diff.compare import Comparison
 
-_NAMED = 6
+_MAX_NAMED_SCENARIOS = 6
 """The maximum number of scenarios that a line lists by name."""
 
 
@@ -30,7 +30,7 @@ def format_affected(change: Change, *, all: bool = False) -> str:
         listed = ", ".join(change.plans)
         return f"affects {listed}"
     titles = [each.scenario for each in change.reaches]
-    if len(titles) > _NAMED and not all:
+    if len(titles) > _MAX_NAMED_SCENARIOS and not all:
         return f"affects {len(titles)} scenarios"
     return "affects " + ", ".join(f'"{each}"' for each in titles)
 

@@ -52,11 +52,11 @@ def _plan(changes: list[Change], context: RenderContext) -> list[str]:
 def _change(change: Change, indent: str, width: int, context: RenderContext) -> list[str]:
     verdict = _paint(f"{change.verdict:<9}", _COLORS[change.verdict], context)
     lines = [f"{indent}{verdict}  {format_lines(change):<{width}}  {change.text}"]
-    further = " " * (len(indent) + 9 + 2 + width + 2)
-    if words := format_affected(change):
-        lines.append(f"{further}{words}")
+    continuation_indent = " " * (len(indent) + 9 + 2 + width + 2)
+    if affected := format_affected(change):
+        lines.append(f"{continuation_indent}{affected}")
     if change.allowed is not None:
-        lines.append(f'{further}allowed: "{change.allowed.reason}"')
+        lines.append(f'{continuation_indent}allowed: "{change.allowed.reason}"')
     return lines
 
 
