@@ -30,10 +30,10 @@ def bank_total(history: History, *, options: Mapping[str, Any], budget: Budget) 
     expected total; by default the first read defines it. With `overdraft` set to False, no balance
     may be negative.
     """
-    wanted = "bank-total"
-    full_reads, most = _full_reads(history)
+    expectation = "bank-total"
+    full_reads, accounts = _full_reads(history)
     if not full_reads:
-        return inconclusive(wanted, "the accounts were never read")
+        return inconclusive(expectation, "the accounts were never read")
     first, shown = full_reads[0]
     total = float(options.get("total", sum(shown)))
     for operation, balances in full_reads:
@@ -44,18 +44,22 @@ def bank_total(history: History, *, options: Mapping[str, Any], budget: Budget) 
             )
             measured = f"the accounts add up to {found:g}, not to {total:g}"
             return violated(
-                wanted, measured, counterexample, culprits={operation.index}, total=total
+                expectation, measured, counterexample, culprits={operation.index}, total=total
             )
         if options.get("overdraft") is False and min(balances) < 0:
             measured = f"an account was overdrawn: it held {min(balances):g}"
-            return violated(wanted, measured, [operation], [describe(operation)], total=total)
+            return violated(expectation, measured, [operation], [describe(operation)], total=total)
     if len(full_reads) < 2 and "total" not in options:
-        return inconclusive(wanted, "the accounts were read only once, so nothing was compared")
+        return inconclusive(
+            expectation, "the accounts were read only once, so nothing was compared"
+        )
     if "total" not in options and not _has_transfers(history, full_reads):
-        return inconclusive(wanted, "no transfer succeeded, so the total could not have changed")
+        return inconclusive(
+            expectation, "no transfer succeeded, so the total could not have changed"
+        )
     every = "adds" if len(full_reads) == 1 else "all add"
-    measured = f"{plural(len(full_reads), 'read')} of {most} accounts {every} up to {total:g}"
-    return passed(wanted, measured, total=total, reads=len(full_reads))
+    measured = f"{plural(len(full_reads), 'read')} of {accounts} accounts {every} up to {total:g}"
+    return passed(expectation, measured, total=total, reads=len(full_reads))
 
 
 def _full_reads(history: History) -> tuple[list[Read], int]:
@@ -64,12 +68,12 @@ def _full_reads(history: History) -> tuple[list[Read], int]:
     for operation in history:
         if balances := _balances(operation):
             requests.setdefault(_request(operation), []).append((operation, balances))
-    counts = {asked: max(len(b) for _, b in reads) for asked, reads in requests.items()}
-    most = max(counts.values(), default=0)
+    counts = {request: max(len(b) for _, b in reads) for request, reads in requests.items()}
+    accounts = max(counts.values(), default=0)
     full_reads = [
-        read for asked, reads in requests.items() if counts[asked] == most for read in reads
+        read for request, reads in requests.items() if counts[request] == accounts for read in reads
     ]
-    return sorted(full_reads, key=lambda read: read[0].index), most
+    return sorted(full_reads, key=lambda read: read[0].index), accounts
 
 
 def _request(operation: Operation) -> Hashable:

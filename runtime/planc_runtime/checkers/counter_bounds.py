@@ -21,17 +21,17 @@ class CounterBounds:
 
     def __init__(self, operations: Iterable[Operation]) -> None:
         changes = [(operation, _amount(operation)) for operation in operations]
-        self._begun = _Sums((invocation(o), amount) for o, amount in changes)
+        self._invoked = _Sums((invocation(o), amount) for o, amount in changes)
         self._ended = _Sums((completion(o), amount) for o, amount in changes)
 
     def least(self, read: Operation) -> float:
         """Return the lower bound: of the concurrent and indeterminate changes, only decrements
         count.
         """
-        return self._ended.gains(invocation(read)) + self._begun.losses(completion(read))
+        return self._ended.gains(invocation(read)) + self._invoked.losses(completion(read))
 
     def most(self, read: Operation) -> float:
-        return self._ended.losses(invocation(read)) + self._begun.gains(completion(read))
+        return self._ended.losses(invocation(read)) + self._invoked.gains(completion(read))
 
     def acknowledged(self, before: Moment) -> float:
         """Return the sum of the changes that were acknowledged before a moment."""
@@ -42,10 +42,10 @@ class CounterBounds:
         return self._ended.any(invocation(read))
 
     def sums(self, read: Operation) -> list[str]:
-        sure = self.acknowledged(invocation(read))
-        low, high = self.least(read) - sure, self.most(read) - sure
+        acknowledged = self.acknowledged(invocation(read))
+        low, high = self.least(read) - acknowledged, self.most(read) - acknowledged
         return [
-            f"changes acknowledged before it began: {sure:+g}",
+            f"changes acknowledged before it began: {acknowledged:+g}",
             f"changes concurrent with it or of unknown outcome: {low:+g} to {high:+g}",
         ]
 

@@ -60,9 +60,11 @@ class Evidence:
         self._witnesses: list[_Witness] = []
         self._deletions: list[_Witness] = []
         self._counters: list[tuple[CounterBounds, list[Operation]]] = []
-        self._began = inf
+        self._first_invoked = inf
         for history in histories:
-            self._began = min([self._began, *(o.invoked for o in islice(history, 1))])
+            self._first_invoked = min(
+                [self._first_invoked, *(o.invoked for o in islice(history, 1))]
+            )
             for operations in _by_object(history):
                 self._enter(operations)
         self._first = min((_acknowledged(o) for o in self.changes), default=inf)
@@ -72,7 +74,7 @@ class Evidence:
         self.changes += [o for o in changes if o.outcome is Outcome.OK]
         self._witnesses += _witnesses(operations)
         if counts := [o for o in changes if o.f in COUNTS]:
-            reads = [o for o in operations if o.outcome is Outcome.OK and _shows_a_sum(o)]
+            reads = [o for o in operations if o.outcome is Outcome.OK and _observes_sum(o)]
             self._counters.append((CounterBounds(counts), reads))
         last = max((o for o in operations if o.f not in READS), key=invocation, default=None)
         if last is not None and last.f in ("delete", "remove"):
@@ -116,7 +118,7 @@ class Evidence:
 
         A restart before the first operation may set the scenario up, but cannot be its only test.
         """
-        severest = [f for f in faults if f.restarts and _end(f) > self._began] or faults
+        severest = [f for f in faults if f.restarts and _end(f) > self._first_invoked] or faults
         return None if not severest or any(map(self.threatens, severest)) else severest[0]
 
 
@@ -162,12 +164,14 @@ def _witnesses(operations: Sequence[Operation]) -> Iterator[_Witness]:
             if (value := stored(operation)[0]) is not None:
                 since[value] = written
         elif operation.outcome is Outcome.OK:
-            oldest = min((since.get(each, inf) for each in _shown(operation, since)), default=inf)
+            oldest = min(
+                (since.get(each, inf) for each in _observed(operation, since)), default=inf
+            )
             if oldest < inf:
                 yield _Witness(oldest, operation.invoked, operation.f in _TAKES)
 
 
-def _shown(operation: Operation, known: dict[Hashable, float]) -> Iterable[Hashable]:
+def _observed(operation: Operation, known: dict[Hashable, float]) -> Iterable[Hashable]:
     if operation.f in _TAKES:
         return delivered_messages(operation)
     found = canonical(operation.value)
@@ -185,7 +189,7 @@ def _shown(operation: Operation, known: dict[Hashable, float]) -> Iterable[Hasha
     return elements(found)
 
 
-def _shows_a_sum(operation: Operation) -> bool:
+def _observes_sum(operation: Operation) -> bool:
     answered = operation.f in READS | COUNTS and operation.value is not None
     return answered and not isnan(number(canonical(operation.value)))
 

@@ -21,7 +21,7 @@ from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
 
 GUARDED = frozenset({"write", "put", "set", "append", "add"})
-_WANTED = "fenced"
+_EXPECTATION = "fenced"
 _WithToken = tuple[float, Operation]
 
 
@@ -38,20 +38,20 @@ def fenced(history: History, *, options: Mapping[str, Any], budget: Budget) -> V
             is_grant = operation.f in ACQUIRE
             if token < newest[0] or (is_grant and token == newest[0]):
                 if is_accepted(operation):
-                    return _token_regression(_WANTED, name, newest, token, operation)
+                    return _token_regression(_EXPECTATION, name, newest, token, operation)
                 stale.append(operation)
             elif is_accepted(operation):
                 grants += is_grant
                 writes += not is_grant
     refused = sum(map(was_refused, stale))
     if not refused:
-        return inconclusive(_WANTED, _untested(history, stale))
+        return inconclusive(_EXPECTATION, _untested(history, stale))
     measured = (
         f"{plural(grants, 'grant')} had a greater token than all earlier grants; "
         f"{plural(writes, 'accepted write')} carried no stale token, and {refused:,} with a stale "
         f"one {'was' if refused == 1 else 'were'} refused"
     )
-    return passed(_WANTED, measured, refused=refused)
+    return passed(_EXPECTATION, measured, refused=refused)
 
 
 def token_in(answer: Any) -> Any:
@@ -66,8 +66,8 @@ def is_accepted(operation: Operation) -> bool:
 
 def refused_stale_writes(operations: Iterable[Operation]) -> Iterator[tuple[Operation, Operation]]:
     """Yield each refused write with a stale token, after the write that made its token stale."""
-    for of_object in _by_object(operations).values():
-        for token, operation, newest in _after_newest(of_object):
+    for group in _by_object(operations).values():
+        for token, operation, newest in _after_newest(group):
             if token < newest[0] and operation.f in GUARDED and was_refused(operation):
                 yield newest[1], operation
 
@@ -118,13 +118,13 @@ def _untested(history: History, stale: Sequence[Operation]) -> str:
             f"none of {plural(len(stale), 'write')} with a stale token got a clear refusal "
             f"({error}): if that response is one, name it in the client with `fail on`"
         )
-    tokened = [o for o in history if _token_of(o) is not None]
-    if not any(o.f in GUARDED for o in tokened):
+    with_token = [o for o in history if _token_of(o) is not None]
+    if not any(o.f in GUARDED for o in with_token):
         return (
             "no write carried a token, so no stale one could be refused: "
             "add `write(key, value, token)` to the client and to the mix"
         )
-    if not any(o.f in ACQUIRE for o in tokened):
+    if not any(o.f in ACQUIRE for o in with_token):
         return "no acquire returned a token: give it a `returns` that yields the number"
     return (
         "no write carried a stale token, so none could be refused: let locks change hands more "
@@ -133,15 +133,21 @@ def _untested(history: History, stale: Sequence[Operation]) -> str:
 
 
 def _token_regression(
-    wanted: str, name: Hashable, newest: tuple[float, Operation], token: float, operation: Operation
+    expectation: str,
+    name: Hashable,
+    newest: tuple[float, Operation],
+    token: float,
+    operation: Operation,
 ) -> Verdict:
     one, other = f"token {token:g}", f"token {newest[0]:g}"
     if operation.f in ACQUIRE:
-        again = "the same one" if token == newest[0] else other
-        measured = f"{name}: {one} was granted to client {operation.process} after {again} to"
+        previous = "the same one" if token == newest[0] else other
+        measured = f"{name}: {one} was granted to client {operation.process} after {previous} to"
         measured += f" client {newest[1].process}"
     else:
         measured = f"{name}: {one} of client {operation.process} was accepted after {other}"
         measured += f" of client {newest[1].process}"
     lines = [describe(newest[1]), describe(operation)]
-    return violated(wanted, measured, [newest[1], operation], lines, culprits={operation.index})
+    return violated(
+        expectation, measured, [newest[1], operation], lines, culprits={operation.index}
+    )

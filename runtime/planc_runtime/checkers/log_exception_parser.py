@@ -13,14 +13,14 @@ from pathlib import Path
 from planc_runtime.checkers.log_patterns import Log, lines_of
 from planc_runtime.checkers.operation_formatting import plural
 
-LINES = 200_000
+MAX_LINES = 200_000
 """The number of lines read from each log. A recurring exception will have appeared by then."""
 MAX_REPORTED = 3
 """The number of distinct exceptions that are reported, most frequent first."""
 _MAX_WIDTH = 160
-_BEGINS = "Traceback (most recent call last):"
+_TRACEBACK_HEADER = "Traceback (most recent call last):"
 _FRAME = re.compile(r'\s*File "(?P<file>[^"]+)", line (?P<line>\d+), in ')
-_RAISED = re.compile(r"(?P<type>[A-Za-z_][\w.]*)(: .*)?$")
+_EXCEPTION_LINE = re.compile(r"(?P<type>[A-Za-z_][\w.]*)(: .*)?$")
 _PANIC = re.compile(
     r"(panic: |fatal error: |thread '.*' panicked at |Exception in thread \"[^\"]*\" ).*"
 )
@@ -62,7 +62,7 @@ def summarize_exceptions(logs: Sequence[Log], root: Path) -> list[str]:
 def _exceptions_of(log: Log, root: Path) -> Iterator[LoggedException]:
     """Yield the exceptions in a log, or none if the log cannot be read."""
     try:
-        texts = (line.text for line, _ in zip(lines_of(log), range(LINES), strict=False))
+        texts = (line.text for line, _ in zip(lines_of(log), range(MAX_LINES), strict=False))
         yield from exceptions_in(texts, root)
     except OSError:
         return
@@ -72,17 +72,17 @@ def exceptions_in(lines: Iterable[str], root: Path) -> Iterator[LoggedException]
     """Yield each exception in the lines, with its innermost frame in user code."""
     places: list[str] | None = None
     for line in lines:
-        if _BEGINS in line:
+        if _TRACEBACK_HEADER in line:
             places = []
         elif places is None:
             if match := _PANIC.match(line):
                 yield LoggedException(match.group())
         elif frame := _FRAME.match(line):
             places.append(f"{_relative_path(frame['file'], root)}:{frame['line']}")
-        elif not line.startswith((" ", "\t")) and (end := _RAISED.match(line)):
+        elif not line.startswith((" ", "\t")) and (end := _EXCEPTION_LINE.match(line)):
             if not _CONNECTION_ERRORS.fullmatch(end["type"].rpartition(".")[2]):
-                own = [place for place in places if not _LIBRARY_PATH.search(place)]
-                yield LoggedException(line, (own or places or [""])[-1])
+                user_frames = [place for place in places if not _LIBRARY_PATH.search(place)]
+                yield LoggedException(line, (user_frames or places or [""])[-1])
             places = None
 
 

@@ -18,14 +18,14 @@ from planc_runtime.history.log_timestamps import LogSizes
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals
 
-SETTLE = 1.0
+WINDOW_MARGIN = 1.0
 """The number of seconds by which an excepted window is extended."""
 _SHOWN = 20
 """The maximum number of lines in the evidence."""
 _MAX_LINE_BYTES = 20_000
 """The number of bytes of a line that are searched."""
 _MAX_SHOWN_WIDTH = 300
-_BEFORE = 100
+_CONTEXT_CHARS = 100
 """The number of characters of a long line that are shown before the match."""
 _ESCAPES = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]|[\x00-\x08\x0b-\x1f\x7f]")
 
@@ -55,7 +55,7 @@ class Line:
         """Return the line with its text trimmed to the context of a character position."""
         if len(self.text) <= _MAX_SHOWN_WIDTH:
             return self
-        start = max(min(place - _BEFORE, len(self.text) - _MAX_SHOWN_WIDTH), 0)
+        start = max(min(place - _CONTEXT_CHARS, len(self.text) - _MAX_SHOWN_WIDTH), 0)
         part = self.text[start : start + _MAX_SHOWN_WIDTH]
         more = "…" if start + _MAX_SHOWN_WIDTH < len(self.text) else ""
         return replace(self, text=f"{'…' if start else ''}{part}{more}")
@@ -83,7 +83,7 @@ def no_line_matches(
     except (re.error, OverflowError, RecursionError) as error:
         reason = f"the pattern {pattern!r} is not a valid regular expression: {error}"
         return Verdict(Result.INCONCLUSIVE, reason, wanted)
-    wider = [_wider(spans) for spans in excepted]
+    wider = [_extended(spans) for spans in excepted]
     found: list[Line] = []
     undated: list[Line] = []
     unread: list[str] = []
@@ -105,7 +105,7 @@ def no_line_matches(
 def _verdict(
     found: Sequence[Line], unread: Sequence[str], count: int, logs: int, wanted: str
 ) -> Verdict:
-    looked = f"{plural(count, 'line')} of {plural(logs, 'log')}"
+    scanned = f"{plural(count, 'line')} of {plural(logs, 'log')}"
     if not found:
         if unread:
             return Verdict(Result.INCONCLUSIVE, unread[0], wanted, unread)
@@ -113,14 +113,14 @@ def _verdict(
             return Verdict(Result.INCONCLUSIVE, "there is no log to read", wanted)
         if not count:
             return Verdict(Result.PASSED, f"no line was written to {plural(logs, 'log')}", wanted)
-        return Verdict(Result.PASSED, f"none of {looked} matches", wanted)
+        return Verdict(Result.PASSED, f"none of {scanned} matches", wanted)
     found = sorted(found, key=lambda line: (line.moment is None, line.moment or 0.0))
     evidence = [line.shown for line in found[:_SHOWN]]
     if len(found) > _SHOWN:
         evidence.append(f"and {plural(len(found) - _SHOWN, 'more line')}")
     nodes = list(dict.fromkeys(line.node for line in found))
     verb = "matches" if len(found) == 1 else "match"
-    text = f"{len(found):,} of {looked} {verb}, on {', '.join(nodes)}; the first: {found[0].shown}"
+    text = f"{len(found):,} of {scanned} {verb}, on {', '.join(nodes)}; the first: {found[0].shown}"
     data = {"count": len(found), "lines": [line.data() for line in found[:_SHOWN]]}
     return Verdict(Result.FAILED, text, wanted, [*evidence, *unread], data)
 
@@ -155,5 +155,5 @@ def _counts(line: Line, window: Intervals | None, excepted: Sequence[Intervals])
     return not any(spans.contains(moment) for spans in excepted)
 
 
-def _wider(spans: Intervals) -> Intervals:
-    return Intervals.union((start, end + SETTLE) for start, end in spans.spans)
+def _extended(spans: Intervals) -> Intervals:
+    return Intervals.union((start, end + WINDOW_MARGIN) for start, end in spans.spans)

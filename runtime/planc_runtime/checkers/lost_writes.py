@@ -54,7 +54,7 @@ from planc_runtime.history.operation import READS
 
 _WRITES = frozenset({"write", "put", "set", "cas", "delete"})
 _ADDS = frozenset({"add", "append"})
-_WANTED = "no acknowledged write is lost"
+_EXPECTATION = "no acknowledged write is lost"
 
 
 @dataclass(slots=True)
@@ -80,11 +80,11 @@ class _Key:
     def add_read(self, read: Operation) -> None:
         self.answered.append(read)
         found = canonical(read.value)
-        began = invocation(read)
-        if self.last is None or began > invocation(self.last):
+        invoked_at = invocation(read)
+        if self.last is None or invoked_at > invocation(self.last):
             self.last = read
         if self.writes or not isinstance(found, (tuple, frozenset)):
-            self.seen[found] = max(began, self.seen.get(found, BEGINNING))
+            self.seen[found] = max(invoked_at, self.seen.get(found, BEGINNING))
 
     def checked(self) -> int:
         """Return the number of acknowledged writes whose survival was observed."""
@@ -134,7 +134,7 @@ def no_acknowledged_write_lost(
         reason = "no write was acknowledged, so none could be lost"
         if any(operation.error == "202" for operation in history):
             reason += ": if 202 means that a write is stored, add `ok on 202` to the client"
-        return Verdict(Result.INCONCLUSIVE, reason, wanted=_WANTED)
+        return Verdict(Result.INCONCLUSIVE, reason, wanted=_EXPECTATION)
     losses = [found for key in keys if (found := _losses(key))]
     if losses:
         return _lost(losses, acknowledged)
@@ -146,20 +146,20 @@ def no_acknowledged_write_lost(
     if certain := [miss for miss in missed if miss.is_certain]:
         return _lost([[_Loss([miss.write], miss.read) for miss in reversed(certain)]], acknowledged)
     if missed:
-        return _perhaps_lost(missed[0])
+        return _possible_loss(missed[0])
     unread = sorted(key.name for key in keys if not key.reads)
     if unread:
         named = ", ".join(unread[:5]) + (", ..." if len(unread) > 5 else "")
         reason = (
             f"{plural(len(unread), 'key')} of {len(keys)} could not be read at the end: {named}"
         )
-        return Verdict(Result.INCONCLUSIVE, reason, wanted=_WANTED)
+        return Verdict(Result.INCONCLUSIVE, reason, wanted=_EXPECTATION)
     checked = sum(key.checked() for key in keys)
     if not checked:
         reason = (
             f"{plural(acknowledged, 'acknowledged write')} had been overwritten before any read"
         )
-        return Verdict(Result.INCONCLUSIVE, reason, wanted=_WANTED)
+        return Verdict(Result.INCONCLUSIVE, reason, wanted=_EXPECTATION)
     reason = f"the final reads of {plural(len(keys), 'key')} show no loss"
     measured = f"{reason} of {plural(acknowledged, 'acknowledged write')}"
     if checked < acknowledged:
@@ -167,7 +167,7 @@ def no_acknowledged_write_lost(
             f"; {checked:,} could be checked, and the others had been overwritten before any read"
         )
     data = {"acknowledged": acknowledged, "judged": checked, "keys": len(keys), "lost": 0}
-    return Verdict(Result.PASSED, measured, wanted=_WANTED, data=data)
+    return Verdict(Result.PASSED, measured, wanted=_EXPECTATION, data=data)
 
 
 def _by_key(history: History) -> dict[Hashable, _Key]:
@@ -263,29 +263,29 @@ def _miscounted(key: _Key) -> Verdict | None:
         if value < least or (value > most and decrements and any(map(fits, key.answered))):
             bound = f"at least {least:g}" if value < least else f"at most {most:g}"
             measured = f"acknowledged changes were lost: {key.name} is {value:g}, not {bound}"
-            return violated(_WANTED, measured, [read], [describe(read), *tally.sums(read)])
+            return violated(_EXPECTATION, measured, [read], [describe(read), *tally.sums(read)])
     return None
 
 
-def _perhaps_lost(miss: Miss) -> Verdict:
+def _possible_loss(miss: Miss) -> Verdict:
     reason = (
         f"after {miss.fault} a read missed an acknowledged write, which was overwritten before it "
         "could be read again: use more keys, or read the key again before you overwrite it"
     )
     evidence = [f"acknowledged: {describe(miss.write)}", f"but {describe(miss.read)}"]
-    return Verdict(Result.INCONCLUSIVE, reason, _WANTED, evidence)
+    return Verdict(Result.INCONCLUSIVE, reason, _EXPECTATION, evidence)
 
 
 def _describe_losses(losses: Sequence[_Loss]) -> list[str]:
     """Describe the losses of one key, listing each write once and merging equal reads."""
     lost = {write.index: write for loss in losses for write in loss.lost}
     lines = [f"acknowledged: {describe(lost[index])}" for index in sorted(lost)]
-    alike: dict[Hashable, list[_Loss]] = defaultdict(list)
+    groups: dict[Hashable, list[_Loss]] = defaultdict(list)
     for loss in losses:
         value = canonical(loss.read.value)
         found = elements(value) if loss.of_elements else value
-        alike[found, *(write.index for write in loss.lost)].append(loss)
-    for first, *others in alike.values():
+        groups[found, *(write.index for write in loss.lost)].append(loss)
+    for first, *others in groups.values():
         line = f"but {first.describe_read()}"
         if others:
             nodes = {loss.read.node for loss in others if loss.read.node}
@@ -295,13 +295,13 @@ def _describe_losses(losses: Sequence[_Loss]) -> list[str]:
 
 
 def _lost(by_key: Sequence[Sequence[_Loss]], acknowledged: int) -> Verdict:
-    losses = [loss for of_key in by_key for loss in of_key]
+    losses = [loss for key_losses in by_key for loss in key_losses]
     lost = {write.index: write for loss in losses for write in loss.lost}
-    evidence = [line for of_key in by_key for line in _describe_losses(of_key)]
+    evidence = [line for key_losses in by_key for line in _describe_losses(key_losses)]
     return Verdict(
         Result.FAILED,
         f"{len(lost):,} of {plural(acknowledged, 'acknowledged write')} lost",
-        wanted=_WANTED,
+        wanted=_EXPECTATION,
         evidence=truncate_evidence(evidence),
         data={
             "acknowledged": acknowledged,

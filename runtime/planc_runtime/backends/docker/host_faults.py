@@ -105,7 +105,7 @@ class DockerHostFaults:
         def states() -> list[State]:
             """Return the current states that the rule affects and that the netns server applies."""
             kinds = ((rule.files, host_rules.files), (rule.memory is not None, host_rules.memory))
-            return [state() for concerned, state in kinds if concerned]
+            return [state() for applies, state in kinds if applies]
 
         return await inject(host_rules.resources, rule, begin, end)
 

@@ -82,11 +82,11 @@ def _sources() -> tuple[str, ...]:
     return tuple(dict.fromkeys([*programs, *settings, *_outermost(python, programs)]))
 
 
-def _outermost(folders: list[str], around: list[str]) -> list[str]:
+def _outermost(folders: list[str], enclosing: list[str]) -> list[str]:
     """Return the directories that are not inside another mounted directory."""
     found: list[str] = []
     for folder in sorted(folders):
-        if not any(Path(folder).is_relative_to(outer) for outer in (*around, *found)):
+        if not any(Path(folder).is_relative_to(outer) for outer in (*enclosing, *found)):
             found.append(folder)
     return found
 

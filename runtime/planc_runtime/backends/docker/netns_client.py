@@ -41,8 +41,8 @@ class ContainerNetwork(NetnsNetwork):
     def reserve(self, name: str) -> tuple[str, str | None]:
         """Return the future IPv4 address of a node, and its IPv6 address if there is one."""
         number = self.rpc.request("number", name=name)
-        without = self.address6(TESTER) is None
-        return str(NETWORK[number]), None if without else str(NETWORK6[number])
+        ipv4_only = self.address6(TESTER) is None
+        return str(NETWORK[number]), None if ipv4_only else str(NETWORK6[number])
 
 
 async def open_network(
@@ -113,15 +113,15 @@ def _run(engine: EngineClient, run_labels: Labels, image: str, names: Path) -> A
     # The server sets per-namespace sysctls in /proc/sys.
     settings["ReadonlyPaths"] = []
     import_path = ":".join(map(str, host_image_builder.IMPORT_PATH))
-    made = api.create_container(
+    created = api.create_container(
         image,
         entrypoint=[sys.executable],
         command=["-I", "-S", "-X", "utf8", "-c", _START, import_path, str(names)],
         host_config=settings,
         labels=run_labels.of(SERVER_NAME),
     )
-    api.start(made["Id"])
-    return engine.client.containers.get(made["Id"])
+    api.start(created["Id"])
+    return engine.client.containers.get(created["Id"])
 
 
 def _accept(listener: socket.socket, container: Any) -> socket.socket:

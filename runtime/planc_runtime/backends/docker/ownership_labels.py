@@ -46,8 +46,8 @@ def is_orphan(labels: Mapping[str, str]) -> bool:
     """Return whether the process that owned a container is known to have exited."""
     if labels.get(MACHINE) != host_id() or OWNER not in labels:
         return False
-    pid, _, began = labels[OWNER].partition("/")
-    return not pid.isdigit() or _start_time(int(pid)) != began
+    pid, _, start_time = labels[OWNER].partition("/")
+    return not pid.isdigit() or _start_time(int(pid)) != start_time
 
 
 def _start_time(pid: int) -> str:

@@ -60,7 +60,7 @@ def remove_all(path: str, label: str, watch: float = 0.0) -> str | None:
             if not left and time.monotonic() >= watched:
                 return None
             with ThreadPoolExecutor(_THREADS) as threads:
-                list(threads.map(lambda one: _remove(path, one), left))
+                list(threads.map(lambda resource: _remove(path, resource), left))
         except (OSError, http.client.HTTPException, ValueError) as failure:
             error = str(failure)
         if time.monotonic() > deadline:

@@ -39,9 +39,9 @@ def main() -> None:
 
 def _call(folder: str) -> socket.socket:
     """Connect to the server from inside its directory, because socket paths must be short."""
-    here = os.open(".", os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
+    cwd_fd = os.open(".", os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     connection = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     os.chdir(folder)
     connection.connect(SOCKET)
-    os.fchdir(here)
+    os.fchdir(cwd_fd)
     return connection

@@ -79,7 +79,7 @@ class LocalWorld:
         self._nodes: dict[str, LocalNode] = {}
         self._data = _short_data_path(settings)
         self._loop = asyncio.get_running_loop()
-        self._began = self._loop.time()
+        self._started_at = self._loop.time()
 
     @classmethod
     async def open(cls, settings: Settings) -> LocalWorld:
@@ -91,7 +91,7 @@ class LocalWorld:
         return cls(settings, network, control)
 
     def now(self) -> float:
-        return self._loop.time() - self._began
+        return self._loop.time() - self._started_at
 
     @property
     def broken(self) -> str | None:
@@ -151,7 +151,7 @@ class LocalWorld:
 
     async def impair(self, pairs: Pairs, rule: LinkRule) -> FaultHandle:
         if not isinstance(self._network, NetnsNetwork | RedirectNetwork):
-            raise self._cannot("partition")
+            raise self._not_supported("partition")
         return await self._network.impair(pairs, rule)
 
     async def pause(self, node: str) -> FaultHandle:
@@ -189,10 +189,10 @@ class LocalWorld:
 
         Interception costs a few microseconds per call and must start before the first instruction.
         """
-        asked = self._settings.faults & self.capabilities
-        seen: dict[str, Any] = dict.fromkeys(asked & LIMITS, True)
-        if asked & _NEED_FILE_INTERCEPTION:
-            store = str(self._store(placement.name)) if "lose_unsynced" in asked else None
+        requested = self._settings.faults & self.capabilities
+        seen: dict[str, Any] = dict.fromkeys(requested & LIMITS, True)
+        if requested & _NEED_FILE_INTERCEPTION:
+            store = str(self._store(placement.name)) if "lose_unsynced" in requested else None
             seen.update(data=str(placement.data.resolve()), store=store)
         return seen or None
 
@@ -201,12 +201,12 @@ class LocalWorld:
 
     def _require(self, capability: str) -> None:
         if capability not in self.capabilities:
-            raise self._cannot(capability)
+            raise self._not_supported(capability)
         if capability not in self._settings.faults:
             reason = "the fault was not declared before the nodes started (Settings.faults)"
             raise NotSupported(self.name, capability.replace("_", " "), help=reason)
 
-    def _cannot(self, capability: str) -> NotSupported:
+    def _not_supported(self, capability: str) -> NotSupported:
         reason = self.missing.get(capability, "")
         return NotSupported(self.name, capability.replace("_", " "), help=reason)
 
@@ -237,7 +237,7 @@ class LocalWorld:
 
     async def fail_names(self, node: str) -> FaultHandle:
         if not isinstance(self._network, NetnsNetwork):
-            raise self._cannot("fail_names")
+            raise self._not_supported("fail_names")
         return await self._network.fail_names(node)
 
     def _require_free(self, placement: Placement) -> None:
@@ -245,8 +245,8 @@ class LocalWorld:
 
     def _owner(self, pid: int) -> str | None:
         """Return the name of the node that a process belongs to."""
-        mine = (name for name, node in self._nodes.items() if pid in self._pids(node))
-        return next(mine, None)
+        owners = (name for name, node in self._nodes.items() if pid in self._pids(node))
+        return next(owners, None)
 
     def _pids(self, node: LocalNode) -> list[int]:
         if node.incarnation is None:
@@ -276,8 +276,10 @@ class LocalWorld:
     async def _end_nodes(self) -> None:
         kills = [node.kill() for node in self._nodes.values() if node.incarnation is not None]
         if kills:
-            _, late = await asyncio.wait(map(asyncio.ensure_future, kills), timeout=_KILL_TIMEOUT)
-            for task in late:
+            _, pending = await asyncio.wait(
+                map(asyncio.ensure_future, kills), timeout=_KILL_TIMEOUT
+            )
+            for task in pending:
                 task.cancel()
 
 

@@ -90,7 +90,7 @@ class LocalHostFaults:
                 (rule.memory is not None, host_rules.memory),
                 (rule.cpu is not None, host_rules.cpu),
             )
-            return [state() for concerned, state in kinds if concerned]
+            return [state() for applies, state in kinds if applies]
 
         return await inject(node.host_rules.resources, rule, begin, end)
 

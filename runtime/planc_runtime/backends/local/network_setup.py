@@ -145,14 +145,14 @@ async def _open_redirect(
 async def _open_netns(
     mode: NetworkMode, settings: Settings, log: Path
 ) -> tuple[Network, SupervisorClient]:
-    ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-    with theirs:
+    parent_end, child_end = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+    with child_end:
         try:
-            control = await _start(theirs, mode, settings, log)
+            control = await _start(child_end, mode, settings, log)
         except BaseException:
-            ours.close()
+            parent_end.close()
             raise
-    return NetnsNetwork(NetnsClient(ours), mode, str(settings.seed)), control
+    return NetnsNetwork(NetnsClient(parent_end), mode, str(settings.seed)), control
 
 
 async def _start(

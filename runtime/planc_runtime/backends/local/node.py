@@ -87,9 +87,9 @@ class LocalNode:
             if self.incarnation is not None:
                 return skipped(f"{self._placement.name} is already running", pid=self._pid())
             argv = self._prepare(launch)
-            began = time.monotonic()
+            started_at = time.monotonic()
             self._incarnation = await self._begin(launch, argv)
-            took = (time.monotonic() - began) * 1000
+            took = (time.monotonic() - started_at) * 1000
         self.incarnations.append(self._incarnation)
         self._policy = launch.stop
         self._requested_state, self.pauses = NodeState.CRASHED, 0
@@ -129,7 +129,7 @@ class LocalNode:
         """Stop the node according to its StopPolicy; see `Node.stop`."""
         incarnation = self.incarnation
         if incarnation is None:
-            return self._down_already()
+            return self._already_down()
         self._requested_state = NodeState.STOPPED
         number = signal.Signals[self._policy.signal]
         await self._control.send(
@@ -143,7 +143,7 @@ class LocalNode:
         """Send SIGKILL to all processes of the node; see `Node.kill`."""
         incarnation = self.incarnation
         if incarnation is None:
-            return self._down_already()
+            return self._already_down()
         self._requested_state = NodeState.CRASHED
         await self._control.send(incarnation, "kill", save=COVERAGE_TIMEOUT)
         return self._ended(await asyncio.shield(incarnation.ended), "SIGKILL")
@@ -152,7 +152,7 @@ class LocalNode:
         """Send a signal to the node's main process."""
         incarnation = self.incarnation
         if incarnation is None:
-            return self._down_already()
+            return self._already_down()
         number = signal.Signals[f"SIG{name}"]
         reply = await self._control.request(incarnation, "signal", signal=int(number))
         if reply is None or not reply["pids"]:
@@ -170,10 +170,10 @@ class LocalNode:
         assert self._incarnation is not None
         return self._incarnation.started.result().pid
 
-    def _down_already(self) -> Evidence:
+    def _already_down(self) -> Evidence:
         return skipped(f"{self._placement.name} was already {self.state.value}")
 
-    def _ended(self, end: Exit, means: str) -> Evidence:
+    def _ended(self, end: Exit, signal_name: str) -> Evidence:
         if end.lost:
             return indeterminate(
                 f"the supervisor of {self._placement.name} died, and its nodes with it"
@@ -187,7 +187,7 @@ class LocalNode:
             f"after {self._first_signal()}" + (" and SIGKILL" if end.forced else ""),
             pids=list(end.pids),
             milliseconds=end.milliseconds,
-            signal=means,
+            signal=signal_name,
             status=end.status,
         )
 

@@ -91,10 +91,10 @@ async def _in_world(world: SimWorld, main: Callable[[World], Awaitable[T]]) -> T
 
 async def _cancel_rest(loop: SimLoop) -> None:
     """Cancel what the scenario left running, as asyncio.run does."""
-    rest = [task for task in loop.tasks_of() if task is not asyncio.current_task()]
-    for task in rest:
+    remaining = [task for task in loop.tasks_of() if task is not asyncio.current_task()]
+    for task in remaining:
         task.cancel()
-    await asyncio.gather(*rest, return_exceptions=True)
+    await asyncio.gather(*remaining, return_exceptions=True)
 
 
 def _dispose(loop: SimLoop, world: SimWorld) -> None:

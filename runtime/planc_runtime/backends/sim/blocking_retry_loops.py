@@ -20,9 +20,9 @@ from planc_runtime.backends.sim.unsupported import raise_unsupported
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.process import Process
 
-SPINS = 1_000
+BUSY_RETRY_CALLS = 1_000
 """Number of failed calls at one instant after which a node counts as retrying without sleep."""
-SPIN = 0.005
+BUSY_RETRY_DELAY = 0.005
 """Virtual seconds that each further failed call takes."""
 _HELP = "retry with `await asyncio.sleep`, or in a thread, or run the plan with --on local"
 
@@ -44,8 +44,8 @@ def denied(process: Process) -> None:
         return
     at, count = process.spins
     count = count + 1 if at == process.now() else 1
-    if count > SPINS:
-        sleep(process, SPIN)
+    if count > BUSY_RETRY_CALLS:
+        sleep(process, BUSY_RETRY_DELAY)
     process.spins = process.now(), count
 
 
@@ -58,12 +58,12 @@ def catch_up(process: Process) -> bool:
     if before == process.denials:
         return False
     until, nested = process.now(), loop.suspensions + 1
-    lead = until - loop.now
+    duration = until - loop.now
     loop.run_nested(process)
     if process.dead:
         raise ProcessGone
-    if loop.suspensions > nested and loop.now > until + lead:
-        _report_lateness(process, loop.now - max(until, host.healed_at) > lead)
+    if loop.suspensions > nested and loop.now > until + duration:
+        _report_lateness(process, loop.now - max(until, host.healed_at) > duration)
     return True
 
 
@@ -82,6 +82,6 @@ def _report_lateness(process: Process, missed_heal: bool) -> None:
         raise_unsupported(
             process, "end a time.sleep() while another node blocks in a retry loop", _HELP
         )
-    remark = f"time.sleep() of {process.name} lasted until another node's retry loop had ended"
-    if remark not in process.loop.background.remarks:
-        process.loop.background.remarks.append(remark)
+    notice = f"time.sleep() of {process.name} lasted until another node's retry loop had ended"
+    if notice not in process.loop.background.remarks:
+        process.loop.background.remarks.append(notice)

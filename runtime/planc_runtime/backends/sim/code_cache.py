@@ -46,9 +46,9 @@ class CodeCache:
         """
         if self._file is not None:
             return
-        with contextlib.suppress(OSError), tempfile.TemporaryFile() as made:
-            fcntl.fcntl(made, fcntl.F_SETFL, os.O_APPEND)
-            self._file = fcntl.fcntl(made, fcntl.F_DUPFD_CLOEXEC, _MIN_DESCRIPTOR)
+        with contextlib.suppress(OSError), tempfile.TemporaryFile() as temporary:
+            fcntl.fcntl(temporary, fcntl.F_SETFL, os.O_APPEND)
+            self._file = fcntl.fcntl(temporary, fcntl.F_DUPFD_CLOEXEC, _MIN_DESCRIPTOR)
 
     def code(self, key: Any, compiled: Callable[[], CodeType | None]) -> CodeType | None:
         """Return a fresh copy of the code for a key, compiling it on a cache miss."""
@@ -75,8 +75,8 @@ class CodeCache:
         """Read the records that other processes have appended."""
         if self._file is None:
             return
-        while len(head := os.pread(self._file, _LENGTH.size, self._read)) == _LENGTH.size:
-            (length,) = _LENGTH.unpack(head)
+        while len(header := os.pread(self._file, _LENGTH.size, self._read)) == _LENGTH.size:
+            (length,) = _LENGTH.unpack(header)
             record = os.pread(self._file, length, self._read + _LENGTH.size)
             if len(record) < length:
                 # Another process is still writing this record.

@@ -50,8 +50,8 @@ class TracedLoop(SimLoop):
         self._trace.close()
 
     def _traced(self, handle: Callback) -> Callback:
-        asked = _scheduled_at(sys._getframe(2)) if handle.process.is_node else ""
-        text = f"{handle.process.name}\t{name_of(handle)}\t{asked}"
+        call_site = _scheduled_at(sys._getframe(2)) if handle.process.is_node else ""
+        text = f"{handle.process.name}\t{name_of(handle)}\t{call_site}"
         handle.call = partial(self._run, text, handle.call)
         return handle
 

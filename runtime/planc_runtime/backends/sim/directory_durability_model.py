@@ -52,7 +52,7 @@ class Entries:
         """Make one name of a file durable, together with the removal of its earlier names."""
         self.pending.pop(entry, None)
         self._retire(file)
-        file.renamed = any(one.now is file for one in self.pending.values())
+        file.renamed = any(each.now is file for each in self.pending.values())
 
     def sync_folder(self, folder: Folder) -> None:
         for entry in [entry for entry in self.pending if entry[0] is folder]:
@@ -62,7 +62,7 @@ class Entries:
         """Make a new folder durable immediately, together with any rename that freed its name."""
         displaced = self._settle(entry)
         if displaced is not None:
-            for other in [key for key, one in self.pending.items() if one.now == displaced]:
+            for other in [key for key, each in self.pending.items() if each.now == displaced]:
                 self.made_folder(other)
 
     def _settle(self, entry: Entry) -> Inode | None:
@@ -76,7 +76,7 @@ class Entries:
         return difference.durable
 
     def _retire(self, inode: Inode) -> None:
-        for entry in [entry for entry, one in self.pending.items() if one.durable is inode]:
+        for entry in [entry for entry, each in self.pending.items() if each.durable is inode]:
             self.pending[entry].durable = None
             if self.pending[entry].now is None:
                 del self.pending[entry]
@@ -85,29 +85,31 @@ class Entries:
         """Restore the durable names. Recreated files and folders are added to `inodes`."""
         if not self.pending:
             return
-        aside = f"{root}.aside"
-        real.mkdir(aside)
+        staging = f"{root}.aside"
+        real.mkdir(staging)
         paths = locate(inodes, root)
         present = [f"{paths[folder]}/{name}" for folder, name in self.pending if folder in paths]
         # The deepest go first, since moving a folder changes the paths below it.
         for number, path in enumerate(sorted(present, key=len, reverse=True)):
             if status(path, follow=False) is not None:
-                real.rename(path, f"{aside}/{number}")
-        paths = locate(inodes, root, aside)
-        wanted = [(*entry, one.durable) for entry, one in self.pending.items() if one.durable]
-        for number, (folder, _, inode) in enumerate(wanted):
-            for kind, one in enumerate((folder, inode)):
-                if not isinstance(one, Symlink) and one not in paths:
-                    paths[one] = _make(one, f"{aside}/new-{number}-{kind}", inodes)
-        for folder, name, inode in wanted:
+                real.rename(path, f"{staging}/{number}")
+        paths = locate(inodes, root, staging)
+        to_restore = [
+            (*entry, each.durable) for entry, each in self.pending.items() if each.durable
+        ]
+        for number, (folder, _, inode) in enumerate(to_restore):
+            for kind, each in enumerate((folder, inode)):
+                if not isinstance(each, Symlink) and each not in paths:
+                    paths[each] = _make(each, f"{staging}/new-{number}-{kind}", inodes)
+        for folder, name, inode in to_restore:
             _place(inode, f"{paths[folder]}/{name}", paths)
-        shutil.rmtree(aside)
+        shutil.rmtree(staging)
         self.pending.clear()
 
 
 def locate(inodes: Inodes, *roots: str) -> dict[Inode, str]:
     """Return one path of each tracked file and folder."""
-    found = ((key_of(one), path) for root in roots for path, one in tree(root))
+    found = ((key_of(each), path) for root in roots for path, each in tree(root))
     return {inodes[key]: path for key, path in found if key in inodes}
 
 
@@ -132,6 +134,6 @@ def _place(inode: Inode, path: str, paths: dict[Inode, str]) -> None:
         # Renames that were synced in part can put a folder inside itself; then it is lost.
         with contextlib.suppress(OSError):
             real.rename(old, path)
-            for one, place in paths.items():
+            for each, place in paths.items():
                 if place == old or place.startswith(f"{old}/"):
-                    paths[one] = path + place[len(old) :]
+                    paths[each] = path + place[len(old) :]

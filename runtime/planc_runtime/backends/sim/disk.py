@@ -100,7 +100,7 @@ class Disk:
         self._merge()
 
     def remove(self, rule: DiskRule) -> None:
-        self._rules = [one for one in self._rules if one is not rule]
+        self._rules = [each for each in self._rules if each is not rule]
         self._merge()
 
     def _merge(self) -> None:
@@ -238,7 +238,7 @@ class Disk:
 
     def _files(self) -> list[tuple[File, str]]:
         paths = locate(self._inodes, self.root)
-        return [(one, path) for one, path in paths.items() if isinstance(one, File)]
+        return [(each, path) for each, path in paths.items() if isinstance(each, File)]
 
     # The following methods handle changes that bypassed the patched calls.
 
@@ -285,7 +285,7 @@ class Disk:
             or stat.S_ISDIR(found.st_mode)
             or self._stamps.get(key_of(found)) == _stamp(found)
         } - self.external
-        self._inodes = {key: one for key, one in self._inodes.items() if key in present}
+        self._inodes = {key: each for key, each in self._inodes.items() if key in present}
         paths = locate(self._inodes, self.root)
         for (folder, name), difference in list(self._entries.pending.items()):
             if folder in paths and self._inode_at(f"{paths[folder]}/{name}")[0] != difference.now:
@@ -373,12 +373,13 @@ def _stamp(found: os.stat_result) -> tuple[int, int]:
     return found.st_size, found.st_mtime_ns
 
 
-def _bytes_after_common_prefix(now: bytes, durable: bytearray) -> int:
+def _bytes_after_common_prefix(cached: bytes, durable: bytearray) -> int:
     """Return the number of cached bytes after the prefix that agrees with the medium."""
-    agreed, most = 0, min(len(now), len(durable))
+    prefix, limit = 0, min(len(cached), len(durable))
     for step in (PAGE, 1):
         while (
-            agreed + step <= most and now[agreed : agreed + step] == durable[agreed : agreed + step]
+            prefix + step <= limit
+            and cached[prefix : prefix + step] == durable[prefix : prefix + step]
         ):
-            agreed += step
-    return len(now) - agreed
+            prefix += step
+    return len(cached) - prefix

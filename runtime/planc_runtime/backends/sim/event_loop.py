@@ -101,12 +101,12 @@ class SimLoop(
                         self._next_scan = self.now + failed_task_detection.SCAN_INTERVAL
                         self.background.scan(self.now)
                 while timers and timers[0][0] <= self.now:
-                    another = heappop(timers)[2]
-                    another.queued = False
-                    if another.dropped:
+                    next_timer = heappop(timers)[2]
+                    next_timer.queued = False
+                    if next_timer.dropped:
                         self._cancelled -= 1
                     else:
-                        due.append(another)
+                        due.append(next_timer)
             if handle.dropped:
                 continue
             process = handle.process
@@ -209,13 +209,13 @@ class SimLoop(
 
     def call_exception_handler(self, context: dict[str, Any]) -> None:
         """Pass an error to the handler of the process that owns it, unless that process is dead."""
-        concerned = context.get("task") or context.get("future")
-        process = getattr(concerned, "process", None) or PROCESS.get() or self.controller
+        future = context.get("task") or context.get("future")
+        process = getattr(future, "process", None) or PROCESS.get() or self.controller
         if process.dead:
             return
-        forgotten = str(context.get("message")).endswith(_NEVER_RETRIEVED)
-        if forgotten and process.is_node and isinstance(concerned, asyncio.Task):
-            self.background.note(process, concerned, context.get("exception"), self.now)
+        unretrieved = str(context.get("message")).endswith(_NEVER_RETRIEVED)
+        if unretrieved and process.is_node and isinstance(future, asyncio.Task):
+            self.background.note(process, future, context.get("exception"), self.now)
         else:
             self._exception_handler = process.exception_handler
             process.context.copy().run(super().call_exception_handler, context)

@@ -49,10 +49,10 @@ class FailedTasks:
             return
         text = "".join(traceback.format_exception_only(error)).strip()
         name = getattr(task.get_coro(), "__qualname__", task.get_name())
-        remark = f"the background task {name} of {process.name} died by {by:.3f} s: {text}"
-        self.remarks.append(remark)
+        notice = f"the background task {name} of {process.name} died by {by:.3f} s: {text}"
+        self.remarks.append(notice)
         stack = "".join(traceback.format_exception(error))
-        process.log_text(f"planc: {remark}; its exception was never retrieved\n{stack}")
+        process.log_text(f"planc: {notice}; its exception was never retrieved\n{stack}")
 
 
 def _failed_tasks() -> list[SimTask[Any]]:

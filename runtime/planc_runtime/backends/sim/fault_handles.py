@@ -73,24 +73,26 @@ def _counts_since(links: list[Link], before: dict[tuple[str, str], Counter[str]]
 
 
 def _names(links: list[Link]) -> str:
-    if len(links) > _SHOWN:
+    if len(links) > _MAX_SHOWN:
         return f"{len(links)} links"
     return ", ".join(f"{link.source}->{link.target}" for link in links)
 
 
-_SHOWN = 4
+_MAX_SHOWN = 4
 
 
 def _describe_rule(rule: LinkRule) -> str:
-    words = [word for word in ("cut", "refuse", "reset") if getattr(rule, word)]
+    effects = [
+        effect_name for effect_name in ("cut", "refuse", "reset") if getattr(rule, effect_name)
+    ]
     if rule.delay or rule.jitter:
-        words.append(f"delay {rule.delay * 1000:g} ms +/- {rule.jitter * 1000:g} ms")
-    for word in ("loss", "duplicate", "reorder", "corrupt"):
-        probability = getattr(rule, word)
+        effects.append(f"delay {rule.delay * 1000:g} ms +/- {rule.jitter * 1000:g} ms")
+    for effect_name in ("loss", "duplicate", "reorder", "corrupt"):
+        probability = getattr(rule, effect_name)
         if probability:
-            words.append(f"{word} {probability:.1%}")
+            effects.append(f"{effect_name} {probability:.1%}")
     if rule.rate is not None:
-        words.append(f"at most {rule.rate:g} bit/s")
+        effects.append(f"at most {rule.rate:g} bit/s")
     if rule.retransmit is not None:
-        words.append(f"TCP retransmits every {rule.retransmit:g} s at the latest")
-    return ", ".join(words) or "no impairment"
+        effects.append(f"TCP retransmits every {rule.retransmit:g} s at the latest")
+    return ", ".join(effects) or "no impairment"

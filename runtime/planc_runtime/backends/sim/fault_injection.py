@@ -37,7 +37,7 @@ _LINKS = {"partition", "slow", "drop", "duplicate", "reorder", "corrupt", "limit
 _CONNECTIONS = {"refuse", "cut"}
 _CLOCKS = {"skew", "jump", "drift"}
 _DISKS = {"fill_disk", "slow_disk", "fail_fsync", "lose_unsynced", "flip_bits"}
-_LIMITED = ("starved", "stopped")
+_LIMIT_COUNTERS = ("starved", "stopped")
 _RESOURCES = {"throttle_cpu", "exhaust_files", "fail_names"}
 CAPABILITIES = frozenset(_NODES | _LINKS | _CONNECTIONS | _CLOCKS | _DISKS | _RESOURCES)
 
@@ -66,12 +66,12 @@ class FaultMixin:
         incarnation = self._known(node).running
         if incarnation is None:
             return skipped_fault(skipped(f"{node} was already {self._known(node).state.value}"))
-        began = self.loop.now
+        started_at = self.loop.now
         incarnation.pause()
-        proof = f"process {incarnation.pid} of {node} paused at {began:.3f} s"
+        proof = f"process {incarnation.pid} of {node} paused at {started_at:.3f} s"
         return self._keep(
             SimFaultHandle(
-                installed(proof, pid=incarnation.pid), lambda: self._resume(incarnation, began)
+                installed(proof, pid=incarnation.pid), lambda: self._resume(incarnation, started_at)
             )
         )
 
@@ -85,8 +85,8 @@ class FaultMixin:
             f"process {incarnation.pid} of {node} was sent SIG{name}", pid=incarnation.pid
         )
 
-    def _resume(self, incarnation: Incarnation, began: float) -> Evidence:
-        lasted = self.loop.now - began
+    def _resume(self, incarnation: Incarnation, started_at: float) -> Evidence:
+        duration = self.loop.now - started_at
         if incarnation.dead:
             return skipped(
                 f"process {incarnation.pid} of {incarnation.name} ended while it was paused"
@@ -94,10 +94,10 @@ class FaultMixin:
         held = len(incarnation.held)
         incarnation.resume()
         return installed(
-            f"process {incarnation.pid} of {incarnation.name} resumed after {lasted:.3f} s; "
+            f"process {incarnation.pid} of {incarnation.name} resumed after {duration:.3f} s; "
             f"{held} callbacks had waited",
             callbacks=held,
-            seconds=lasted,
+            seconds=duration,
         )
 
     async def impair(self, pairs: Pairs, rule: LinkRule) -> FaultHandle:
@@ -126,11 +126,11 @@ class FaultMixin:
 
     def _clock_proof(self, host: Host) -> Evidence:
         now, clock = self.loop.now, host.clock
-        ahead = clock.wall(now) - self.loop.controller.host.clock.wall(now)
+        skew = clock.wall(now) - self.loop.controller.host.clock.wall(now)
         return installed(
-            f"wall clock of {host.name} read at {now:.3f} s: {ahead:+.3f} s, drift"
+            f"wall clock of {host.name} read at {now:.3f} s: {skew:+.3f} s, drift"
             f" {clock.drift:+.2%}",
-            offset=ahead,
+            offset=skew,
             drift=clock.drift,
         )
 
@@ -159,7 +159,7 @@ class FaultMixin:
             )
         lost = target.host.disk.lose_unsynced()
         if target.host.disk.unmodelled and self.loop.behaviour.strict_files:
-            reasons = "; ".join(target.host.disk.unmodelled[:_SHOWN])
+            reasons = "; ".join(target.host.disk.unmodelled[:_MAX_SHOWN])
             refusal = NotSupported(
                 "sim",
                 f"model a power cut of node {node!r}: {reasons}",
@@ -183,7 +183,7 @@ class FaultMixin:
         flipped = disk.flip_bits(glob, count, draw)
         if not flipped:
             return skipped(f"no non-empty file matches {glob!r} in the data directory of {node}")
-        places = ", ".join(f"{name} bit {bit}" for name, bit in flipped[:_SHOWN])
+        places = ", ".join(f"{name} bit {bit}" for name, bit in flipped[:_MAX_SHOWN])
         return installed(f"{len(flipped)} bits flipped on {node}: {places}", flipped=flipped)
 
     async def damage_files(
@@ -206,7 +206,7 @@ class FaultMixin:
             target.host.rules.remove(rule)
             target.host.healed_at = self.loop.now
             self._apply_resources(target)
-            counts = {name: target.host.counts[name] - before[name] for name in _LIMITED}
+            counts = {name: target.host.counts[name] - before[name] for name in _LIMIT_COUNTERS}
             effect = fault_effect_reports.limit_effect(rule, node, counts)
             return replace(self._resource_proof(target), effect=effect)
 
@@ -235,9 +235,11 @@ class FaultMixin:
         def undo() -> Evidence:
             host.names_failing -= 1
             host.healed_at = self.loop.now
-            again = "resolves names again" if host.resolves else "still cannot resolve"
+            dns_status = "resolves names again" if host.resolves else "still cannot resolve"
             effect = fault_effect_reports.name_effect(node, host.counts["unresolved"] - before)
-            return replace(installed(f"{node} {again} at {self.loop.now:.3f} s"), effect=effect)
+            return replace(
+                installed(f"{node} {dns_status} at {self.loop.now:.3f} s"), effect=effect
+            )
 
         proof = f"{node} cannot resolve names since {self.loop.now:.3f} s"
         return self._keep(SimFaultHandle(installed(proof), undo))
@@ -259,7 +261,7 @@ def callback_cost(rules: list[ResourceRule]) -> float:
     return FULL_SPEED / max(min(shares), 0.001) if shares else 0.0
 
 
-_SHOWN = 4
+_MAX_SHOWN = 4
 
 
 def _qualify_evidence(disk: Disk, proof: Evidence) -> Evidence:

@@ -193,9 +193,11 @@ def unlink_before_truncate(path: str) -> bool:
     disk that is a hundred times slower than the rest, and real durability does not matter here.
     """
     found = real.lstat(path)
-    plain = stat.S_ISREG(found.st_mode) and found.st_nlink == 1 and found.st_size > 0
-    ours = found.st_uid == os.geteuid() and found.st_mode & stat.S_IWUSR
-    if not (plain and ours) or any(one.key == key_of(found) for one in descriptors.values()):
+    is_regular = stat.S_ISREG(found.st_mode) and found.st_nlink == 1 and found.st_size > 0
+    is_writable = found.st_uid == os.geteuid() and found.st_mode & stat.S_IWUSR
+    if not (is_regular and is_writable) or any(
+        each.key == key_of(found) for each in descriptors.values()
+    ):
         return False
     real.unlink(path)
     return True
@@ -206,8 +208,8 @@ def unlink_before_rename(old: str, new: str) -> None:
     source, existing = status(old, follow=False), status(new, follow=False)
     if source is None or existing is None:
         return
-    both = stat.S_ISREG(source.st_mode) and stat.S_ISREG(existing.st_mode)
-    if both and source.st_dev == existing.st_dev and source.st_ino != existing.st_ino:
+    both_regular = stat.S_ISREG(source.st_mode) and stat.S_ISREG(existing.st_mode)
+    if both_regular and source.st_dev == existing.st_dev and source.st_ino != existing.st_ino:
         real.unlink(new)
 
 

@@ -12,7 +12,7 @@ from planc_runtime.backends.sim.real_filesystem import content
 
 PAGE = 4096
 """The unit in which Linux writes a file back, and in which it drops data after an error."""
-KEPT_WRITES = 1 << 20
+MAX_UNSYNCED_BYTES = 1 << 20
 """Maximum bytes of unsynced writes that are kept in memory per file."""
 
 
@@ -36,7 +36,7 @@ class File:
     _floor: int = field(init=False)
     """The minimum size since the last sync. The medium's bytes beyond it were truncated away."""
     _writes: list[tuple[int, bytes]] = field(default_factory=list)
-    _room: int = KEPT_WRITES
+    _room: int = MAX_UNSYNCED_BYTES
     _reread_from: int | None = None
     """The offset from which `_writes` is incomplete, so that a sync must reread the file."""
 
@@ -142,4 +142,4 @@ class File:
         self.size, self._floor = size, len(self.durable)
         self.unsynced = False
         self._writes.clear()
-        self._room, self._reread_from = KEPT_WRITES, None
+        self._room, self._reread_from = MAX_UNSYNCED_BYTES, None

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
     from planc_runtime.backends.sim.callbacks import Callback
 
-_SHOWN = 40
+_MAX_SHOWN = 40
 
 
 class ProcessGone(BaseException):
@@ -34,9 +34,9 @@ class Deadlock(Inconclusive):
 
     def __init__(self, now: float, tasks: Iterable[Task[Any]]) -> None:
         waiting = [describe(task) for task in tasks]
-        lines = waiting[:_SHOWN]
-        if len(waiting) > _SHOWN:
-            lines.append(f"... and {len(waiting) - _SHOWN} more")
+        lines = waiting[:_MAX_SHOWN]
+        if len(waiting) > _MAX_SHOWN:
+            lines.append(f"... and {len(waiting) - _MAX_SHOWN} more")
         super().__init__(
             f"the simulation is deadlocked at {now:.6f} s: nothing is scheduled and "
             f"{len(waiting)} tasks wait\n" + "\n".join(f"  {line}" for line in lines),
@@ -50,7 +50,7 @@ class Livelock(Inconclusive):
     """Callbacks keep running while virtual time does not advance."""
 
     def __init__(self, now: float, due: Iterable[Callback]) -> None:
-        owners = Counter(f"{one.process.name}: {name_of(one)}" for one in due)
+        owners = Counter(f"{each.process.name}: {name_of(each)}" for each in due)
         busiest = "\n".join(f"  {count} x {owner}" for owner, count in owners.most_common(10))
         super().__init__(
             f"the simulation does not advance beyond {now:.6f} s; these callbacks keep it "
@@ -78,8 +78,8 @@ def describe(task: Task[Any]) -> str:
     path, line = waiting_at(coroutine)
     code = linecache.getline(path, line).strip()
     owner = getattr(task, "process", None)
-    whose = f"{owner.name}: " if owner is not None else ""
-    return f"{whose}{task.get_name()} {name} waits at {path}:{line}  {code}".rstrip()
+    prefix = f"{owner.name}: " if owner is not None else ""
+    return f"{prefix}{task.get_name()} {name} waits at {path}:{line}  {code}".rstrip()
 
 
 def waiting_at(coroutine: Any) -> tuple[str, int]:

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 else:
     _Base = object
 
-_MANY = 256
+_PURGE_THRESHOLD = 256
 
 
 class AsyncGeneratorMixin(_Base):
@@ -24,15 +24,15 @@ class AsyncGeneratorMixin(_Base):
     def __init__(self) -> None:
         super().__init__()
         self._generators: dict[int, tuple[weakref.ref[Any], Process]] = {}
-        self._many = _MANY
+        self._purge_at = _PURGE_THRESHOLD
 
     def _asyncgen_firstiter_hook(self, agen: Any) -> None:
         self._generators[id(agen)] = (weakref.ref(agen), PROCESS.get() or self.controller)
-        if len(self._generators) > self._many:
+        if len(self._generators) > self._purge_at:
             self._generators = {
-                key: kept for key, kept in self._generators.items() if kept[0]() is not None
+                key: entry for key, entry in self._generators.items() if entry[0]() is not None
             }
-            self._many = 2 * len(self._generators) + _MANY
+            self._purge_at = 2 * len(self._generators) + _PURGE_THRESHOLD
 
     def _asyncgen_finalizer_hook(self, agen: Any) -> None:
         """Close an abandoned generator in its own process, unless that process is dead."""

@@ -175,7 +175,7 @@ class NetworkingMixin(_Base):
             for host in hosts:
                 for info in dns.resolve(self.network, process.host, host, port, **passive):
                     address = normalized(str(info[4][0]))
-                    if all(one.address != address for one in places.taken):
+                    if all(each.address != address for each in places.taken):
                         port = places.bind(address, int(info[4][1] or port or 0), reuse).port
         except BaseException:
             places.give_up()
@@ -262,7 +262,7 @@ def _hosts(host: Any) -> list[str | None]:
         return [None]
     if isinstance(host, (str, bytes)) or not isinstance(host, Iterable):
         return [_text(host)]
-    return [_text(one) for one in host]
+    return [_text(each) for each in host]
 
 
 def _text(host: Any) -> str:

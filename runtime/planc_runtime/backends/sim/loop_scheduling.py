@@ -131,20 +131,20 @@ class SchedulingMixin(_Base):
         """Reschedule each timer at `due(timer)`. Remove and return those for which it returns
         None.
         """
-        kept: list[tuple[float, int, Callback]] = []
-        out: list[Callback] = []
+        remaining: list[tuple[float, int, Callback]] = []
+        removed: list[Callback] = []
         for _, sequence, timer in sorted(self._timers):
             instant = due(timer)
             if instant is None:
                 timer.queued = False
-                out.append(timer)
+                removed.append(timer)
             else:
                 timer.due = instant
-                kept.append((instant, sequence, timer))
-        heapify(kept)
-        self._timers[:] = kept
-        self._cancelled = sum(timer.dropped for _, _, timer in kept)
-        return out
+                remaining.append((instant, sequence, timer))
+        heapify(remaining)
+        self._timers[:] = remaining
+        self._cancelled = sum(timer.dropped for _, _, timer in remaining)
+        return removed
 
     def retime(self, host: Host, change: Callable[[], None]) -> None:
         """Change a host's clock rate. Its timers keep their deadlines on that host's clock."""

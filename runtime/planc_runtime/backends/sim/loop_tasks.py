@@ -60,7 +60,7 @@ class TaskMixin(_Base):
         process = (PROCESS.get() if context is None else context.get(PROCESS)) or self.controller
         if self._factories and (factory := self._factories.get(process)) is not None:
             if factory is not _EAGER:
-                return self._made_by(factory, process, coro, label, context, options)
+                return self._create_with_factory(factory, process, coro, label, context, options)
             options.setdefault("eager_start", True)
         if options:
             options |= {"loop": self, "name": label, "context": context}
@@ -73,7 +73,7 @@ class TaskMixin(_Base):
         remember(ref(task))
         return task
 
-    def _made_by(
+    def _create_with_factory(
         self,
         factory: Any,
         process: Process,

@@ -56,7 +56,7 @@ class MessageLog:
         self.nodes: set[str] = set()
         """The hosts between which messages are logged."""
         self.total = 0
-        self._kept: deque[Message] = deque(maxlen=MAX_MESSAGES)
+        self._messages: deque[Message] = deque(maxlen=MAX_MESSAGES)
 
     def between_nodes(self, link: Link) -> bool:
         """Return whether a link's traffic is logged. A node's loopback traffic is not."""
@@ -70,18 +70,18 @@ class MessageLog:
         found = Message(
             sent, arrived, link.source, link.target, data[:_MAX_PREFIX], len(data), about
         )
-        self._kept.append(found)
+        self._messages.append(found)
         self.total += 1
         return found
 
     def cut_off(self, links: Collection[tuple[str, str]], now: float) -> None:
         """Mark the messages that are in flight on these links as lost."""
-        for message in self._kept:
-            on_its_way = message.arrived is not None and message.arrived > now
-            if on_its_way and (message.source, message.target) in links:
+        for message in self._messages:
+            in_flight = message.arrived is not None and message.arrived > now
+            if in_flight and (message.source, message.target) in links:
                 message.arrived = None
 
     def rows(self) -> Iterator[dict[str, Any]]:
         """Yield the messages in the order in which they were sent."""
-        for message in sorted(self._kept, key=lambda each: each.sent):
+        for message in sorted(self._messages, key=lambda each: each.sent):
             yield message.as_json()

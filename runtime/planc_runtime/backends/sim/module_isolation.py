@@ -74,8 +74,8 @@ class PrivateState:
 
     def _owns(self, top: str) -> bool:
         if top not in self._owned:
-            there = f"{top}.py" in self._folder_entries or top in self._folder_entries
-            self._owned[top] = (there and self.find(top) is not None) or _is_private(top)
+            exists = f"{top}.py" in self._folder_entries or top in self._folder_entries
+            self._owned[top] = (exists and self.find(top) is not None) or _is_private(top)
         return self._owned[top]
 
     def find(self, name: str) -> importlib.machinery.ModuleSpec | None:
@@ -226,10 +226,10 @@ class ModuleSwitch(MetaPathFinder):
         def among_all(real: Any) -> Any:
             def call(argument: Any) -> Any:
                 with self.acting_as(None):
-                    made = real(argument)
+                    result = real(argument)
                 # A private import that was in progress when this one began may still fail.
                 private_state.imported = True
-                return made
+                return result
 
             return call
 

@@ -117,8 +117,8 @@ class Network:
         """Remove the packets that are in flight on the cut links."""
 
         def due(timer: Callback) -> float | None:
-            flight = getattr(getattr(timer.call, "__self__", None), "incoming", None)
-            return None if id(flight) in cut else timer.due
+            link = getattr(getattr(timer.call, "__self__", None), "incoming", None)
+            return None if id(link) in cut else timer.due
 
         for timer in self.loop.rearrange(due):
             transport: Any = timer.call.__self__  # type: ignore[attr-defined]
@@ -127,8 +127,8 @@ class Network:
 
     def connections(self, links: Iterable[Link]) -> list[StreamTransport]:
         """Return the open connections that send over these links."""
-        wanted = set(map(id, links))
+        link_ids = set(map(id, links))
         resources: list[Any] = [
             resource for process in self.loop.processes for resource in process.resources
         ]
-        return [one for one in resources if id(getattr(one, "link", None)) in wanted]
+        return [each for each in resources if id(getattr(each, "link", None)) in link_ids]

@@ -23,8 +23,8 @@ RTO_MAX = 1.0
 """Cap of the back-off. Linux waits up to 120 s, which hides how fast a system itself recovers."""
 SEGMENT = 1460
 """Bytes of payload in one Ethernet frame."""
-NEAR = (0.000_02, 0.000_05)
-FAR = (0.000_2, 0.001)
+LOOPBACK_LATENCY = (0.000_02, 0.000_05)
+LAN_LATENCY = (0.000_2, 0.001)
 """Minimum and maximum latency in seconds, within a host and between hosts of one data centre."""
 
 
@@ -53,7 +53,7 @@ class Link:
         """
         self.stalled: dict[Any, StalledSegments] = {}
         self._rules: list[LinkRule] = []
-        self._least, greatest = NEAR if source == target else FAR
+        self._least, greatest = LOOPBACK_LATENCY if source == target else LAN_LATENCY
         self._spread = greatest - self._least
         self._free_at = 0.0
         self.impaired = False
@@ -64,8 +64,8 @@ class Link:
         self._merge()
 
     def remove(self, rule: LinkRule) -> None:
-        for index, one in enumerate(self._rules):
-            if one is rule:
+        for index, each in enumerate(self._rules):
+            if each is rule:
                 del self._rules[index]
                 break
         self._merge()
@@ -177,10 +177,10 @@ class Link:
 
 def any_of(probabilities: list[float]) -> float:
     """Return the probability that at least one of several independent events occurs."""
-    none = 1.0
+    complement = 1.0
     for probability in probabilities:
-        none *= 1.0 - probability
-    return 1.0 - none
+        complement *= 1.0 - probability
+    return 1.0 - complement
 
 
 def next_attempt(since: float, healed: float, longest: float = RTO_MAX) -> float:

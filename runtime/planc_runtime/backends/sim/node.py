@@ -118,15 +118,15 @@ class SimNode:
         if incarnation is None:
             return self._already_down()
         self._exit_state = NodeState.STOPPED
-        asked_at = self._world.now()
+        requested_at = self._world.now()
         incarnation.signal(signal.Signals[self._policy.signal])
         await asyncio.wait([incarnation.exited], timeout=self._policy.kill_after)
         forced = not incarnation.exited.done()
         if forced:
             incarnation.exit(-signal.SIGKILL)
-        means = self._policy.signal + (" and SIGKILL" if forced else "")
-        spent = self._world.now() - asked_at
-        return self._ended(incarnation, f"{spent:.3f} s after {means}", signal=means)
+        signal_name = self._policy.signal + (" and SIGKILL" if forced else "")
+        spent = self._world.now() - requested_at
+        return self._ended(incarnation, f"{spent:.3f} s after {signal_name}", signal=signal_name)
 
     async def kill(self) -> Evidence:
         """Kill the node with SIGKILL; see `Node.kill`."""
@@ -146,10 +146,10 @@ class SimNode:
     def _already_down(self) -> Evidence:
         return skipped(f"{self._placement.name} was already {self.state.value}")
 
-    def _ended(self, incarnation: Incarnation, how: str, signal: str) -> Evidence:
+    def _ended(self, incarnation: Incarnation, detail: str, signal: str) -> Evidence:
         tasks, resources = incarnation.ended_with
         return installed(
-            f"process {incarnation.pid} exited at {self._world.now():.3f} s, {how}: "
+            f"process {incarnation.pid} exited at {self._world.now():.3f} s, {detail}: "
             f"{tasks} tasks and {resources} sockets and files ended with it",
             pid=incarnation.pid,
             tasks=tasks,

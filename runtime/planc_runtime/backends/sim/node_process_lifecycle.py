@@ -98,12 +98,14 @@ class Incarnation(Process):
 
     async def _cancel_remaining(self) -> None:
         """Cancel the remaining tasks and close the async generators, as asyncio.run does."""
-        rest = [task for task in self.loop.tasks_of(self) if task is not asyncio.current_task()]
-        for task in rest:
+        remaining = [
+            task for task in self.loop.tasks_of(self) if task is not asyncio.current_task()
+        ]
+        for task in remaining:
             task.cancel()
-        await asyncio.gather(*rest, return_exceptions=True)
+        await asyncio.gather(*remaining, return_exceptions=True)
         generators = self.loop.generators_of(self)
-        await asyncio.gather(*(one.aclose() for one in generators), return_exceptions=True)
+        await asyncio.gather(*(each.aclose() for each in generators), return_exceptions=True)
 
     def deliver(self, number: int) -> None:
         """Handle a signal. This runs as a callback of the process."""
@@ -133,8 +135,8 @@ class Incarnation(Process):
         if self.dead:
             return
         self.loop.background.report(self, self.loop.now)
-        own = (task for task in self.loop.tasks_of(self) if task is not asyncio.current_task())
-        self.leftovers.tasks = list(own)
+        tasks = (task for task in self.loop.tasks_of(self) if task is not asyncio.current_task())
+        self.leftovers.tasks = list(tasks)
         self.leftovers.callbacks = [*self.held, *self.loop.drop(self)]
         self.ended_with = (len(self.leftovers.tasks), len(self.resources))
         for task in self.leftovers.tasks:

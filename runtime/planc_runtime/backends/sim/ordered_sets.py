@@ -65,9 +65,9 @@ class OrderedSet(set[T]):
                 self.add(member)
 
     def union(self, *others: Iterable[Any]) -> OrderedSet[Any]:
-        made: OrderedSet[Any] = self.copy()
-        made.update(*others)
-        return made
+        result: OrderedSet[Any] = self.copy()
+        result.update(*others)
+        return result
 
     def difference(self, *others: Iterable[Any]) -> OrderedSet[T]:
         left = set(self._order).difference(*others)
@@ -79,8 +79,8 @@ class OrderedSet(set[T]):
 
     def symmetric_difference(self, other: Iterable[Any]) -> OrderedSet[Any]:
         others = dict.fromkeys(other)
-        mine = [member for member in self._order if member not in others]
-        return OrderedSet(mine + [member for member in others if member not in self._order])
+        only_here = [member for member in self._order if member not in others]
+        return OrderedSet(only_here + [member for member in others if member not in self._order])
 
     def difference_update(self, *others: Iterable[Any]) -> None:
         self._replace_members(self.difference(*others))
@@ -106,9 +106,9 @@ class OrderedFrozenSet(frozenset[T]):
 
     def __new__(cls, members: Iterable[T] = ()) -> OrderedFrozenSet[T]:
         order = dict.fromkeys(members)
-        made = super().__new__(cls, order)
-        made._order = order
-        return made
+        result = super().__new__(cls, order)
+        result._order = order
+        return result
 
     def __iter__(self) -> Iterator[T]:
         return iter(self._order)
@@ -178,7 +178,7 @@ GLOBALS = {"__planc_set__": OrderedSet, "__planc_frozenset__": OrderedFrozenSet}
 """The globals that a module compiled by `compile_ordered` requires."""
 _DEFINITIONS = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
 _SET_DISPLAYS = (ast.Set, ast.SetComp)
-_ABOUT_TYPES = frozenset({"isinstance", "issubclass", "cast", "TypeVar", "NewType"})
+_TYPING_CALLS = frozenset({"isinstance", "issubclass", "cast", "TypeVar", "NewType"})
 
 
 def compile_ordered(source: bytes | str, path: str) -> Any:
@@ -237,11 +237,11 @@ class _Ordering(ast.NodeTransformer):
 
     def visit_Call(self, node: ast.Call) -> ast.AST:
         self.generic_visit(node)
-        called = node.func
-        name = getattr(called, "id", getattr(called, "attr", ""))
+        callee = node.func
+        name = getattr(callee, "id", getattr(callee, "attr", ""))
         node.func = self._replace_name(node.func)
-        if name not in _ABOUT_TYPES:
-            node.args = [self._replace_name(one) for one in node.args]
+        if name not in _TYPING_CALLS:
+            node.args = [self._replace_name(each) for each in node.args]
             for keyword in node.keywords:
                 keyword.value = self._replace_name(keyword.value)
         return node

@@ -56,22 +56,22 @@ class Ports:
     def find(self, kind: str, address: str, port: int, flow: object = None) -> Bound | None:
         """Return the socket that receives for an address; `flow` picks among those that share."""
         found = [
-            one
-            for one in self._bound.get((kind, port), ())
-            if _overlap(one.address, address) and (one.listening or kind == "udp")
+            each
+            for each in self._bound.get((kind, port), ())
+            if _overlap(each.address, address) and (each.listening or kind == "udp")
         ]
         if len(found) > 1:
-            found = [one for one in found if one.address == address] or found
+            found = [each for each in found if each.address == address] or found
             if found[-1].reuse.port:
                 return found[zlib.crc32(repr(flow).encode()) % len(found)]
         return found[-1] if found else None
 
     def is_free(self, kind: str, port: int, wanted: Bound, now: float) -> bool:
         """Return whether a socket may use a port. Both bind() and listen() check this."""
-        holders = [one for one in self._bound.get((kind, port), ()) if one is not wanted]
+        holders = [each for each in self._bound.get((kind, port), ()) if each is not wanted]
         if kind == "tcp":
-            holders += [one for one in self._accepted if one.port == port and one.until > now]
-        return not any(_conflict(wanted, one) for one in holders)
+            holders += [each for each in self._accepted if each.port == port and each.until > now]
+        return not any(_conflict(wanted, each) for each in holders)
 
     def bind(self, kind: str, port: int, bound: Bound, now: float) -> bool:
         """Bind a port. Returns False if it is in use."""
@@ -90,7 +90,7 @@ class Ports:
     def accept(self, address: str, port: int, reuse: Reuse, now: float) -> Accepted:
         """Hold a port for a new connection, until the connection sets `until`."""
         if len(self._accepted) >= self._purge_at:
-            self._accepted = [one for one in self._accepted if one.until > now]
+            self._accepted = [each for each in self._accepted if each.until > now]
             self._purge_at = _FIRST_PURGE + 2 * len(self._accepted)
         self._accepted.append(Accepted(address, port, reuse))
         return self._accepted[-1]
@@ -104,8 +104,8 @@ class Ports:
                 return port
 
 
-def _overlap(one: str, other: str) -> bool:
-    return one == other or one in WILDCARDS or other in WILDCARDS
+def _overlap(each: str, other: str) -> bool:
+    return each == other or each in WILDCARDS or other in WILDCARDS
 
 
 def _conflict(wanted: Bound, holder: Bound) -> bool:

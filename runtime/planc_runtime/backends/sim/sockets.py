@@ -100,8 +100,8 @@ class SimSocket:
         """True if SO_LINGER is on with a time of zero."""
         if _LINGER not in self._options:
             return False
-        lingers, seconds = _LINGER_FIELDS.unpack(self.getsockopt(*_LINGER, _LINGER_FIELDS.size))
-        return bool(lingers) and seconds == 0
+        enabled, seconds = _LINGER_FIELDS.unpack(self.getsockopt(*_LINGER, _LINGER_FIELDS.size))
+        return bool(enabled) and seconds == 0
 
     def shutdown(self, how: int) -> None:
         if how not in (socket.SHUT_RD, socket.SHUT_WR, socket.SHUT_RDWR):
@@ -231,7 +231,7 @@ def os_error(number: int) -> OSError:
 
 def reuse_of(sock: socket.socket) -> Reuse:
     options = (socket.SO_REUSEADDR, socket.SO_REUSEPORT)
-    return Reuse(*(bool(sock.getsockopt(socket.SOL_SOCKET, one)) for one in options))
+    return Reuse(*(bool(sock.getsockopt(socket.SOL_SOCKET, option)) for option in options))
 
 
 def bind_error(number: int, address: str, port: int) -> OSError:

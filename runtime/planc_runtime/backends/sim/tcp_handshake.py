@@ -67,11 +67,11 @@ class Handshake:
         if self.process.dead:
             return
         network, client = self.loop.network, self.process.host
-        forward, back = (
+        forward, reverse = (
             network.link(client.name, target.name),
             network.link(target.name, client.name),
         )
-        reply_time = _arrival_time(back, self.loop.now)
+        reply_time = _arrival_time(reverse, self.loop.now)
         if reply_time is None:
             self.loop.kernel_at(max(retry, self.loop.now), self._send_syn, retry)
             return
@@ -80,40 +80,44 @@ class Handshake:
         if forward.refuse:
             forward.counts["refused"] += 1
         if listener is None or forward.refuse:
-            self._note(back, self.loop.now, reply_time, f"port {self.port} refuses")
+            self._note(reverse, self.loop.now, reply_time, f"port {self.port} refuses")
             self._fail(reply_time, errno.ECONNREFUSED)
             return
         assert isinstance(listener, Listener)
         if listener.is_full:
             self.loop.kernel_at(max(retry, self.loop.now), self._send_syn, retry)
             return
-        near, far = self._pair(listener, target)
-        far.last_arrival = reply_time
-        listener.queue[far] = None
+        near, server = self._pair(listener, target)
+        server.last_arrival = reply_time
+        listener.queue[server] = None
         if listener.factory is not None:
-            self.loop.call_soon(accept, listener, far, context=listener.context.copy())
+            self.loop.call_soon(accept, listener, server, context=listener.context.copy())
         self.loop.at(reply_time, self._established, (near,), self.process.context, self.process)
 
-    def _note(self, link: Link, sent: float, arrived: float | None, about: str) -> None:
+    def _note(self, link: Link, sent: float, arrived: float | None, detail: str) -> None:
         """Log a failed attempt. A successful one is visible through its data."""
         if self.loop.network.messages.between_nodes(link):
-            self.loop.network.messages.note(link, sent, arrived, b"", about)
+            self.loop.network.messages.note(link, sent, arrived, b"", detail)
 
     def _pair(self, listener: Listener, target: Host) -> tuple[StreamTransport, StreamTransport]:
         network, host = self.loop.network, self.process.host
         forward = network.link(host.name, target.name)
-        back = network.link(target.name, host.name)
+        reverse = network.link(target.name, host.name)
         source = "127.0.0.1" if self.address.startswith("127.") else host.address
         local, remote = (source, host.ports.ephemeral("tcp")), (self.address, self.port)
-        near = StreamTransport(network, self.process, forward, back, SimSocket(local, remote))
-        far = StreamTransport(network, listener.process, back, forward, SimSocket(remote, local))
-        near.peer, far.peer = far, near
+        near = StreamTransport(network, self.process, forward, reverse, SimSocket(local, remote))
+        server = StreamTransport(
+            network, listener.process, reverse, forward, SimSocket(remote, local)
+        )
+        near.peer, server.peer = server, near
         if self.loop.behaviour.socket_states:
-            far.sock.inherit(listener.sock)
-            far.port = target.ports.accept(self.address, self.port, listener.reuse, self.loop.now)
+            server.sock.inherit(listener.sock)
+            server.port = target.ports.accept(
+                self.address, self.port, listener.reuse, self.loop.now
+            )
         self.process.adopt(near)
-        listener.process.adopt(far)
-        return near, far
+        listener.process.adopt(server)
+        return near, server
 
     def _established(self, near: StreamTransport) -> None:
         if self.connected.done():

@@ -209,8 +209,8 @@ class StreamTransport(_FlowControlMixin):
         if not self._reading and not self._closing:
             self._reading = True
             # asyncio polls the socket again, so it sees EOF a second time.
-            again, self._at_eof = self._at_eof and self._strict, False
-            if self._inbox or again or self._was_reset or self._read_shut:
+            repeat_eof, self._at_eof = self._at_eof and self._strict, False
+            if self._inbox or repeat_eof or self._was_reset or self._read_shut:
                 self.process.loop.call_soon(self._read, context=self.context)
 
     def is_reading(self) -> bool:
@@ -301,9 +301,9 @@ class StreamTransport(_FlowControlMixin):
 
     def _fill(self, protocol: asyncio.BufferedProtocol, data: bytes) -> None:
         while data:
-            room = memoryview(protocol.get_buffer(len(data)))
-            count = min(len(room), len(data))
-            room[:count] = data[:count]
+            view = memoryview(protocol.get_buffer(len(data)))
+            count = min(len(view), len(data))
+            view[:count] = data[:count]
             protocol.buffer_updated(count)
             data = data[count:]
 

@@ -26,7 +26,7 @@ from planc_runtime.backends.sim.process import PROCESS, Process
 
 POOL = 8
 """Size of a node's default executor, which is Python's default on a host with four CPUs."""
-SHORTEST, LONGEST = 20e-6, 2e-3
+MIN_DELAY, MAX_DELAY = 20e-6, 2e-3
 """Bounds in seconds of the log-uniform delay before a runnable thread runs."""
 MAIN = 1
 """The number of the thread that a node's event loop runs in."""
@@ -54,9 +54,9 @@ class SimThread:
         self.ended.acquire()
         self._run = run
         self._wakeup: Callback | None = None
-        self._turn, self._back = _allocate(), _allocate()
+        self._turn, self._yielded = _allocate(), _allocate()
         self._turn.acquire()
-        self._back.acquire()
+        self._yielded.acquire()
 
     def wake(self, due: float) -> None:
         """Schedule the thread to resume at a virtual time, unless it is already due earlier."""
@@ -96,7 +96,7 @@ class SimThread:
             else:
                 self.real = -1
                 _begin(self._run_main, ())
-            self._back.acquire()
+            self._yielded.acquire()
         finally:
             threads.running = before
 
@@ -110,7 +110,7 @@ class SimThread:
         finally:
             self.done = True
             self.ended.release()
-            self._back.release()
+            self._yielded.release()
 
     def suspend(self, until: float | None) -> None:
         """Yield control from this thread until a virtual time, or until it is woken."""
@@ -118,7 +118,7 @@ class SimThread:
             raise ProcessGone
         if until is not None:
             self.wake(until)
-        self._back.release()
+        self._yielded.release()
         self._turn.acquire()
         if self.process.dead:
             raise ProcessGone
@@ -149,14 +149,14 @@ class ThreadScheduler:
 
     def soon(self) -> float:
         """Return a random time at which a thread that is runnable now will run."""
-        seconds = SHORTEST * math.exp(self._random.random() * math.log(LONGEST / SHORTEST))
+        seconds = MIN_DELAY * math.exp(self._random.random() * math.log(MAX_DELAY / MIN_DELAY))
         return self._process.now() + seconds
 
     def start(self, thread: threading.Thread) -> SimThread:
         """Run a thread of the program."""
         self._count += 1
         worker = SimThread(self._process, self._count, lambda: _run(thread, worker))
-        self.workers = [one for one in self.workers if not one.done]
+        self.workers = [each for each in self.workers if not each.done]
         self.workers.append(worker)
         worker.wake(self.soon())
         return worker
@@ -222,7 +222,7 @@ class ThreadScheduler:
     def _run_inline(self, lock: Lock, deadline: float | None) -> bool:
         process = self._process
         while not lock.take():
-            ready = [(one.due, one.number, one) for one in self.workers if one.due is not None]
+            ready = [(each.due, each.number, each) for each in self.workers if each.due is not None]
             due, _, first = min(ready, default=(math.inf, 0, None))
             if deadline is not None and due > deadline:
                 process.occupy(deadline - process.now())
@@ -237,9 +237,9 @@ class ThreadScheduler:
 
     def _hang(self) -> None:
         """Block the event loop's thread forever, as a real deadlock would."""
-        where = program_line(sys._getframe())
+        location = program_line(sys._getframe())
         self._process.log_text(
-            f"planc: the event loop is deadlocked at {where}: no other thread can wake it\n"
+            f"planc: the event loop is deadlocked at {location}: no other thread can wake it\n"
         )
         self._process.occupy(math.inf)
         raise ProcessGone

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 RECEIVE_BUFFER = 212_992
 """Linux's default size in bytes of a socket's receive buffer."""
-LARGEST = 65_507
+MAX_PAYLOAD = 65_507
 """Maximum payload in bytes of an IPv4 datagram."""
 
 
@@ -97,7 +97,7 @@ class DatagramTransport(asyncio.DatagramTransport):
             return
         if addr is None:
             raise ValueError("sendto() of an unconnected endpoint needs an address")
-        if len(data) > LARGEST:
+        if len(data) > MAX_PAYLOAD:
             self._error(OSError(errno.EMSGSIZE, os.strerror(errno.EMSGSIZE)))
             return
         self._send(bytes(data), str(addr[0]), int(addr[1]))
@@ -124,8 +124,8 @@ class DatagramTransport(asyncio.DatagramTransport):
         """Return the source address that the receiver sees."""
         if self.address != "0.0.0.0":
             return self.address, self.port
-        own = "127.0.0.1" if address.startswith("127.") else self.process.host.address
-        return own, self.port
+        source_address = "127.0.0.1" if address.startswith("127.") else self.process.host.address
+        return source_address, self.port
 
     def arrived(self, data: bytes, source: tuple[str, int]) -> bool:
         """Queue a datagram for the program. Returns False if the receive buffer is full."""
@@ -144,11 +144,11 @@ class DatagramTransport(asyncio.DatagramTransport):
 
     def unreachable(self, target: Host) -> None:
         """Return an ICMP port-unreachable error, which only a connected socket receives."""
-        back = self.network.link(target.name, self.process.host.name)
-        if self._remote is not None and not back.cut:
+        reverse = self.network.link(target.name, self.process.host.name)
+        if self._remote is not None and not reverse.cut:
             now = self.network.loop.now
             self.network.loop.at(
-                now + back.latency(now, 56),
+                now + reverse.latency(now, 56),
                 self._error,
                 (ConnectionRefusedError(errno.ECONNREFUSED, os.strerror(errno.ECONNREFUSED)),),
                 self._context,

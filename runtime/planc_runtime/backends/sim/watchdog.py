@@ -34,7 +34,7 @@ _SIGNAL_OFFSET = 3
 class Watchdog:
     def __init__(self, loop: SimLoop) -> None:
         self._loop = loop
-        self._over = threading.Event()
+        self._finished = threading.Event()
         self._callback: Any = None
         self._since = 0.0
         self._main = threading.get_ident()
@@ -56,13 +56,13 @@ class Watchdog:
         try:
             yield
         finally:
-            self._over.set()
+            self._finished.set()
             thread.join()
             signal.signal(self._signal, before)
 
     def _watch(self) -> None:
         seen = None
-        while not self._over.wait(CHECK_INTERVAL):
+        while not self._finished.wait(CHECK_INTERVAL):
             now = self._loop.progress()
             if now == seen:
                 signal.pthread_kill(self._main, self._signal)

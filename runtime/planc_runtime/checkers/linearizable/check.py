@@ -53,18 +53,18 @@ def linearizable(history: History, *, options: Mapping[str, Any], budget: Budget
     undecided: list[str] = []
     for model, calls in objects.values():
         try:
-            answer = check_object(model, calls, budget)
+            result = check_object(model, calls, budget)
         except ModelFailed as error:
             return inconclusive(_WANTED, str(error))
-        if isinstance(answer, Violation):
-            answer = with_culprit(model, answer, budget)
-            culprits = {answer.culprit.operation.index} if answer.culprit is not None else None
-            proof = [call.operation for call in answer.calls if not call.synthetic]
-            against = answer.against
+        if isinstance(result, Violation):
+            result = with_culprit(model, result, budget)
+            culprits = {result.culprit.operation.index} if result.culprit is not None else None
+            proof = [call.operation for call in result.calls if not call.synthetic]
+            against = result.against
             newer = None if against is None or against.synthetic else against.operation.index
-            return violated(_WANTED, answer.reason, proof, culprits=culprits, against=newer)
-        if isinstance(answer, Undecided):
-            undecided.append(answer.reason)
+            return violated(_WANTED, result.reason, proof, culprits=culprits, against=newer)
+        if isinstance(result, Undecided):
+            undecided.append(result.reason)
     kinds = {model.name for model, _ in objects.values()} | (
         {proven.kind} if proven.counts else set()
     )
@@ -93,9 +93,9 @@ def _nothing_certain(history: History) -> Verdict:
 
 def check_object(model: Model, calls: list[Call], budget: Budget) -> CheckResult:
     """Check the calls of one object. A violation comes with a minimal counterexample."""
-    quick = check_without_search(model, calls, budget)
-    if quick is not None:
-        return quick
+    fast_result = check_without_search(model, calls, budget)
+    if fast_result is not None:
+        return fast_result
     try:
         stuck = search(model, calls, budget)
     except OutOfBudget as reason:

@@ -41,15 +41,15 @@ class Set(NamedModel):
     def useful(self, calls: Sequence[Call]) -> Sequence[Call]:
         """Drop indeterminate adds of elements never seen, and removes of elements never missed."""
         reads = [elements(call.value) for call in calls if call.f == "read"]
-        looks = [call for call in calls if call.f == "contains"]
+        lookups = [call for call in calls if call.f == "contains"]
         held = frozenset[Hashable]().union(*reads)
-        held |= {call.args[0] for call in looks if call.value == "true"}
-        missed = {call.args[0] for call in looks if call.value != "true"}
+        held |= {call.args[0] for call in lookups if call.value == "true"}
+        missed = {call.args[0] for call in lookups if call.value != "true"}
         if reads:
             known = held | {call.args[0] for call in calls if call.f == "add"}
             missed |= known - frozenset.intersection(*reads)
-        wanted = {"add": held, "remove": missed}
-        return [call for call in calls if call.certain or call.args[0] in wanted[call.f]]
+        relevant = {"add": held, "remove": missed}
+        return [call for call in calls if call.certain or call.args[0] in relevant[call.f]]
 
 
 class Element(Set):
@@ -176,8 +176,10 @@ class Counter(NamedModel):
             return state if state == number(call.value) else ILLEGAL
         amount = number(call.args[0]) if call.args else 1
         after = state + (amount if call.f == "increment" else -amount)
-        answers = call.answered and isinstance(call.value, str) and call.value.lstrip("-").isdigit()
-        return after if not answers or number(call.value) == after else ILLEGAL
+        has_value = (
+            call.answered and isinstance(call.value, str) and call.value.lstrip("-").isdigit()
+        )
+        return after if not has_value or number(call.value) == after else ILLEGAL
 
 
 def number(value: Hashable) -> float:

@@ -31,7 +31,7 @@ def with_culprit(model: Model, found: Violation, budget: Budget | None = None) -
     culprit = found.culprit or find_culprit(model, found.calls, budget)
     against = None
     if isinstance(model, Register) and culprit is not None and culprit.f == "read":
-        against = _too_early(culprit, found.calls) or _newer(culprit, found.calls)
+        against = _future_write(culprit, found.calls) or _overwriting_call(culprit, found.calls)
     if culprit is None or against is None:
         return replace(found, culprit=culprit)
     return Violation(explain_invalid_read(culprit, against), found.calls, culprit, against)
@@ -53,7 +53,9 @@ def find_culprit(model: Model, calls: Sequence[Call], budget: Budget | None = No
     reads = [call for call in candidates if model.pure(call)]
     if not reads:
         return max(candidates, key=lambda call: call.end)
-    early = [c for c in reads if isinstance(model, Register) and _too_early(c, calls) is not None]
+    early = [
+        c for c in reads if isinstance(model, Register) and _future_write(c, calls) is not None
+    ]
     return max(early or reads, key=lambda call: (call.start, call.end))
 
 
@@ -72,8 +74,10 @@ def _can_be_ordered_without(
 
 def weaken(call: Call) -> Call:
     """Return an indeterminate copy of a call: it may not have taken effect, and has no result."""
-    forgotten = replace(call.operation, outcome=Outcome.UNKNOWN, value=None)
-    return replace(call, operation=forgotten, certain=False, answered=False, end=NEVER, value=None)
+    indeterminate = replace(call.operation, outcome=Outcome.UNKNOWN, value=None)
+    return replace(
+        call, operation=indeterminate, certain=False, answered=False, end=NEVER, value=None
+    )
 
 
 def held_twice(calls: Sequence[Call]) -> Violation | None:
@@ -95,27 +99,27 @@ def held_twice(calls: Sequence[Call]) -> Violation | None:
 
 def explain_invalid_read(read: Call, newer: Call) -> str:
     """Explain in one sentence why a read of a register is invalid."""
-    who = f"client {read.operation.process} {action(read.operation)}"
+    subject = f"client {read.operation.process} {action(read.operation)}"
     other = f"client {newer.operation.process}"
     if read.end < newer.start:
         before = duration(newer.start[0] - read.end[0])
-        return f"{who}, which completed {before} before {other} began to write that value"
+        return f"{subject}, which completed {before} before {other} began to write that value"
     if newer.synthetic:
-        return f"{who} although{_key(newer) or ' it'} was initially {value_text(newer.args[0])}"
+        return f"{subject} although{_key(newer) or ' it'} was initially {value_text(newer.args[0])}"
     before = duration(read.start[0] - newer.end[0])
     key = _key(newer)
     value = f"{key} =" if key else ""
     match newer.f:
         case "read":
             seen = f"{other} had already read the newer{value} {value_text(newer.value)}"
-            return f"{who} although {seen}, which completed {before} before this read began"
+            return f"{subject} although {seen}, which completed {before} before this read began"
         case "delete":
             done = f"deleted{key}"
         case "cas":
             done = f"changed{key} from {value_text(newer.args[0])} to {value_text(newer.args[1])}"
         case _:
             done = f"written{value} {value_text(newer.args[0])}"
-    return f"{who} although {other} had {done}, acknowledged {before} before the read began"
+    return f"{subject} although {other} had {done}, acknowledged {before} before the read began"
 
 
 def _key(call: Call) -> str:
@@ -124,7 +128,7 @@ def _key(call: Call) -> str:
     return f" {value_text(call.operation.args[0])}" if named else ""
 
 
-def _too_early(read: Call, calls: Iterable[Call]) -> Call | None:
+def _future_write(read: Call, calls: Iterable[Call]) -> Call | None:
     """Return the first write of a read's value, if that write began after the read completed."""
     writers = _writers(read.value, calls)
     if read.f != "read" or read.value is None or not writers:
@@ -133,7 +137,7 @@ def _too_early(read: Call, calls: Iterable[Call]) -> Call | None:
     return first if read.end < first.start else None
 
 
-def _newer(read: Call, calls: Sequence[Call]) -> Call | None:
+def _overwriting_call(read: Call, calls: Sequence[Call]) -> Call | None:
     """Return a call that proves that a read's value was overwritten before the read began."""
     proofs = [
         call

@@ -27,10 +27,10 @@ _SETS = {"register": "write", "text": "write", "counter": "increment"}
 def initial_value_error(model: Model, first: Any) -> str:
     """Return why `first` is not a valid initial state for the model, or an empty string."""
     if model.name in _PUTS:
-        wrong = not isinstance(first, (list, tuple, set, frozenset))
+        invalid = not isinstance(first, (list, tuple, set, frozenset))
         return (
             f"the initial value of a {model.name} must be a list of its elements, not {first!r}"
-        ) * wrong
+        ) * invalid
     if model.name == "counter":
         return f"the initial value of a counter must be a number, not {first!r}" * isnan(
             number(canonical(first))

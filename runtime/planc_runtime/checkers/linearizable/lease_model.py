@@ -51,8 +51,8 @@ class Lease(NamedModel):
             owner = operation.process
         # The search treats calls with equal arguments as equal, so the times become arguments.
         call = make_call(operation, verb.f, (owner,))
-        lasts = inf if ttl is None else number(canonical(ttl))
-        moments = (inf if isnan(lasts) else lasts, call.start[0], call.end[0])
+        duration = inf if ttl is None else number(canonical(ttl))
+        moments = (inf if isnan(duration) else duration, call.start[0], call.end[0])
         return repr(lock), replace(call, args=(*call.args, *moments))
 
     def pure(self, call: Call) -> bool:
@@ -62,15 +62,15 @@ class Lease(NamedModel):
         if self.pure(call):
             return state
         owner, until, before = state
-        asked, lasts, start, end = cast(tuple[Hashable, float, float, float], call.args)
+        asked, duration, start, end = cast(tuple[Hashable, float, float, float], call.args)
         now = max(before, start)
         if call.f == "acquire":
             now = now if owner is None else max(now, until)
-            after = (asked, now + lasts, now)
+            after = (asked, now + duration, now)
         elif call.f == "renew":
             if owner != asked:
                 return ILLEGAL
-            after = (owner, max(until, now + lasts), now)
+            after = (owner, max(until, now + duration), now)
         else:
             after = (None, -inf, now) if owner == asked else (owner, until, now)
         # A call that got a response must take effect before that response.

@@ -32,7 +32,7 @@ from planc_runtime.checkers.realtime_order import NEVER
 
 _STATES = 300_000
 """The state budget for all shrinking trials together."""
-_SHARE = 8
+_BUDGET_DIVISOR = 8
 """One trial may spend the remaining budget divided by this number."""
 _LONG = 200
 """The number of calls above which a history is too long to shrink call by call, or to display."""
@@ -61,18 +61,18 @@ def violation_of(
     if len(whole) <= _LONG:
         return smallest_violation(model, whole, last, budget)
     since = min(call.start for call in remaining if call.certain)
-    given = f", whatever the state was at {seconds(since[0])} s"
-    return _explained(stuck.model, remaining, budget, given)
+    suffix = f", whatever the state was at {seconds(since[0])} s"
+    return _explained(stuck.model, remaining, budget, suffix)
 
 
 def _with_writers(calls: Sequence[Call], remaining: Sequence[Call], last: Call) -> list[Call]:
     """Return `remaining` and all earlier register calls that may have written its values."""
     shown = {id(call.operation) for call in remaining}
-    begun = [call for call in calls if call.start <= last.end]
+    invoked = [call for call in calls if call.start <= last.end]
     while True:
-        chosen = [call for call in begun if id(call.operation) in shown]
+        chosen = [call for call in invoked if id(call.operation) in shown]
         seen = _seen(chosen)
-        left = [c for c in begun if c.f != "read" and (seen is None or written_value(c) in seen)]
+        left = [c for c in invoked if c.f != "read" and (seen is None or written_value(c) in seen)]
         if len(chosen) > _LONG or all(id(call.operation) in shown for call in left):
             return chosen
         shown.update(id(call.operation) for call in left)
@@ -87,14 +87,14 @@ def smallest_violation(
 
 
 def _explained(
-    model: Model, remaining: Sequence[Call], budget: Budget, given: str = ""
+    model: Model, remaining: Sequence[Call], budget: Budget, suffix: str = ""
 ) -> Violation:
     culprit = find_culprit(model, remaining, budget)
     assert culprit is not None, "a history with only indeterminate calls is linearizable"
-    who = f"client {culprit.operation.process} {action(culprit.operation)}"
+    subject = f"client {culprit.operation.process} {action(culprit.operation)}"
     reason = (
-        f"no order of the other operations explains that {who} by {seconds(culprit.end[0])} "
-        f"s{given}"
+        f"no order of the other operations explains that {subject} by {seconds(culprit.end[0])} "
+        f"s{suffix}"
     )
     proof = [call for call in remaining if call.answered or isinstance(model, Register)]
     return with_culprit(model, Violation(reason, proof, culprit), budget)
@@ -137,7 +137,7 @@ def _violated(model: Model, calls: Sequence[Call], budget: Budget) -> bool:
     stop.
     """
     budget.check_deadline()
-    trial = budget.part((budget.states - budget.spent) // _SHARE)
+    trial = budget.part((budget.states - budget.spent) // _BUDGET_DIVISOR)
     try:
         return search(model, calls, trial) is not None
     except OutOfBudget:
@@ -150,45 +150,45 @@ def cut_after(model: Model, calls: Sequence[Call], stuck: Call) -> list[Call]:
     """Return the calls invoked before `stuck` completed. Those still pending become
     indeterminate.
     """
-    begun = [call for call in calls if call.start <= stuck.end]
+    invoked = [call for call in calls if call.start <= stuck.end]
     return [
         call if call.end <= stuck.end else replace(call, certain=False, end=NEVER)
-        for call in begun
+        for call in invoked
         if call.end <= stuck.end or not model.pure(call)
     ]
 
 
 def _without(model: Model, remaining: Sequence[Call], dropped: Sequence[Call]) -> list[Call] | None:
     """Return the history without some calls, or None if that reduction would be unsound."""
-    gone = {id(call) for call in dropped}
+    removed_ids = {id(call) for call in dropped}
     if isinstance(model, Register):
-        return _without_unseen(remaining, gone)
+        return _without_unobserved(remaining, removed_ids)
     if not any(call.answered for call in dropped):
         return None
     return [
-        weaken(call) if id(call) in gone and call.answered else call
+        weaken(call) if id(call) in removed_ids and call.answered else call
         for call in remaining
-        if id(call) not in gone or not model.pure(call)
+        if id(call) not in removed_ids or not model.pure(call)
     ]
 
 
-def _without_unseen(remaining: Sequence[Call], gone: set[int]) -> list[Call] | None:
+def _without_unobserved(remaining: Sequence[Call], removed_ids: set[int]) -> list[Call] | None:
     """Remove the given reads, and those given writes whose value no remaining call observed.
 
     A failed cas observed some other value. While one remains, every write must stay.
     """
     while True:
-        rest = [call for call in remaining if id(call) not in gone]
+        rest = [call for call in remaining if id(call) not in removed_ids]
         needed = _seen(rest)
         missed = {
             id(call)
             for call in remaining
-            if id(call) in gone and call.f != "read" and not refused(call)
+            if id(call) in removed_ids and call.f != "read" and not refused(call)
             if needed is None or written_value(call) in needed
         }
         if not missed:
             return rest if len(rest) < len(remaining) else None
-        gone = gone - missed
+        removed_ids = removed_ids - missed
 
 
 def _seen(calls: Sequence[Call]) -> set[Hashable] | None:

@@ -7,9 +7,9 @@ from collections.abc import Hashable
 from planc_runtime.history import Operation
 from planc_vocabulary.operation_verbs import VERBS, canonical_verb
 
-_TAKEN = frozenset({"value", "old", "new"})
+_VALUE_ROLES = frozenset({"value", "old", "new"})
 _VALUES = {
-    verb.name: sum(role in _TAKEN for role in verb.roles)
+    verb.name: sum(role in _VALUE_ROLES for role in verb.roles)
     for verb in VERBS.values()
     if "key" in verb.roles and "target" not in verb.roles
 }

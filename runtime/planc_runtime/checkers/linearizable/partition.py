@@ -42,9 +42,9 @@ def partition_history(
         model = choose(operation)
         known = model.call(operation) if model is not None else None
         if model is None or known is None:
-            called = f"{operation.f}{format_value(operation.args)}"
+            call_text = f"{operation.f}{format_value(operation.args)}"
             return (
-                f"the meaning of {called} is unknown: declare it in the client, as in "
+                f"the meaning of {call_text} is unknown: declare it in the client, as in "
                 f"`{operation.f}(...) as write`, or name a custom model"
             )
         name, call = known
@@ -55,8 +55,8 @@ def partition_history(
         for model, calls in objects.values():
             if isinstance(model, Custom):
                 continue
-            if wrong := initial_value_error(model, first):
-                return wrong
+            if problem := initial_value_error(model, first):
+                return problem
             calls[:0] = initial_calls(model, calls, first)
     return dict(_parts(objects))
 
@@ -78,17 +78,17 @@ def _parts(objects: Objects) -> Iterator[tuple[Hashable, tuple[Model, list[Call]
 def _chooser(
     operations: list[Operation], options: Mapping[str, Any]
 ) -> Callable[[Operation], Model | None] | str:
-    wanted = options.get("model")
-    if callable(wanted):
-        custom = Custom(wanted, options.get("initial"), _keys(operations))
+    model_name = options.get("model")
+    if callable(model_name):
+        custom = Custom(model_name, options.get("initial"), _keys(operations))
         return lambda operation: custom
-    if wanted is not None:
-        named = MODELS.get(str(wanted))
+    if model_name is not None:
+        named = MODELS.get(str(model_name))
         known = ", ".join(sorted(MODELS))
         return (
             (lambda _: named)
             if named
-            else (f"there is no model {wanted!r}; the models are {known}")
+            else (f"there is no model {model_name!r}; the models are {known}")
         )
     possible = [operation for operation in operations if operation.outcome is not Outcome.FAIL]
     model = choose_model(operations) or choose_model(possible)

@@ -52,8 +52,8 @@ def vacuity_reason(history: History, options: Mapping[str, Any]) -> str:
             if known or changed.get(key_of(operation), NEVER) < invocation(operation):
                 return ""
         if _changes(operation):
-            key, over = key_of(operation), completion(operation)
-            changed[key] = min(over, changed.get(key, over))
+            key, completed = key_of(operation), completion(operation)
+            changed[key] = min(completed, changed.get(key, completed))
     if not informative:
         return "no operation returned a result that depends on another operation"
     if _seen(history):
@@ -71,7 +71,7 @@ def _seen(history: History) -> bool:
         if o.outcome is not Outcome.FAIL and _changes(o) and o.args
     }
     answers = (o for o in history if o.outcome is Outcome.OK and _observes_state(o))
-    return any((key_of(o), value) in put for o in answers for value in _shows(o))
+    return any((key_of(o), value) in put for o in answers for value in _observed_values(o))
 
 
 def without_initial_state_reads(
@@ -86,18 +86,18 @@ def without_initial_state_reads(
     if informative or any(o.outcome is Outcome.OK and _changes(o) for o in history):
         yield from rest
         return
-    tried = {canonical(o.args[-1]) for o in history if _changes(o) and o.args}
-    tried |= {None, "", "false"}
+    attempted = {canonical(o.args[-1]) for o in history if _changes(o) and o.args}
+    attempted |= {None, "", "false"}
     if any(o.f in ("add", "append") for o in history):
-        tried.add(())
+        attempted.add(())
     counts = any(o.f in _COUNTS for o in history)
     for operation in rest:
         shown = operation.outcome is Outcome.OK and not _changes(operation)
-        if not shown or (not counts and _shows(operation) <= tried):
+        if not shown or (not counts and _observed_values(operation) <= attempted):
             yield operation
 
 
-def _shows(operation: Operation) -> frozenset[Hashable]:
+def _observed_values(operation: Operation) -> frozenset[Hashable]:
     """Return the values that a result shows to be present."""
     found = canonical(operation.value)
     if operation.f == "contains":

@@ -74,7 +74,7 @@ def compare(baseline: Sequence[float], present: Sequence[float]) -> Ratio:
     """
     if not baseline or not present:
         raise ValueError("nothing to compare")
-    ratios = sorted(_ratio(now, then) for now in present for then in baseline)
+    ratios = sorted(_ratio(current, previous) for current in present for previous in baseline)
     count = len(ratios)
     middle = (ratios[(count - 1) // 2] + ratios[count // 2]) / 2
     cut = _cut(len(baseline), len(present))
@@ -90,10 +90,10 @@ def widened(ratio: Ratio, baseline: Sequence[Bounds], present: Sequence[Bounds])
     return Ratio(ratio.value, min(ratio.low, least.low), max(ratio.high, most.high))
 
 
-def _ratio(now: float, then: float) -> float:
-    if then == 0:
-        return 1.0 if now == 0 else inf
-    return now / then
+def _ratio(current: float, previous: float) -> float:
+    if previous == 0:
+        return 1.0 if current == 0 else inf
+    return current / previous
 
 
 @lru_cache(maxsize=64)
@@ -116,9 +116,9 @@ def orders(first: int, second: int) -> tuple[int, ...]:
     """
     frequency = [1] + [0] * (first * second)
     for factor in range(1, first + 1):
-        up = second + factor
-        for at in range(len(frequency) - 1, up - 1, -1):
-            frequency[at] -= frequency[at - up]
+        offset = second + factor
+        for at in range(len(frequency) - 1, offset - 1, -1):
+            frequency[at] -= frequency[at - offset]
         for at in range(factor, len(frequency)):
             frequency[at] += frequency[at - factor]
     return tuple(frequency)

@@ -24,7 +24,7 @@ from planc_vocabulary.measures import MEASURES_BY_LABEL, METRIC
 MEASURES = tuple(label for label in MEASURES_BY_LABEL if label != METRIC)
 """The names that `measure` accepts. Metrics have their own entry point, `of_metric`."""
 _NAMES_BY_FORM = {row.form: label for label, row in MEASURES_BY_LABEL.items()}
-_OF_NAMES_A_NODE = "share of requests"
+_PER_NODE_MEASURE = "share of requests"
 
 
 def measure(
@@ -54,7 +54,7 @@ def measure(
     if not timeline.intervals(window).spans:
         return no_measurement(row.unit, f"the run has no part that is {window}")
     operations = [] if row.of_nodes else counted(name, with_absences(history.operations), of)
-    given = MeasureInput(
+    inputs = MeasureInput(
         operations,
         timeline,
         window,
@@ -63,9 +63,9 @@ def measure(
         readings or {},
         history if shared is None else shared,
     )
-    found = _evaluate(name, given)
+    found = _evaluate(name, inputs)
     if implementation.counts_refusals:
-        found = _with_doubtful_refusals(name, given, found)
+        found = _with_doubtful_refusals(name, inputs, found)
     if implementation.worst is not None and timeline.lacks_responses(operations, window):
         return found.widened(Bounds.exactly(implementation.worst), NO_RESPONSE.format(window))
     return found
@@ -73,8 +73,10 @@ def measure(
 
 def counted(name: str, operations: Iterable[Operation], of: str | None) -> list[Operation]:
     """Return the operations that a measure considers, which excludes the engine's final reads."""
-    wanted = None if name == _OF_NAMES_A_NODE else of
-    return [o for o in operations if (o.f != "final_read" or o.workload) and wanted in (None, o.f)]
+    function = None if name == _PER_NODE_MEASURE else of
+    return [
+        o for o in operations if (o.f != "final_read" or o.workload) and function in (None, o.f)
+    ]
 
 
 def sampled(
@@ -95,22 +97,22 @@ def better_when(name: str, unit: str) -> str | None:
     return "lower" if name == METRIC and unit == "s" else None
 
 
-def _evaluate(name: str, given: MeasureInput) -> Measurement:
+def _evaluate(name: str, inputs: MeasureInput) -> Measurement:
     if (of_window := IMPLEMENTATIONS[name].of_window) is not None:
-        return of_window(given)
-    operations, timeline, window = given.operations, given.timeline, given.window
+        return of_window(inputs)
+    operations, timeline, window = inputs.operations, inputs.timeline, inputs.window
     chosen, note = sampled(name, operations, timeline, window)
     if not chosen and operations and timeline.lacks_responses(operations, window):
         return no_measurement(MEASURES_BY_LABEL[name].unit, NO_RESPONSE.format(window))
-    return replace(measure_part(name, Part(chosen, given.spans), given.stat), note=note)
+    return replace(measure_part(name, Part(chosen, inputs.spans), inputs.stat), note=note)
 
 
-def _with_doubtful_refusals(name: str, given: MeasureInput, found: Measurement) -> Measurement:
+def _with_doubtful_refusals(name: str, inputs: MeasureInput, found: Measurement) -> Measurement:
     """Widen a measurement to the value that it has if the doubtful refusals are errors."""
-    as_errors = without_doubtful_refusals(given.operations, given.timeline)
+    as_errors = without_doubtful_refusals(inputs.operations, inputs.timeline)
     if as_errors is None:
         return found
-    other = _evaluate(name, replace(given, operations=as_errors))
+    other = _evaluate(name, replace(inputs, operations=as_errors))
     if other.value is None or found.value is None:
         return found
     found = replace(found, reason=found.reason if found.interval == other.interval else "")

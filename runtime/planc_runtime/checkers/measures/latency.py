@@ -40,8 +40,8 @@ def _timed(
     reached = without_refused_connections(chosen, operations, timeline)
     timed = without_conflicts(reached)
     notes = [
-        f"{plural(count, noun)} {why}"
-        for count, noun, why in (
+        f"{plural(count, noun)} {reason}"
+        for count, noun, reason in (
             (len(chosen) - len(reached), "connection", "refused during faults"),
             (len(reached) - len(timed), "transaction", "aborted by a conflict"),
         )
@@ -83,11 +83,13 @@ def latency(operations: Sequence[Operation], stat: str, now: float = -inf) -> Me
     exact = [o.served or o.error in shed for o in operations]
     if not (unserved := [o for o, known in zip(operations, exact, strict=True) if not known]):
         return found
-    most = [wait if known else inf for wait, known in zip(waits, exact, strict=True)]
-    return found.widened(Bounds(low, statistic(most, stat)), _why_open(unserved, len(operations)))
+    upper_bounds = [wait if known else inf for wait, known in zip(waits, exact, strict=True)]
+    return found.widened(
+        Bounds(low, statistic(upper_bounds, stat)), _lower_bound_reason(unserved, len(operations))
+    )
 
 
-def _why_open(unserved: Sequence[Operation], total: int) -> str:
+def _lower_bound_reason(unserved: Sequence[Operation], total: int) -> str:
     [(error, _)] = Counter(o.error or "no response" for o in unserved).most_common(1)
     count = f"{len(unserved):,} of {plural(total, 'operation')} were not served"
     count = "nothing was served" if len(unserved) == total else count
@@ -127,8 +129,8 @@ def least_samples(stat: str) -> int:
     """Return the minimum sample size of a statistic, such as 100 for "p99"."""
     if stat in ("mean", "max", "min"):
         return 1
-    rare = 1 - quantile_of(stat)
-    return 1 if rare <= 0 else ceil(round(1 / rare, 6))
+    tail = 1 - quantile_of(stat)
+    return 1 if tail <= 0 else ceil(round(1 / tail, 6))
 
 
 def statistic(latencies: Sequence[float], stat: str) -> float:

@@ -62,9 +62,9 @@ class Service:
         self._end = timeline.end
         self._faults = sorted(fault.start for fault in timeline.faults)
         self._due = [o.intended for o in self.operations]
-        self._reach = list(accumulate(map(self._done, self.operations), max))
+        self._max_completion = list(accumulate(map(self._done, self.operations), max))
         self._served = sorted(o.completed for o in operations if o.served and o.completed)
-        self._patience = stall_threshold(operations)
+        self._stall_threshold = stall_threshold(operations)
 
     def outages(self, start: float, end: float, longer_than: float) -> Iterator[Outage]:
         """Yield the outages in the gaps that begin in [start, end] and exceed a length."""
@@ -92,7 +92,7 @@ class Service:
     def first_served_since(self, moment: float) -> float:
         """Return when a request that was sent at or after a moment was first served."""
         first = inf
-        for place in range(bisect_right(self._reach, moment), len(self.operations)):
+        for place in range(bisect_right(self._max_completion, moment), len(self.operations)):
             operation = self.operations[place]
             if operation.intended > first:
                 break
@@ -115,7 +115,7 @@ class Service:
 
     def _waiting(self, since: float, until: float) -> list[Operation]:
         candidates = self.operations[
-            bisect_left(self._reach, since) : bisect_left(self._due, until)
+            bisect_left(self._max_completion, since) : bisect_left(self._due, until)
         ]
         return [
             o for o in candidates if self._done(o) > since or (o.intended == since and not o.served)
@@ -149,7 +149,7 @@ class Service:
         fail.
         """
         faults = self._faults[: bisect_right(self._faults, end)]
-        return end - start > self._patience or bool(faults and served < faults[-1] + GRACE)
+        return end - start > self._stall_threshold or bool(faults and served < faults[-1] + GRACE)
 
 
 class KindService(Service):
@@ -170,7 +170,7 @@ class KindService(Service):
         if self._faults:
             # If most requests stalled, the median of the whole run would call that usual.
             before = [o for o in operations if o.served and self._done(o) < self._faults[0]]
-            self._patience = stall_threshold(before) if before else self._patience
+            self._stall_threshold = stall_threshold(before) if before else self._stall_threshold
 
     def _outage(
         self, waiting: Sequence[Operation], since: float, until: float, is_last: bool
@@ -178,7 +178,8 @@ class KindService(Service):
         failed = [
             max(since, o.intended)
             for o in waiting
-            if not o.served or min(until, self._done(o)) - max(since, o.intended) > self._patience
+            if not o.served
+            or min(until, self._done(o)) - max(since, o.intended) > self._stall_threshold
         ]
         if not failed:
             return None
@@ -231,9 +232,9 @@ def unrecovered_node(whole: Service, fault: FaultWindow, timeline: Timeline) -> 
     for node in filter(serving.__contains__, fault.targets):
         ends = (each.end for each in timeline.faults if node in each.targets)
         healed = max(inf if end is None else end for end in ends)
-        asked = [o for o in whole.operations if o.node == node and o.invoked > healed]
-        is_lasting = len(asked) >= _MIN_FAILURES and asked[-1].invoked > healed + _STARTUP
-        if is_lasting and not any(o.served for o in asked):
+        requests = [o for o in whole.operations if o.node == node and o.invoked > healed]
+        is_lasting = len(requests) >= _MIN_FAILURES and requests[-1].invoked > healed + _STARTUP
+        if is_lasting and not any(o.served for o in requests):
             return node
     return None
 

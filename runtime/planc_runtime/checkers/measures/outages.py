@@ -48,26 +48,26 @@ class _Recovery:
 
 
 @per_window("recovery")
-def _recovery_in_window(given: MeasureInput) -> Measurement:
-    marked, spans = given.window.kind is WindowKind.BETWEEN, given.spans
-    faults = [each for each in given.timeline.faults if not marked or spans.contains(each.start)]
-    return recovery(given.operations, given.timeline, faults)
+def _recovery_in_window(inputs: MeasureInput) -> Measurement:
+    marked, spans = inputs.window.kind is WindowKind.BETWEEN, inputs.spans
+    faults = [each for each in inputs.timeline.faults if not marked or spans.contains(each.start)]
+    return recovery(inputs.operations, inputs.timeline, faults)
 
 
 @per_window("downtime", worst=inf)
-def _downtime_in_window(given: MeasureInput) -> Measurement:
-    return _if_idle(given, "s") or downtime(given.operations, given.spans, given.timeline)
+def _downtime_in_window(inputs: MeasureInput) -> Measurement:
+    return _if_idle(inputs, "s") or downtime(inputs.operations, inputs.spans, inputs.timeline)
 
 
 @per_window("availability over time", worst=0.0)
-def _availability_in_window(given: MeasureInput) -> Measurement:
-    idle = _if_idle(given, "ratio")
-    return idle or availability_over_time(given.operations, given.spans, given.timeline)
+def _availability_in_window(inputs: MeasureInput) -> Measurement:
+    idle = _if_idle(inputs, "ratio")
+    return idle or availability_over_time(inputs.operations, inputs.spans, inputs.timeline)
 
 
-def _if_idle(given: MeasureInput, unit: str) -> Measurement | None:
+def _if_idle(inputs: MeasureInput, unit: str) -> Measurement | None:
     """Return an empty measurement if the window has no operations."""
-    due = given.timeline.select(History(given.operations), given.window)
+    due = inputs.timeline.select(History(inputs.operations), inputs.window)
     return None if len(due) else no_measurement(unit, "no operation was due")
 
 
@@ -81,9 +81,9 @@ def recovery(
     """
     if not faults:
         return no_measurement("s", "no fault was active")
-    whole, kinds = services(operations, timeline)
-    found = sorted((_recovery(f, whole, kinds, timeline) for f in faults), key=lambda r: -r.value)
-    if not any(whole.was_due(fault.start, inf) for fault in faults) and not found[0].value:
+    overall, kinds = services(operations, timeline)
+    found = sorted((_recovery(f, overall, kinds, timeline) for f in faults), key=lambda r: -r.value)
+    if not any(overall.was_due(fault.start, inf) for fault in faults) and not found[0].value:
         return no_measurement("s", found[0].reason, len(faults))
     widest = max(found, key=lambda each: each.bounds.high)
     bounds = Bounds(max(each.bounds.low for each in found), widest.bounds.high)
@@ -93,13 +93,13 @@ def recovery(
 
 
 def _recovery(
-    fault: FaultWindow, whole: Service, kinds: Sequence[KindService], timeline: Timeline
+    fault: FaultWindow, overall: Service, kinds: Sequence[KindService], timeline: Timeline
 ) -> _Recovery:
     name = f"{fault.name} at {seconds(fault.start)} s"
     end = min(timeline.end, inf if fault.end is None else fault.end + timeline.settle)
     load = next((start for start, last in timeline.load_spans if fault.start < last), inf)
     # Shorter gaps between served operations cannot be the longest outage by much.
-    outages = list(whole.outages(fault.start, end, whole.longest_gap(fault.start, end) / 2))
+    outages = list(overall.outages(fault.start, end, overall.longest_gap(fault.start, end) / 2))
     possible = list(outages)
     expected = [kind for kind in kinds if _is_expected(kind, fault, load)]
     known = max((outage.length for outage in outages), default=0.0)
@@ -109,20 +109,20 @@ def _recovery(
         if kind.was_served(-inf, fault.start):
             outages += [outage for outage in found if outage.certain]
     worst = max(outages, key=lambda outage: outage.length, default=None)
-    first = whole.first_served_since(fault.start) - fault.start
+    first = overall.first_served_since(fault.start) - fault.start
     low = max((outage.least for outage in outages), default=0.0)
     high = max([first, *(outage.end - outage.earliest for outage in possible)])
     if all(other.start <= fault.start for other in timeline.faults):
         # A service that came back for a moment and then stayed down has not recovered.
-        possible += filter(None, (each.final_outage() for each in (whole, *expected)))
+        possible += filter(None, (each.final_outage() for each in (overall, *expected)))
     untested = [kind.kind for kind in expected if isinf(kind.first_served_since(fault.start))]
-    if lasting := next((outage for outage in possible if outage.is_open), None):
-        reason = f"after {name}, {_not_recovered(lasting)}"
+    if ongoing := next((outage for outage in possible if outage.is_open), None):
+        reason = f"after {name}, {_not_recovered(ongoing)}"
     elif isinf(first):
         reason = f"no operation was due during {name} or after it; {_RUN_LONGER}"
     elif untested:
         reason = f"no {untested[0]} was served after {name}; {_RUN_LONGER}, or raise its share"
-    elif node := unrecovered_node(whole, fault, timeline):
+    elif node := unrecovered_node(overall, fault, timeline):
         reason = f"after {name}, {node} failed every request; read its log, or {_RUN_LONGER}"
     elif fault.start < load:
         reason = f"no load was running when {name} began; inject it inside the `run` block"
@@ -141,9 +141,9 @@ def _is_expected(kind: KindService, fault: FaultWindow, load: float) -> bool:
 def _not_recovered(outage: Outage) -> str:
     if outage.kind and not outage.certain:
         return f"the last {outage.kind} of the load was not served; {_RUN_LONGER}"
-    what = f"{outage.kind} " if outage.kind else "the service "
+    subject = f"{outage.kind} " if outage.kind else "the service "
     after = show(outage.length, "s")
-    return f"{what}had not recovered after {after}, when the load ended; {_RUN_LONGER}"
+    return f"{subject}had not recovered after {after}, when the load ended; {_RUN_LONGER}"
 
 
 def _recovery_line(found: _Recovery) -> str:
@@ -152,16 +152,16 @@ def _recovery_line(found: _Recovery) -> str:
         return f"{fault.name} at {seconds(fault.start)} s: no request waited"
     until = "until the load ended, without recovery, at" if outage.is_open else "until"
     span = f"from {seconds(outage.start)} s {until} {seconds(outage.end)} s"
-    what = " ".join(filter(None, (outage.kind, "unserved")))
-    return f"{fault.name} at {seconds(fault.start)} s: {show(outage.length, 's')} {what}, {span}"
+    subject = " ".join(filter(None, (outage.kind, "unserved")))
+    return f"{fault.name} at {seconds(fault.start)} s: {show(outage.length, 's')} {subject}, {span}"
 
 
 def downtime(operations: Sequence[Operation], spans: Intervals, timeline: Timeline) -> Measurement:
     """Measure the total length of the outages longer than GRACE, inside the given spans."""
-    whole, kinds = services(operations, timeline)
+    overall, kinds = services(operations, timeline)
     observed: list[Outage] = []
     possible: list[Outage] = []
-    for service in (whole, *kinds):
+    for service in (overall, *kinds):
         for start, end in spans.spans:
             for outage in service.outages(start, end, GRACE):
                 inside = _clipped(outage, end)
@@ -172,7 +172,7 @@ def downtime(operations: Sequence[Operation], spans: Intervals, timeline: Timeli
     total = _total((outage.start, outage.end) for outage in observed)
     low = _total(span for outage in observed for span in outage.certain)
     high = _total((outage.start, outage.end) for outage in possible)
-    lasting = next((outage for outage in possible if outage.is_open), None)
+    ongoing = next((outage for outage in possible if outage.is_open), None)
     lines = [
         f"{f'no {o.kind}' if o.kind else 'nothing'} was served"
         f" from {seconds(o.start)} to {seconds(o.end)} s"
@@ -181,8 +181,8 @@ def downtime(operations: Sequence[Operation], spans: Intervals, timeline: Timeli
     ]
     quiet = f"no gap above {show(GRACE, 's')} over {plural(len(operations), 'operation')}"
     found = Measurement(total, "s", len(operations), lines or [quiet])
-    if lasting is not None:
-        return found.widened(Bounds(low, inf), _not_recovered(lasting))
+    if ongoing is not None:
+        return found.widened(Bounds(low, inf), _not_recovered(ongoing))
     outlasted = any(outage.end > timeline.end and outage.length > GRACE for outage in possible)
     reason = f"an outage outlasted the load; {_RUN_LONGER}" if outlasted else _TOO_SPARSE
     return found.widened(Bounds(low, high), reason)

@@ -28,9 +28,9 @@ from planc_runtime.history import Intervals
 from planc_runtime.interfaces.unit_formatting import show
 
 STATS = ("increase", "rate", "max", "min", "mean")
-_POINTS = 500
+_MAX_POINTS = 500
 """The maximum number of points per node that a verdict stores for the chart."""
-_STEPS = 3
+_MAX_STEPS = 3
 
 
 @dataclass(frozen=True)
@@ -118,7 +118,7 @@ def of_metric(
             lines.append(f"{node}: no reading in this part of the run")
             continue
         found[node] = value
-        lines.append(f"{node}: {show(value, unit)}{_when(stat, scraped, spans)}")
+        lines.append(f"{node}: {show(value, unit)}{_describe_increases(stat, scraped, spans)}")
     count = sum(len(scraped.inside(spans)) for scraped in nodes.values())
     if not found and any(scraped.is_nan for scraped in nodes.values()):
         return no_measurement(
@@ -130,7 +130,7 @@ def of_metric(
         "metric": name,
         "stat": stat,
         "nodes": found,
-        "series": {node: _thinned(scraped) for node, scraped in nodes.items()},
+        "series": {node: _downsample(scraped) for node, scraped in nodes.items()},
     }
     return Measurement(max(found.values()), unit, count, lines, data=data, each=found)
 
@@ -158,25 +158,27 @@ def _value(stat: str, scraped: ScrapedMetric, spans: Intervals) -> float | None:
 def _rate(scraped: ScrapedMetric, spans: Intervals) -> float | None:
     rise = length = 0.0
     for start, end in spans.spans:
-        for at, risen in scraped.steps(start, end):
+        for at, increase in scraped.steps(start, end):
             if at not in scraped.behind_gap:
-                rise += risen
+                rise += increase
                 length += scraped.moments[at] - scraped.moments[at - 1]
     return rise / length if length > 0 else None
 
 
-def _when(stat: str, scraped: ScrapedMetric, spans: Intervals) -> str:
+def _describe_increases(stat: str, scraped: ScrapedMetric, spans: Intervals) -> str:
     """Describe the largest increases of a counter."""
     if stat != "increase":
         return ""
     rises = [(rise, at) for a, b in spans.spans for at, rise in scraped.steps(a, b) if rise > 0]
-    most = sorted(rises, key=lambda found: (-found[0], found[1]))[:_STEPS]
-    steps = ", ".join(f"{rise:g} up to {seconds(scraped.moments[at])} s" for rise, at in most)
-    more = f" and {plural(len(rises) - _STEPS, 'smaller step')}" if len(rises) > _STEPS else ""
+    largest = sorted(rises, key=lambda found: (-found[0], found[1]))[:_MAX_STEPS]
+    steps = ", ".join(f"{rise:g} up to {seconds(scraped.moments[at])} s" for rise, at in largest)
+    more = (
+        f" and {plural(len(rises) - _MAX_STEPS, 'smaller step')}" if len(rises) > _MAX_STEPS else ""
+    )
     return f" ({steps}{more})" if steps else ""
 
 
-def _thinned(scraped: ScrapedMetric) -> list[list[float | None]]:
+def _downsample(scraped: ScrapedMetric) -> list[list[float | None]]:
     """Return evenly thinned [time, value] points for a chart, with None in the middle of a gap."""
     points: list[list[float | None]] = []
     edges = [None, *scraped.moments]
@@ -185,7 +187,7 @@ def _thinned(scraped: ScrapedMetric) -> list[list[float | None]]:
             points.append([round((before + moment) / 2, 6), None])
         total = scraped.total(at)
         points.append([moment, None if total is None or math.isinf(total) else total])
-    step = -(-len(points) // _POINTS) or 1
+    step = -(-len(points) // _MAX_POINTS) or 1
     return points[::step]
 
 

@@ -98,28 +98,28 @@ def throughput_in_bytes(part: Part, stat: str) -> Measurement:
 
 
 def _rate(
-    good: Sequence[Operation], attempted: Sequence[Operation], intervals: Intervals
+    successful: Sequence[Operation], attempted: Sequence[Operation], intervals: Intervals
 ) -> Measurement:
     if not attempted:
         return no_measurement("/s", _NO_OPERATIONS)
     if intervals.duration <= 0:
         return no_measurement("/s", "the window has no length", len(attempted))
-    inside = len(_answered_in(intervals, good))
+    inside = len(_answered_in(intervals, successful))
     line = f"{plural(inside, 'operation')} in {intervals.duration:.3f} s"
     return Measurement(inside / intervals.duration, "/s", inside, [line])
 
 
-def _answered_in(intervals: Intervals, good: Sequence[Operation]) -> list[Operation]:
+def _answered_in(intervals: Intervals, successful: Sequence[Operation]) -> list[Operation]:
     """Return the operations that completed in a window, shifted by the median latency.
 
     The median is taken over the responses inside the window, so that requests which an outage
     delayed do not count as served during it.
     """
-    answered = [(o.completed, o) for o in good if o.completed is not None]
+    answered = [(o.completed, o) for o in successful if o.completed is not None]
     seen = [done - o.intended for done, o in answered if intervals.contains(done)]
-    usual = median(seen) if seen else 0.0
+    typical = median(seen) if seen else 0.0
     # Rounding keeps floating-point error from excluding an operation on the edge.
-    return [o for done, o in answered if intervals.contains(round(done - usual, 6))]
+    return [o for done, o in answered if intervals.contains(round(done - typical, 6))]
 
 
 @per_window("share of requests")

@@ -36,18 +36,18 @@ class Slope:
 
 
 @per_window("memory growth")
-def _memory_growth(given: MeasureInput) -> Measurement:
-    return growth(given.readings, given.spans, "bytes")
+def _memory_growth(inputs: MeasureInput) -> Measurement:
+    return growth(inputs.readings, inputs.spans, "bytes")
 
 
 @per_window("open files growth")
-def _open_files_growth(given: MeasureInput) -> Measurement:
-    return growth(given.readings, given.spans, "files")
+def _open_files_growth(inputs: MeasureInput) -> Measurement:
+    return growth(inputs.readings, inputs.spans, "files")
 
 
 @per_window("open files")
-def _open_files(given: MeasureInput) -> Measurement:
-    return highest(given.readings, given.spans, "files")
+def _open_files(inputs: MeasureInput) -> Measurement:
+    return highest(inputs.readings, inputs.spans, "files")
 
 
 def growth(
@@ -86,8 +86,8 @@ def _rise(found: Slope, readings: Sequence[Reading], length: float) -> tuple[flo
     values = [value for _, value in readings]
     covered = readings[-1][0] - readings[0][0]
     spread = (max(values) - min(values)) / covered if covered > 0 else inf
-    most = max(spread, abs(found.value))
-    return max(found.low, -most) * length, min(found.high, most) * length
+    limit = max(spread, abs(found.value))
+    return max(found.low, -limit) * length, min(found.high, limit) * length
 
 
 def _line(node: str, found: Slope, unit: str) -> str:
@@ -125,18 +125,18 @@ def slope_between(readings: Sequence[Reading]) -> Slope:
     mean_time = sum(moment for moment, _ in readings) / count
     mean_value = sum(value for _, value in readings) / count
     spread = sum((moment - mean_time) ** 2 for moment, _ in readings)
-    left = [v - mean_value - value * (m - mean_time) for m, v in readings]
-    squares = sum(residual * residual for residual in left)
+    residuals = [v - mean_value - value * (m - mean_time) for m, v in readings]
+    squares = sum(residual * residual for residual in residuals)
     if squares <= 1e-24 * (1 + mean_value * mean_value) * count or spread == 0:
         return Slope(value, value, value)
-    alike = sum(a * b for a, b in pairwise(left)) / squares
-    alike = min(max(alike, 0.0), 0.99)
-    independent = count * (1 - alike) / (1 + alike)
+    correlation = sum(a * b for a, b in pairwise(residuals)) / squares
+    correlation = min(max(correlation, 0.0), 0.99)
+    independent = count * (1 - correlation) / (1 + correlation)
     if independent <= 3:
         return Slope(value, -inf, inf)
     error = sqrt(squares / (count - 2) / spread * (count / independent))
-    reach = student(independent - 2) * error
-    return Slope(value, value - reach, value + reach)
+    margin = student(independent - 2) * error
+    return Slope(value, value - margin, value + margin)
 
 
 def student(freedom: float) -> float:

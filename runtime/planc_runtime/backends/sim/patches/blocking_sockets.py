@@ -48,9 +48,9 @@ class BlockingSockets:
     def recv_into(
         self, process: Process, sock: socket.socket, buffer: Any, size: int = 0, flags: int = 0
     ) -> int:
-        room = memoryview(buffer).cast("B")
-        data = self.recv(process, sock, size or len(room), flags)
-        room[: len(data)] = data
+        view = memoryview(buffer).cast("B")
+        data = self.recv(process, sock, size or len(view), flags)
+        view[: len(data)] = data
         return len(data)
 
     def sendall(self, process: Process, sock: socket.socket, data: Any, flags: int = 0) -> None:
@@ -97,14 +97,14 @@ class BlockingSockets:
         return streams
 
 
-def _wait(process: Process, sock: Any, what: str, work: Coroutine[Any, Any, Any]) -> Any:
+def _wait(process: Process, sock: Any, call_name: str, coro: Coroutine[Any, Any, Any]) -> Any:
     """Run a coroutine on the node's event loop, and block the calling thread until it is done."""
     if not process.is_node or process.threads.running is None:
-        work.close()
-        raise_unsupported(process, f"call {what}() of a blocking socket", HELP)
+        coro.close()
+        raise_unsupported(process, f"call {call_name}() of a blocking socket", HELP)
     done = Lock()
     done.acquire()
-    task = process.loop.create_task(work, context=process.context.copy())
+    task = process.loop.create_task(coro, context=process.context.copy())
     task.add_done_callback(lambda _: done.release())
     if not process.threads.wait(done, sock.gettimeout()):
         process.loop.call_soon(task.cancel, context=process.context.copy())

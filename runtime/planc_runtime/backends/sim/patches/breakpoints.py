@@ -39,7 +39,7 @@ def _stopping(real: Callable[..., Any]) -> Callable[..., Any]:
 
 def _skip(process: Process, frame: Any) -> None:
     """Report, once per line, a breakpoint that was skipped because there is no terminal."""
-    remark = f"{process.name} skipped the breakpoint at {program_line(frame)}: there is no terminal"
-    if remark not in process.loop.background.remarks:
-        process.loop.background.remarks.append(remark)
-        process.log_text(f"planc: {remark}\n")
+    notice = f"{process.name} skipped the breakpoint at {program_line(frame)}: there is no terminal"
+    if notice not in process.loop.background.remarks:
+        process.loop.background.remarks.append(notice)
+        process.log_text(f"planc: {notice}\n")

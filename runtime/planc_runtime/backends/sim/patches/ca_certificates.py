@@ -15,9 +15,9 @@ from typing import Any
 from planc_runtime.backends.sim.patches.patcher import Patches
 from planc_runtime.backends.sim.process import PROCESS
 
-_WAITING = "planc_authorities"
+_DEFERRED_ATTRIBUTE = "planc_authorities"
 """The context attribute that lists the files whose loading was deferred."""
-_NEED_THEM = ("_wrap_bio", "_wrap_socket", "cert_store_stats", "get_ca_certs")
+_METHODS_USING_CAS = ("_wrap_bio", "_wrap_socket", "cert_store_stats", "get_ca_certs")
 _real = ssl.SSLContext.load_verify_locations
 _stat = os.stat
 _good: set[tuple[str, int, int]] = set()
@@ -26,19 +26,19 @@ _good: set[tuple[str, int, int]] = set()
 
 def apply(patches: Patches) -> None:
     patches.add(ssl.SSLContext, "load_verify_locations", _load)
-    for name in _NEED_THEM:
-        patches.add(ssl.SSLContext, name, _after_reading(getattr(ssl.SSLContext, name)))
+    for name in _METHODS_USING_CAS:
+        patches.add(ssl.SSLContext, name, _with_deferred_load(getattr(ssl.SSLContext, name)))
 
 
 def _load(self: ssl.SSLContext, cafile: Any = None, capath: Any = None, cadata: Any = None) -> None:
     process = PROCESS.get()
-    alone = isinstance(cafile, str) and capath is None and cadata is None
-    if process is None or not alone or not os.path.isabs(cafile):
+    only_cafile = isinstance(cafile, str) and capath is None and cadata is None
+    if process is None or not only_cafile or not os.path.isabs(cafile):
         _real(self, cafile, capath, cadata)
         return
     known = _known(cafile)
     if known in _good:
-        vars(self).setdefault(_WAITING, []).append(cafile)
+        vars(self).setdefault(_DEFERRED_ATTRIBUTE, []).append(cafile)
         return
     _real(self, cafile)
     if known is not None:
@@ -53,9 +53,9 @@ def _known(path: str) -> tuple[str, int, int] | None:
     return path, found.st_mtime_ns, found.st_size
 
 
-def _after_reading(real: Callable[..., Any]) -> Callable[..., Any]:
+def _with_deferred_load(real: Callable[..., Any]) -> Callable[..., Any]:
     def method(self: ssl.SSLContext, *args: Any, **keywords: Any) -> Any:
-        for path in vars(self).pop(_WAITING, ()):
+        for path in vars(self).pop(_DEFERRED_ATTRIBUTE, ()):
             _real(self, path)
         return real(self, *args, **keywords)
 

@@ -36,8 +36,8 @@ def apply(patches: Patches) -> None:
         patches.function(time, name, per_process(getattr(time, name), function))
     for name in ("localtime", "gmtime", "ctime"):
         patches.function(time, name, _at_wall_time(getattr(time, name)))
-    patches.function(time, "asctime", _of_broken_down(time.asctime, 0))
-    patches.function(time, "strftime", _of_broken_down(time.strftime, 1))
+    patches.function(time, "asctime", _default_to_local_time(time.asctime, 0))
+    patches.function(time, "strftime", _default_to_local_time(time.strftime, 1))
     _patch_datetime(patches)
     patches.set(logging, "_startTime", EPOCH)
     _use_utc(patches)
@@ -60,7 +60,7 @@ def _at_wall_time(real: Any) -> Any:
     return per_process(real, simulated)
 
 
-def _of_broken_down(real: Any, position: int) -> Any:
+def _default_to_local_time(real: Any, position: int) -> Any:
     """Wrap a function whose argument at `position` defaults to the current local time."""
     local = time.localtime
 

@@ -21,23 +21,23 @@ def apply(patches: Patches) -> None:
     # On Python 3.13, pathlib's globber holds its own references to these functions.
     searcher: type = getattr(glob, "_StringGlobber", object)
     for name in ("lstat", "scandir"):
-        kept = getattr(vars(searcher).get(name), "__func__", None)
-        if isinstance(kept, BuiltinFunctionType):
+        original = getattr(vars(searcher).get(name), "__func__", None)
+        if isinstance(original, BuiltinFunctionType):
             patches.held(searcher, name, getattr(os, name))
 
 
 def _names(process: Process, path: Any = None) -> list[Any]:
-    return sorted(_listdir(_where(process, path)))
+    return sorted(_listdir(_resolve(process, path)))
 
 
-def _where(process: Process, path: Any) -> Any:
+def _resolve(process: Process, path: Any) -> Any:
     """Return the absolute path of a folder, as str or bytes to match the given path."""
     given = "." if path is None else path
     true = absolute_path(process, given)
-    return os.fsencode(true) if isinstance(_plain(given), bytes) else true
+    return os.fsencode(true) if isinstance(_fspath_or_fd(given), bytes) else true
 
 
-def _plain(path: Any) -> Any:
+def _fspath_or_fd(path: Any) -> Any:
     return path if isinstance(path, int) else os.fspath(path)
 
 
@@ -45,8 +45,8 @@ class Listing:
     """The closable iterator that `os.scandir` returns."""
 
     def __init__(self, process: Process, path: Any = None) -> None:
-        given = "." if path is None else _plain(path)
-        with _scandir(_where(process, path)) as found:
+        given = "." if path is None else _fspath_or_fd(path)
+        with _scandir(_resolve(process, path)) as found:
             entries = sorted(found, key=lambda entry: entry.name)
         self._entries: Iterator[Any] = iter(entries)
         if not isinstance(given, int) and not os.path.isabs(given):
@@ -72,14 +72,14 @@ class Entry:
     """An `os.DirEntry` whose path is relative, like the path that the node passed."""
 
     def __init__(self, true: os.DirEntry[Any], path: Any) -> None:
-        self._true = true
+        self._real = true
         self.path = path
 
     def __fspath__(self) -> Any:
         return self.path
 
     def __getattr__(self, name: str) -> Any:
-        return getattr(self._true, name)
+        return getattr(self._real, name)
 
     def __repr__(self) -> str:
-        return repr(self._true)
+        return repr(self._real)

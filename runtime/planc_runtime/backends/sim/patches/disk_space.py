@@ -19,22 +19,22 @@ _statvfs, _fstatvfs = os.statvfs, os.fstatvfs
 
 
 def apply(patches: Patches) -> None:
-    patches.function(os, "statvfs", per_process(os.statvfs, _of_path, nodes_only=True))
-    patches.function(os, "fstatvfs", per_process(os.fstatvfs, _of_descriptor, nodes_only=True))
+    patches.function(os, "statvfs", per_process(os.statvfs, _statvfs_path, nodes_only=True))
+    patches.function(os, "fstatvfs", per_process(os.fstatvfs, _statvfs_descriptor, nodes_only=True))
 
 
-def _of_path(process: Process, path: Any) -> os.statvfs_result:
+def _statvfs_path(process: Process, path: Any) -> os.statvfs_result:
     if isinstance(path, int):
-        return _of_descriptor(process, path)
-    where = absolute_path(process, path)
-    true = _statvfs(where)
-    return _statistics(process) if process.host.disk.holds(where) else true
+        return _statvfs_descriptor(process, path)
+    absolute = absolute_path(process, path)
+    real_stats = _statvfs(absolute)
+    return _statistics(process) if process.host.disk.holds(absolute) else real_stats
 
 
-def _of_descriptor(process: Process, number: int) -> os.statvfs_result:
-    true = _fstatvfs(number)
+def _statvfs_descriptor(process: Process, number: int) -> os.statvfs_result:
+    real_stats = _fstatvfs(number)
     known = descriptors.get(number)
-    return true if known is None else _statistics(process)
+    return real_stats if known is None else _statistics(process)
 
 
 def _statistics(process: Process) -> os.statvfs_result:

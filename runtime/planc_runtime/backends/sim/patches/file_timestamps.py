@@ -19,21 +19,21 @@ _real = {name: getattr(os, name) for name in ("stat", "lstat", "fstat", "utime")
 
 def apply(patches: Patches) -> None:
     for name, simulated in (
-        ("stat", _of_path("stat")),
-        ("lstat", _of_path("lstat")),
-        ("fstat", _of_descriptor),
+        ("stat", _wrap_path_stat("stat")),
+        ("lstat", _wrap_path_stat("lstat")),
+        ("fstat", _fstat),
         ("utime", _utime),
     ):
         real = _real[name]
         patches.function(os, name, per_process(real, simulated, nodes_only=True))
 
 
-def _of_path(name: str) -> Any:
+def _wrap_path_stat(name: str) -> Any:
     real = _real[name]
 
     def stat(process: Process, path: Any, **where: Any) -> os.stat_result:
         if isinstance(path, int):
-            return _of_descriptor(process, path)
+            return _fstat(process, path)
         path = absolute_path(process, path, where.get("dir_fd"))
         found = real(path, **where)
         disk = process.host.disk
@@ -42,7 +42,7 @@ def _of_path(name: str) -> Any:
     return stat
 
 
-def _of_descriptor(process: Process, number: int) -> os.stat_result:
+def _fstat(process: Process, number: int) -> os.stat_result:
     found = _real["fstat"](number)
     known = descriptors.get(number)
     return found if known is None else _timed(found, known.file)
@@ -57,8 +57,8 @@ def _utime(
     **where: Any,
 ) -> None:
     if isinstance(path, int):
-        given = {} if ns is None else {"ns": ns}
-        _real["utime"](path, times, **given, **where)
+        ns_keyword = {} if ns is None else {"ns": ns}
+        _real["utime"](path, times, **ns_keyword, **where)
         return
     path = absolute_path(process, path, where.get("dir_fd"))
     file = process.host.disk.touch(path, _real["stat"](path, **where))

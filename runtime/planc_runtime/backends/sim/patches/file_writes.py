@@ -41,8 +41,8 @@ def apply(patches: Patches) -> None:
         "writev": _writev,
         "pwritev": _pwritev,
         "sendfile": _sendfile,
-        "copy_file_range": _copying("copy_file_range"),
-        "splice": _copying("splice"),
+        "copy_file_range": _wrap_copy("copy_file_range"),
+        "splice": _wrap_copy("splice"),
         "posix_fallocate": _fallocate,
         "ftruncate": _truncate,
         "truncate": _truncate,
@@ -150,7 +150,7 @@ def _sendfile(process: Process, out_fd: int, in_fd: int, offset: int | None, cou
     return sent
 
 
-def _copying(name: str) -> Callable[..., int]:
+def _wrap_copy(name: str) -> Callable[..., int]:
     def copy(
         process: Process,
         src: int,

@@ -82,11 +82,11 @@ def _per_process_call_handlers(foreign: list[logging.Handler]) -> Any:
         process = PROCESS.get()
         incarnation = process if isinstance(process, Incarnation) else None
         found = _handlers(self) + ([] if incarnation else foreign)
-        own = [handler for handler in found if _serves(handler, incarnation)]
-        for handler in own:
+        own_handlers = [handler for handler in found if _serves(handler, incarnation)]
+        for handler in own_handlers:
             if record.levelno >= handler.level:
                 handler.handle(record)
-        if not own and logging.lastResort and record.levelno >= logging.lastResort.level:
+        if not own_handlers and logging.lastResort and record.levelno >= logging.lastResort.level:
             logging.lastResort.handle(record)
 
     return call_handlers
@@ -95,19 +95,19 @@ def _per_process_call_handlers(foreign: list[logging.Handler]) -> Any:
 def _handlers(logger: logging.Logger) -> list[logging.Handler]:
     """Return the handlers of a logger and of the ancestors that it propagates to."""
     found: list[logging.Handler] = []
-    one: logging.Logger | None = logger
-    while one is not None:
-        found.extend(one.handlers)
-        one = one.parent if one.propagate else None
+    each: logging.Logger | None = logger
+    while each is not None:
+        found.extend(each.handlers)
+        each = each.parent if each.propagate else None
     return found
 
 
 def _serves(handler: logging.Handler, incarnation: Incarnation | None) -> bool:
     """Return whether a process uses a handler: its own, or any node's on a standard stream."""
-    maker = getattr(handler, "planc_owner", None)
-    if isinstance(maker, Incarnation) and incarnation is not None:
-        return maker is incarnation or isinstance(getattr(handler, "stream", None), NodeStream)
-    return not isinstance(maker, Incarnation) and incarnation is None
+    owner = getattr(handler, "planc_owner", None)
+    if isinstance(owner, Incarnation) and incarnation is not None:
+        return owner is incarnation or isinstance(getattr(handler, "stream", None), NodeStream)
+    return not isinstance(owner, Incarnation) and incarnation is None
 
 
 def _start_without_handlers(patches: Patches) -> list[logging.Handler]:
@@ -116,18 +116,20 @@ def _start_without_handlers(patches: Patches) -> list[logging.Handler]:
 
     def loggers() -> list[logging.Logger]:
         named = root.manager.loggerDict.values()
-        return [root, *(one for one in named if isinstance(one, logging.Logger))]
+        return [root, *(each for each in named if isinstance(each, logging.Logger))]
 
-    before = {one: (one.level, one.handlers[:], one.propagate, one.disabled) for one in loggers()}
+    before = {
+        each: (each.level, each.handlers[:], each.propagate, each.disabled) for each in loggers()
+    }
 
     def restore() -> None:
-        for one in loggers():
+        for each in loggers():
             level, handlers, propagate, disabled = before.get(
-                one, (logging.NOTSET, [], True, False)
+                each, (logging.NOTSET, [], True, False)
             )
-            one.setLevel(level)
-            one.handlers[:] = handlers
-            one.propagate, one.disabled = propagate, disabled
+            each.setLevel(level)
+            each.handlers[:] = handlers
+            each.propagate, each.disabled = propagate, disabled
 
     patches.undo(restore)
     root.handlers.clear()

@@ -83,15 +83,15 @@ class Patches:
         self._undo.close()
         self._exchange({id(new): old for old, new in self._replaced.values()})
 
-    def _exchange(self, wanted: dict[int, Any]) -> None:
+    def _exchange(self, replacements: dict[int, Any]) -> None:
         for name, module in list(sys.modules.items()):
             if name.startswith(_SIM_PACKAGE) or not hasattr(module, "__dict__"):
                 continue
             namespace = module.__dict__
-            if wanted.keys().isdisjoint(map(id, namespace.values())):
+            if replacements.keys().isdisjoint(map(id, namespace.values())):
                 continue
-            for key in [key for key, value in namespace.items() if id(value) in wanted]:
-                namespace[key] = wanted[id(namespace[key])]
+            for key in [key for key, value in namespace.items() if id(value) in replacements]:
+                namespace[key] = replacements[id(namespace[key])]
 
 
 class _ImportWatch(MetaPathFinder):

@@ -169,25 +169,25 @@ def _note_external(number: int) -> None:
                 host.disk.external.add(key_of(real.fstat(number)))
 
 
-def _rename(process: Process, src: Any, dst: Any, **where: Any) -> None:
-    old = absolute_path(process, src, where.get("src_dir_fd"))
-    new = absolute_path(process, dst, where.get("dst_dir_fd"))
+def _rename(process: Process, src: Any, dst: Any, **dir_fds: Any) -> None:
+    old = absolute_path(process, src, dir_fds.get("src_dir_fd"))
+    new = absolute_path(process, dst, dir_fds.get("dst_dir_fd"))
     with process.host.disk.renaming(old, new):
         unlink_before_rename(old, new)
-        real.rename(old, new, **where)
+        real.rename(old, new, **dir_fds)
 
 
-def _link(process: Process, src: Any, dst: Any, **where: Any) -> None:
-    new = absolute_path(process, dst, where.get("dst_dir_fd"))
+def _link(process: Process, src: Any, dst: Any, **dir_fds: Any) -> None:
+    new = absolute_path(process, dst, dir_fds.get("dst_dir_fd"))
     with process.host.disk.renaming(new):
-        real.link(absolute_path(process, src, where.get("src_dir_fd")), new, **where)
+        real.link(absolute_path(process, src, dir_fds.get("src_dir_fd")), new, **dir_fds)
 
 
-def _symlink(process: Process, src: Any, dst: Any, *args: Any, **where: Any) -> None:
+def _symlink(process: Process, src: Any, dst: Any, *args: Any, **dir_fds: Any) -> None:
     """Create a symbolic link. The target is unchanged, because it is relative to the link."""
-    new = absolute_path(process, dst, where.get("dir_fd"))
+    new = absolute_path(process, dst, dir_fds.get("dir_fd"))
     with process.host.disk.renaming(new):
-        real.symlink(src, new, *args, **where)
+        real.symlink(src, new, *args, **dir_fds)
 
 
 def _removing(call: Callable[[str], None]) -> Callable[..., None]:

@@ -102,8 +102,8 @@ def _getsignal(process: Process, number: int) -> Any:
     return process.handlers.get(int(number), signal.SIG_DFL)
 
 
-def _guard_method(patches: Patches, type_: Any, name: str, what: str, help: str) -> None:
-    real, refuse = getattr(type_, name), unsupported_function(what, help)
+def _guard_method(patches: Patches, type_: Any, name: str, action: str, help: str) -> None:
+    real, refuse = getattr(type_, name), unsupported_function(action, help)
 
     def method(self: Any, *args: Any, **keywords: Any) -> Any:
         process = PROCESS.get()
@@ -118,7 +118,7 @@ def _as_completed(real: Any) -> Any:
     """Wrap `as_completed`, which would start bare coroutines in the order of their addresses."""
 
     def simulated(process: Process, fs: Any, **keywords: Any) -> Any:
-        return real([asyncio.ensure_future(one) for one in fs], **keywords)
+        return real([asyncio.ensure_future(each) for each in fs], **keywords)
 
     return per_process(real, simulated)
 

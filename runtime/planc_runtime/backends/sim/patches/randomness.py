@@ -20,7 +20,7 @@ _MODULE_FUNCTIONS = [
 
 def apply(patches: Patches) -> None:
     for name in _MODULE_FUNCTIONS:
-        patches.function(random, name, _of_own_generator(name))
+        patches.function(random, name, _with_process_rng(name))
     patches.set(random.Random, "seed", _seed_of(random.Random.seed))
     patches.function(os, "urandom", per_process(os.urandom, _entropy))
     if hasattr(os, "getrandom"):
@@ -30,7 +30,7 @@ def apply(patches: Patches) -> None:
     patches.set(uuid, "_last_timestamp", None)
 
 
-def _of_own_generator(name: str) -> Any:
+def _with_process_rng(name: str) -> Any:
     real = getattr(random, name)
 
     def simulated(process: Process, *args: Any, **keywords: Any) -> Any:

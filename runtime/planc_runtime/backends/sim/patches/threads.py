@@ -30,7 +30,9 @@ def apply(patches: Patches) -> None:
     # The C implementation would block without letting another simulated thread run.
     patches.set(queue, "SimpleQueue", vars(queue)["_PySimpleQueue"])
     for name, method in (("start", _start), ("join", _join), ("is_alive", _is_alive)):
-        patches.set(threading.Thread, name, _of_thread(getattr(threading.Thread, name), method))
+        patches.set(
+            threading.Thread, name, _wrap_thread_method(getattr(threading.Thread, name), method)
+        )
     module._active[MAIN] = threading.main_thread()
     patches.undo(module._active.pop, MAIN)
 
@@ -47,7 +49,7 @@ def _threads(process: Process) -> list[threading.Thread]:
     return [threading.main_thread(), *(active[number] for number in own if number in active)]
 
 
-def _of_thread(real: Any, simulated: Any) -> Any:
+def _wrap_thread_method(real: Any, simulated: Any) -> Any:
     def method(thread: Any, *args: Any, **keywords: Any) -> Any:
         process = PROCESS.get()
         if process is None or not process.is_node:

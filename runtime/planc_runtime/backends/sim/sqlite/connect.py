@@ -20,7 +20,9 @@ def apply(patches: Patches) -> None:
         library = installed()
         real = module.connect
         if library is None:
-            patches.function(module, "connect", per_process(real, _unseen(real), nodes_only=True))
+            patches.function(
+                module, "connect", per_process(real, _unmodelled_fallback(real), nodes_only=True)
+            )
             return
         seeded = False
 
@@ -32,12 +34,14 @@ def apply(patches: Patches) -> None:
                 library.seed(process.entropy.getrandbits(31) | 1)
             uri = args[_URI] if len(args) > _URI else keywords.get("uri", False)
             name = database.decode() if isinstance(database, bytes) else str(database)
-            where = _located(name if uri and name.startswith("file:") else _as_uri(name), process)
+            full_uri = _simulated_uri(
+                name if uri and name.startswith("file:") else _as_uri(name), process
+            )
             if len(args) > _URI:
                 args = (*args[:_URI], True, *args[_URI + 1 :])
             else:
                 keywords["uri"] = True
-            return real(where, *args, **keywords)
+            return real(full_uri, *args, **keywords)
 
         patches.function(module, "connect", per_process(real, connect, nodes_only=True))
         patches.undo(library.seed, 0)
@@ -45,7 +49,7 @@ def apply(patches: Patches) -> None:
     patches.when_imported("sqlite3.dbapi2", patch)
 
 
-def _unseen(real: Any) -> Any:
+def _unmodelled_fallback(real: Any) -> Any:
     """Return a fallback that uses real files, and marks them as bypassing the disk model."""
 
     def connect(process: Process, database: Any, *args: Any, **keywords: Any) -> Any:
@@ -62,13 +66,16 @@ def _as_uri(name: str) -> str:
     return f"file:{quote(name)}"
 
 
-def _located(uri: str, process: Process) -> str:
+def _simulated_uri(uri: str, process: Process) -> str:
     """Add the simulated VFS to a URI, and scope a shared in-memory database to the node."""
     path, _, options = uri.partition("?")
-    given = options.split("&") if options else []
-    if "cache=shared" in given and (path == "file::memory:" or "mode=memory" in given):
+    parameters = options.split("&") if options else []
+    if "cache=shared" in parameters and (path == "file::memory:" or "mode=memory" in parameters):
         path = f"file:{process.pid}-{path.removeprefix('file:').strip(':/')}"
-        given = [*(one for one in given if one not in ("mode=memory", "vfs=memdb")), "mode=memory"]
-    if not any(one.startswith("vfs=") for one in given):
-        given.append(f"vfs={NAME}")
-    return f"{path}?{'&'.join(given)}"
+        parameters = [
+            *(each for each in parameters if each not in ("mode=memory", "vfs=memdb")),
+            "mode=memory",
+        ]
+    if not any(each.startswith("vfs=") for each in parameters):
+        parameters.append(f"vfs={NAME}")
+    return f"{path}?{'&'.join(parameters)}"

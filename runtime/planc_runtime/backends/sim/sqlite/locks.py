@@ -26,7 +26,9 @@ class Locks:
         """For each slot of that index, its holders and whether each holds it exclusively."""
 
     def _others(self, holder: Any) -> int:
-        return max((level for one, level in self.levels.items() if one is not holder), default=NONE)
+        return max(
+            (level for each, level in self.levels.items() if each is not holder), default=NONE
+        )
 
     def lock(self, holder: Any, level: int) -> int:
         """Upgrade a lock as SQLite documents it. Readers continue while a writer holds RESERVED."""
@@ -62,12 +64,12 @@ class Locks:
             for slot in slots:
                 slot.pop(holder, None)
             return OK
-        alone = bool(flags & _EXCLUSIVELY)
+        exclusive = bool(flags & _EXCLUSIVELY)
         for slot in slots:
-            if any(one is not holder and (alone or other) for one, other in slot.items()):
+            if any(each is not holder and (exclusive or other) for each, other in slot.items()):
                 return BUSY
         for slot in slots:
-            slot[holder] = alone
+            slot[holder] = exclusive
         return OK
 
     def leave(self, holder: Any) -> None:

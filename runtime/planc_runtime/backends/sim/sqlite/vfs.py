@@ -33,14 +33,14 @@ def installed() -> c.Library | None:
     """Register the VFS once per interpreter. Returns None if the C library is inaccessible."""
     try:
         library = c.Library()
-        usual = library.usual()
+        default_vfs = library.usual()
     except (ImportError, OSError, AttributeError, ValueError):
         return None
     system = c.FileSystem(2, ctypes.sizeof(c.OpenFile), 4096, None, NAME.encode(), None)
     for name in ("xDlOpen", "xDlError", "xDlSym", "xDlClose"):
-        setattr(system, name, getattr(usual, name))
-    _fill(system, _ON_SYSTEM)
-    _fill(_METHODS, _ON_FILES)
+        setattr(system, name, getattr(default_vfs, name))
+    _fill(system, _VFS_METHODS)
+    _fill(_METHODS, _IO_METHODS)
     library.register(system)
     for table in (system, _METHODS):
         # SQLite keeps pointers to these tables, even during interpreter shutdown.
@@ -57,27 +57,29 @@ def _fill(table: Any, functions: dict[str, Callable[..., Any]]) -> None:
         setattr(table, name, types[name](function))
 
 
-def _catching(otherwise: int, function: Callable[..., int | None]) -> Callable[..., int]:
+def _catching(error_code: int, function: Callable[..., int | None]) -> Callable[..., int]:
     """Convert exceptions to SQLite result codes, because they cannot propagate through C."""
 
     def answer(*args: Any) -> int:
         try:
             return function(*args) or c.OK
         except OSError as error:
-            return c.FULL if error.errno == errno.ENOSPC else otherwise
+            return c.FULL if error.errno == errno.ENOSPC else error_code
         except BaseException:
-            return otherwise
+            return error_code
 
     return answer
 
 
-def _of(function: Callable[..., int | None], otherwise: int = c.IOERR_WRITE) -> Callable[..., int]:
+def _file_callback(
+    function: Callable[..., int | None], error_code: int = c.IOERR_WRITE
+) -> Callable[..., int]:
     """Adapt a function of an open file to a C callback that receives the file's address."""
 
     def on_file(address: int, *args: Any) -> int | None:
         return function(_files[c.OpenFile.from_address(address).number], *args)
 
-    return _catching(otherwise, on_file)
+    return _catching(error_code, on_file)
 
 
 # The following functions implement sqlite3_io_methods.
@@ -99,21 +101,27 @@ def _map(file: DatabaseFile, number: int, size: int, extend: int, out: Any) -> N
     out[0] = file.locks.region(number, size, bool(extend))
 
 
-_ON_FILES: dict[str, Callable[..., Any]] = {
+_IO_METHODS: dict[str, Callable[..., Any]] = {
     "xClose": _catching(c.OK, _close),
-    "xRead": _of(DatabaseFile.read, c.IOERR_READ),
-    "xWrite": _of(DatabaseFile.write),
-    "xTruncate": _of(DatabaseFile.truncate),
-    "xSync": _of(lambda file, flags: file.sync(), c.IOERR_FSYNC),
-    "xFileSize": _of(_size),
-    "xLock": _of(lambda file, level: file.locks.lock(file, level) if file.open else c.OK),
-    "xUnlock": _of(lambda file, level: file.locks.unlock(file, level) if file.open else None),
-    "xCheckReservedLock": _of(_reserved),
+    "xRead": _file_callback(DatabaseFile.read, c.IOERR_READ),
+    "xWrite": _file_callback(DatabaseFile.write),
+    "xTruncate": _file_callback(DatabaseFile.truncate),
+    "xSync": _file_callback(lambda file, flags: file.sync(), c.IOERR_FSYNC),
+    "xFileSize": _file_callback(_size),
+    "xLock": _file_callback(
+        lambda file, level: file.locks.lock(file, level) if file.open else c.OK
+    ),
+    "xUnlock": _file_callback(
+        lambda file, level: file.locks.unlock(file, level) if file.open else None
+    ),
+    "xCheckReservedLock": _file_callback(_reserved),
     "xFileControl": lambda file, operation, argument: c.NOTFOUND,
     "xSectorSize": lambda file: _SECTOR,
     "xDeviceCharacteristics": lambda file: _POWERSAFE_OVERWRITE,
-    "xShmMap": _of(_map),
-    "xShmLock": _of(lambda file, *a: file.locks.lock_slots(file, *a) if file.open else c.OK),
+    "xShmMap": _file_callback(_map),
+    "xShmLock": _file_callback(
+        lambda file, *a: file.locks.lock_slots(file, *a) if file.open else c.OK
+    ),
     "xShmBarrier": lambda file: None,
     "xShmUnmap": lambda file, delete: c.OK,
 }
@@ -137,16 +145,16 @@ def _open(_: Any, name: bytes | None, file: Any, flags: int, out: Any) -> int | 
     number = next(_numbers)
     disk = process.host.disk
     path = os.fsdecode(name) if name else f"{disk.root}/.sqlite-{number}"
-    wanted = os.O_CLOEXEC | (os.O_RDONLY if flags & _READONLY else os.O_RDWR)
-    wanted |= os.O_CREAT if flags & _CREATE else 0
-    wanted |= os.O_EXCL if flags & _EXCLUSIVE else 0
-    opened = open_path(process, path, wanted, 0o644)
+    os_flags = os.O_CLOEXEC | (os.O_RDONLY if flags & _READONLY else os.O_RDWR)
+    os_flags |= os.O_CREAT if flags & _CREATE else 0
+    os_flags |= os.O_EXCL if flags & _EXCLUSIVE else 0
+    opened = open_path(process, path, os_flags, 0o644)
     descriptor = Descriptor(process, opened)
     if name is None or flags & _DELETE_ON_CLOSE:
         with disk.renaming(path):
             _real["unlink"](path)
-    made = _files[number] = DatabaseFile(process, path, opened, descriptor)
-    made.new_journal = bool(flags & _CREATE and flags & _JOURNALS)
+    database = _files[number] = DatabaseFile(process, path, opened, descriptor)
+    database.new_journal = bool(flags & _CREATE and flags & _JOURNALS)
     file.contents.number = number
     file.contents.methods = ctypes.addressof(_METHODS)
     if out:
@@ -166,15 +174,15 @@ def _delete(_: Any, name: bytes, sync_folder: int) -> None:
 def _access(_: Any, name: bytes, flags: int, out: Any) -> None:
     """Check for a file. As in SQLite's default VFS, an empty file counts as missing."""
     try:
-        there = _real["stat"](name).st_size > 0
+        exists = _real["stat"](name).st_size > 0
     except OSError:
-        there = False
-    out[0] = there if flags == 0 else _real["access"](name, os.R_OK | os.W_OK)
+        exists = False
+    out[0] = exists if flags == 0 else _real["access"](name, os.R_OK | os.W_OK)
 
 
-def _full_path(_: Any, name: bytes, room: int, out: int) -> int | None:
+def _full_path(_: Any, name: bytes, capacity: int, out: int) -> int | None:
     path = os.fsencode(absolute_path(_process(), name)) + b"\0"
-    if len(path) > room:
+    if len(path) > capacity:
         return c.CANTOPEN
     ctypes.memmove(out, path, len(path))
     return None
@@ -198,7 +206,7 @@ def _now_in_days(_: Any, out: Any) -> None:
     out[0] = _process().wall() / 86400 + _JULIAN_1970 / 86_400_000
 
 
-_ON_SYSTEM: dict[str, Callable[..., Any]] = {
+_VFS_METHODS: dict[str, Callable[..., Any]] = {
     "xOpen": _catching(c.CANTOPEN, _open),
     "xDelete": _catching(c.IOERR_DELETE, _delete),
     "xAccess": _catching(c.OK, _access),

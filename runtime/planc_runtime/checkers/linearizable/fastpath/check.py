@@ -60,8 +60,8 @@ def run_fast_path(history: History, options: Mapping[str, Any]) -> ProvenObjects
     chosen = _PASSES.get(operations[0].f) if operations else None
     if chosen is None:
         return ProvenObjects(history)
-    wanted = options.get("model", chosen.kind)
-    if not isinstance(wanted, str) or _KINDS.get(wanted, wanted) != chosen.kind:
+    model_name = options.get("model", chosen.kind)
+    if not isinstance(model_name, str) or _KINDS.get(model_name, model_name) != chosen.kind:
         return ProvenObjects(history)
     try:
         result = chosen.check(operations)

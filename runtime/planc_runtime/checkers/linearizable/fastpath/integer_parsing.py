@@ -23,7 +23,7 @@ BLANK = -(1 << 63)
 """The sentinel for None in an integer column."""
 _DIGITS = 18
 """The number of decimal digits that always fit in 64 bits."""
-_TENS = np.append(10 ** np.arange(_DIGITS, dtype=np.int64), 0)
+_POWERS_OF_TEN = np.append(10 ** np.arange(_DIGITS, dtype=np.int64), 0)
 """The weight of each digit position. The last entry is the weight of the separating comma."""
 
 
@@ -43,17 +43,17 @@ def integers(values: Sequence[Any]) -> Numbers:
     """
     try:
         if values and type(values[0]) is int:
-            return _of_integers(values)
-        return _of_digits(values)
+            return _from_integers(values)
+        return _parse_digits(values)
     except (TypeError, struct.error):
         pass
     try:
-        return _of_digits([canonical(value) for value in values])
+        return _parse_digits([canonical(value) for value in values])
     except TypeError:
         raise NotIntegers from None
 
 
-def _of_integers(values: Sequence[Any]) -> Numbers:
+def _from_integers(values: Sequence[Any]) -> Numbers:
     if set(map(type, values)) != {int}:
         raise TypeError
     numbers = column(values)
@@ -62,15 +62,15 @@ def _of_integers(values: Sequence[Any]) -> Numbers:
     return numbers
 
 
-def _of_digits(values: Sequence[Any]) -> Numbers:
+def _parse_digits(values: Sequence[Any]) -> Numbers:
     """Parse strings that are canonical decimal integers.
 
     Raises TypeError if a value is neither a string nor None.
     """
     if not values:
         return np.zeros(0, np.int64)
-    together = ",".join([value or "" for value in values]).encode(errors="replace") + b","
-    digits = np.frombuffer(together, np.uint8)
+    joined = ",".join([value or "" for value in values]).encode(errors="replace") + b","
+    digits = np.frombuffer(joined, np.uint8)
     ends = np.flatnonzero(digits == ord(","))
     starts = np.concatenate(([0], ends[:-1] + 1))
     lengths = ends - starts
@@ -87,7 +87,7 @@ def _of_digits(values: Sequence[Any]) -> Numbers:
         raise NotIntegers
     # The position of each digit, counted from the end of its string. A comma has weight zero.
     places = np.repeat(ends, lengths + 1) - np.arange(len(digits)) - 1
-    numbers = np.add.reduceat(digits * _TENS[places], starts)
+    numbers = np.add.reduceat(digits * _POWERS_OF_TEN[places], starts)
     numbers[blank] = BLANK
     return numbers
 

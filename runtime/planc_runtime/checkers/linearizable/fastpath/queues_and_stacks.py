@@ -89,10 +89,10 @@ def takes_in_order(operations: Sequence[Operation], kind: str) -> FastPathResult
             lifetime[TAKEN_FROM], lifetime[TAKEN_BY] = start, end
     counts = {key: container.certain for key, container in containers.items()}
     check = _queue_in_order if kind == "queue" else _stack_in_order
-    good = {
+    proven = {
         key for key, container in containers.items() if not container.unproven and check(container)
     }
-    return build_result(operations, counts, good, container_of)
+    return build_result(operations, counts, proven, container_of)
 
 
 def key_of(args: tuple[object, ...], valued: bool) -> Hashable:

@@ -70,7 +70,7 @@ def walks_through(steps: Iterable[Step], following: Iterable[float], nothing: Ha
 def outcomes(steps: Sequence[Step], states: set[Hashable]) -> set[Hashable]:
     """Return the states in which a group of overlapping operations can leave a register."""
     if len(steps) <= 2:
-        found = _of_two(steps[0], steps[-1], states)
+        found = _after_pair(steps[0], steps[-1], states)
         found.discard(_IMPOSSIBLE)
         return found
     reached = {(0, state) for state in states}
@@ -84,7 +84,7 @@ def outcomes(steps: Sequence[Step], states: set[Hashable]) -> set[Hashable]:
     return {state for _, state in reached}
 
 
-def _of_two(one: Step, other: Step, states: Iterable[Hashable]) -> set[Hashable]:
+def _after_pair(one: Step, other: Step, states: Iterable[Hashable]) -> set[Hashable]:
     """Return the states after two operations in either order, or after one if both are the same."""
     if one is other:
         return {_after(one, state) for state in states}

@@ -77,7 +77,7 @@ def prove_by_quiescence(columns: Columns, rows: Numbers, fine: NDArray[np.bool_]
     fine[walk.key[simple & ~_allowed(walk)]] = False
     left = np.flatnonzero(~simple & fine[walk.key])
     if len(left):
-        fine[list(_stuck(walk, left))] = False
+        fine[list(_failing_keys(walk, left))] = False
 
 
 def _opening(key: Numbers, start: Numbers, end: Numbers) -> _Rows:
@@ -93,21 +93,21 @@ def _opening(key: Numbers, start: Numbers, end: Numbers) -> _Rows:
 def _allowed(walk: _Walk) -> _Rows:
     """Return for each operation whether it is valid in the state that the preceding anchor left."""
     kind = walk.kind
-    wrong = (kind == READ) & (walk.value != walk.before)
-    wrong |= (kind == CAS) & (walk.old != walk.before)
-    wrong |= (kind == REFUSED) & (walk.old == walk.before)
-    allowed: _Rows = ~wrong
+    illegal = (kind == READ) & (walk.value != walk.before)
+    illegal |= (kind == CAS) & (walk.old != walk.before)
+    illegal |= (kind == REFUSED) & (walk.old == walk.before)
+    allowed: _Rows = ~illegal
     return allowed
 
 
-def _stuck(walk: _Walk, rows: Numbers) -> Iterator[int]:
+def _failing_keys(walk: _Walk, rows: Numbers) -> Iterator[int]:
     """Yield the keys of the pieces that cannot be linearized. `rows` must cover whole pieces."""
     fields = (walk.kind, walk.old, walk.value, walk.start, walk.end)
     steps: list[Step] = list(zip(*(column[rows].tolist() for column in fields), strict=True))
     first = np.flatnonzero(np.diff(walk.group[rows], prepend=-1))
     last = np.append(first[1:], len(rows))
-    of_first = (column[rows[first]] for column in (walk.piece, walk.before, walk.key))
-    bounds = (column.tolist() for column in (first, last, *of_first))
+    first_values = (column[rows[first]] for column in (walk.piece, walk.before, walk.key))
+    bounds = (column.tolist() for column in (first, last, *first_values))
     current, states = -1, set[Hashable]()
     for begin, end, piece, before, key in zip(*bounds, strict=True):
         if piece != current:

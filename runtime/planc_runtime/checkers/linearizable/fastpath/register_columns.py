@@ -109,7 +109,7 @@ def _columns(operations: Sequence[Operation], values: Values) -> Columns:
         end[~certain] = NEVER
     place = np.arange(len(items))
     unknown_reads = list(chain.from_iterable(block.unknown_reads for block in blocks))
-    made = Columns(
+    unsorted = Columns(
         kind,
         key,
         old,
@@ -123,7 +123,7 @@ def _columns(operations: Sequence[Operation], values: Values) -> Columns:
         place,
         unknown_reads,
     )
-    return made if bool((start[1:] >= start[:-1]).all()) else _in_order_of_invocation(made)
+    return unsorted if bool((start[1:] >= start[:-1]).all()) else _in_order_of_invocation(unsorted)
 
 
 @dataclass(frozen=True, slots=True)
@@ -218,8 +218,8 @@ def _ranks(operations: Sequence[Operation], certain: NDArray[np.bool_]) -> tuple
     """Rank the times of a history that has no event ordinals. Equal times get equal ranks."""
     size = len(operations)
     ends = [
-        operation.completed if sure and operation.completed is not None else float("inf")
-        for operation, sure in zip(operations, certain.tolist(), strict=True)
+        operation.completed if is_ok and operation.completed is not None else float("inf")
+        for operation, is_ok in zip(operations, certain.tolist(), strict=True)
     ]
     times = np.fromiter([o.invoked for o in operations] + ends, np.float64, 2 * size)
     rank = np.unique(times, return_inverse=True)[1].astype(np.int64)

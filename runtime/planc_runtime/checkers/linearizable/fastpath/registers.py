@@ -81,15 +81,15 @@ def with_numpy(operations: Sequence[Operation]) -> FastPathResult | None:
     except ImportError:
         return None
     columns = columns_of(operations)
-    fine = zones_in_order(columns)
+    is_proven = zones_in_order(columns)
     counts = dict(zip(columns.keys, certain_per_key(columns), strict=True))
-    good = {key for key, well in zip(columns.keys, fine.tolist(), strict=True) if well}
-    if len(good) == len(counts):
-        return FastPathResult(counts, good, [])
+    proven = {key for key, ok in zip(columns.keys, is_proven.tolist(), strict=True) if ok}
+    if len(proven) == len(counts):
+        return FastPathResult(counts, proven, [])
     unknown_reads = [
-        operation for operation in columns.unknown_reads if register_of(operation) not in good
+        operation for operation in columns.unknown_reads if register_of(operation) not in proven
     ]
-    return FastPathResult(counts, good, columns.on_keys(~fine) + unknown_reads)
+    return FastPathResult(counts, proven, columns.on_keys(~is_proven) + unknown_reads)
 
 
 def in_python(operations: Sequence[Operation]) -> FastPathResult:
@@ -137,9 +137,9 @@ def in_python(operations: Sequence[Operation]) -> FastPathResult:
         if key in unproven:
             continue
         if kind == READ:
-            value, wrote = operation.value, None
+            value, write_start = operation.value, None
         elif kind == WRITE:
-            value, wrote = args[1], start
+            value, write_start = args[1], start
         else:
             unproven.add(key)
             continue
@@ -147,23 +147,23 @@ def in_python(operations: Sequence[Operation]) -> FastPathResult:
             value = canonical(value)
         cluster = clusters.get(value)
         if cluster is None:
-            clusters[value] = [end, start, wrote]
+            clusters[value] = [end, start, write_start]
             continue
         if end < cluster[END]:
             cluster[END] = end
         if start > cluster[START]:
             cluster[START] = start
-        if wrote is not None:
+        if write_start is not None:
             if cluster[WROTE] is not None:
                 unproven.add(key)
-            cluster[WROTE] = wrote
-    good = {
+            cluster[WROTE] = write_start
+    proven = {
         key
         for key, found in keys.items()
         if key not in unproven and _zones_are_ordered(found.values())
     }
-    good |= _walked(operations, unproven, bool(recorded))
-    return build_result(operations, counts, good, register_of)
+    proven |= _walked(operations, unproven, bool(recorded))
+    return build_result(operations, counts, proven, register_of)
 
 
 def _walked(
@@ -182,12 +182,12 @@ def _walked(
                 steps.pop(args[0], None)
         elif (found := steps.get(args[0])) is not None:
             found.append(_step(operation, kind, args, numbered))
-    good: set[Hashable] = set()
+    proven: set[Hashable] = set()
     for key, found in steps.items():
         found.sort(key=itemgetter(3))
         if walks_through(found, [*(step[3] for step in found[1:]), inf], None):
-            good.add(key)
-    return good
+            proven.add(key)
+    return proven
 
 
 def _step(operation: Operation, kind: int, args: tuple[Any, ...], numbered: bool) -> Step:
@@ -209,8 +209,8 @@ def _zones_are_ordered(clusters: Iterable[_Cluster]) -> bool:
     """Return whether no two zones must each precede the other."""
     forward: list[tuple[float, float]] = []
     backward: list[tuple[float, float]] = []
-    for end, start, wrote in clusters:
-        if wrote is None or end < wrote:
+    for end, start, write_start in clusters:
+        if write_start is None or end < write_start:
             return False
         (forward if end < start else backward).append((end, start))
     forward.sort()

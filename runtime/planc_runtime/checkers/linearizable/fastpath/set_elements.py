@@ -84,8 +84,8 @@ def elements_in_order(operations: Sequence[Operation]) -> FastPathResult:
         else:
             element.missed.append((start, end))
     counts = {key: element.certain for key, element in elements.items()}
-    good = {key for key, element in elements.items() if _in_order(element)}
-    return build_result(operations, counts, good, element_of)
+    proven = {key for key, element in elements.items() if _in_order(element)}
+    return build_result(operations, counts, proven, element_of)
 
 
 def element_of(operation: Operation) -> Hashable:

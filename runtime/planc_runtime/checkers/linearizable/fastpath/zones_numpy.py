@@ -16,8 +16,8 @@ from planc_runtime.checkers.linearizable.fastpath.opcodes import WRITE
 from planc_runtime.checkers.linearizable.fastpath.quiescence_numpy import prove_by_quiescence
 from planc_runtime.checkers.linearizable.fastpath.register_columns import NEVER, Columns
 
-_UNSEEN = -2
-_BEGINNING = -1
+_UNSET = -2
+_INITIAL_TIME = -1
 
 
 @dataclass(slots=True)
@@ -35,29 +35,29 @@ class Zones:
 
 def zones_in_order(columns: Columns) -> NDArray[np.bool_]:
     """Return for each key whether its register is provably linearizable."""
-    fine = np.ones(len(columns.keys), np.bool_)
+    proven = np.ones(len(columns.keys), np.bool_)
     cluster, size = _clusters(columns)
     writes = columns.kind == WRITE
-    twice = np.bincount(cluster[writes], minlength=size) > 1
-    nothing = writes & (columns.value == NOTHING)
-    fine[columns.key[twice[cluster] | nothing | (columns.kind > WRITE)]] = False
-    repeated = np.flatnonzero(~fine)
+    duplicated = np.bincount(cluster[writes], minlength=size) > 1
+    writes_none = writes & (columns.value == NOTHING)
+    proven[columns.key[duplicated[cluster] | writes_none | (columns.kind > WRITE)]] = False
+    repeated = np.flatnonzero(~proven)
     zones = _zones(columns, cluster, writes, size)
-    fine[zones.key[(zones.wrote == _UNSEEN) | (zones.end < zones.wrote)]] = False
-    _compare(zones, fine)
-    _walk(columns, repeated, fine)
-    return fine
+    proven[zones.key[(zones.wrote == _UNSET) | (zones.end < zones.wrote)]] = False
+    _compare(zones, proven)
+    _walk(columns, repeated, proven)
+    return proven
 
 
-def _walk(columns: Columns, keys: Numbers, fine: NDArray[np.bool_]) -> None:
+def _walk(columns: Columns, keys: Numbers, proven: NDArray[np.bool_]) -> None:
     """Set `fine` for those of the keys that the quiescence walk proves linearizable."""
     if not len(keys):
         return
-    chosen = np.zeros(len(fine), np.bool_)
+    chosen = np.zeros(len(proven), np.bool_)
     chosen[keys] = True
     chosen[columns.key[~columns.certain]] = False
     rows = np.flatnonzero(chosen[columns.key])
-    prove_by_quiescence(columns, rows[_by_key(columns.key[rows], len(fine))], fine)
+    prove_by_quiescence(columns, rows[_by_key(columns.key[rows], len(proven))], proven)
 
 
 def certain_per_key(columns: Columns) -> list[int]:
@@ -90,22 +90,22 @@ def _clusters(columns: Columns) -> tuple[Numbers, int]:
 def _zones(columns: Columns, cluster: Numbers, writes: NDArray[np.bool_], size: int) -> Zones:
     first = np.zeros(size, np.bool_)
     first[cluster[columns.value == NOTHING]] = True
-    wrote = np.full(size, _UNSEEN, np.int64)
-    wrote[first] = _BEGINNING
+    wrote = np.full(size, _UNSET, np.int64)
+    wrote[first] = _INITIAL_TIME
     wrote[cluster[writes]] = columns.start[writes]
     end = np.full(size, NEVER, np.int64)
-    end[first] = _BEGINNING
+    end[first] = _INITIAL_TIME
     np.minimum.at(end, cluster, columns.end)
-    start = np.full(size, _UNSEEN, np.int64)
+    start = np.full(size, _UNSET, np.int64)
     # The last assignment to an index wins, and the rows are sorted by start.
     start[cluster] = columns.start
     key = np.zeros(size, np.int64)
     key[cluster] = columns.key
-    used = start != _UNSEEN
+    used = start != _UNSET
     return Zones(key[used], wrote[used], end[used], start[used])
 
 
-def _compare(zones: Zones, fine: NDArray[np.bool_]) -> None:
+def _compare(zones: Zones, proven: NDArray[np.bool_]) -> None:
     """Clear `fine` for each key in which two zones must each precede the other.
 
     The keys are placed one after another on one axis. The starts and ends of forward zones are
@@ -116,15 +116,15 @@ def _compare(zones: Zones, fine: NDArray[np.bool_]) -> None:
     first, last = zones.key * width + zones.end + 1, zones.key * width + zones.start + 1
     forward = zones.end < zones.start
     begin, until = np.sort(first[forward]), np.sort(last[forward])
-    fine[begin[1:][begin[1:] < until[:-1]] // width] = False
+    proven[begin[1:][begin[1:] < until[:-1]] // width] = False
     if not len(begin):
         return
     bounded = np.flatnonzero(~forward & (zones.end < NEVER))
     # Searching key by key keeps the data in the CPU cache.
-    bounded = bounded[_by_key(zones.key[bounded], len(fine))]
+    bounded = bounded[_by_key(zones.key[bounded], len(proven))]
     place = np.searchsorted(begin, last[bounded]) - 1
     inside = (place >= 0) & (first[bounded] < until[place])
-    fine[zones.key[bounded[inside]]] = False
+    proven[zones.key[bounded[inside]]] = False
 
 
 def _by_key(keys: Numbers, count: int) -> NDArray[np.signedinteger]:

@@ -146,12 +146,12 @@ class PreparedCalls:
         """Group equal indeterminate calls, earliest group first. Also return the mask of guard
         bits.
         """
-        alike: dict[int, tuple[Action, list[int]]] = {}
+        group: dict[int, tuple[Action, list[int]]] = {}
         for number, call in enumerate(uncertain):
             action = self._action(call)
-            alike.setdefault(id(action), (action, []))[1].append(number)
+            group.setdefault(id(action), (action, []))[1].append(number)
         groups, shift, spare = [], 0, 0
-        for action, numbers in alike.values():
+        for action, numbers in group.values():
             width = len(numbers).bit_length()
             groups.append(Group(tuple(numbers), action, shift, (1 << width) - 1))
             spare |= 1 << (shift + width)
@@ -175,13 +175,13 @@ def _returns(
     begun, latest = 0, len(uncertain_starts)
     for moment, is_return, number in events:
         call, action, is_pure = certain[number]
-        alike = pure if is_pure else changing
+        group = pure if is_pure else changing
         if not is_return:
-            alike[number] = (free.pop() if free else 1 << (len(pure) + len(changing)), action)
+            group[number] = (free.pop() if free else 1 << (len(pure) + len(changing)), action)
             continue
         while begun < latest and uncertain_starts[begun] <= moment:
             begun += 1
-        bit, _ = alike.pop(number)
+        bit, _ = group.pop(number)
         seen = (*pure.values(), (bit, action)) if is_pure else tuple(pure.values())
         returns.append(Return(bit, action, is_pure, seen, tuple(changing.values()), begun, call))
         free.append(bit)

@@ -108,19 +108,19 @@ class DepthFirstSearch:
         rest.
         """
         due = self.returns[position]
-        wanted = due.action
-        if not due.is_pure and (after := wanted[state]) >= 0:
+        due_action = due.action
+        if not due.is_pure and (after := due_action[state]) >= 0:
             yield position, ordered | due.bit, used, after
         deferred: list[Node] = []
         for bit, action in due.others:
             if not ordered & bit and (after := action[state]) >= 0:
                 node = (position, ordered | bit, used, after)
-                if wanted[after] >= 0:
+                if due_action[after] >= 0:
                     yield node
                 else:
                     deferred.append(node)
         for node in self._uncertain(due, position, ordered, used, state):
-            if wanted[node[3]] >= 0:
+            if due_action[node[3]] >= 0:
                 yield node
             else:
                 deferred.append(node)
@@ -129,16 +129,16 @@ class DepthFirstSearch:
     def _uncertain(
         self, due: Return, position: int, ordered: int, used: int, state: int
     ) -> Iterator[Node]:
-        begun = due.uncertain
+        invoked = due.uncertain
         for group in self._calls.groups:
-            if group.numbers[0] >= begun:
+            if group.numbers[0] >= invoked:
                 break
             after = group.action[state]
             if after < 0 or after == state:
                 continue
             if self._cache_width is CacheWidth.UNLIMITED:
                 yield position, ordered, 0, after
-            elif group.is_left(used, begun):
+            elif group.is_left(used, invoked):
                 yield position, ordered, used + group.one, after
             else:
                 self.incomplete = True

@@ -25,9 +25,9 @@ from planc_runtime.checkers.realtime_order import NEVER, Moment
 
 _LENGTHS = (16, 64, 512, 4096)
 """The excerpt lengths to try, counted in ok calls."""
-_LENGTHS_OF_LOCKS = (1, 2, 3, 4, 8, *_LENGTHS)
+_LOCK_LENGTHS = (1, 2, 3, 4, 8, *_LENGTHS)
 """The last few calls determine who holds a lock, so shorter excerpts are tried first."""
-_OTHER = object()
+_OTHER_STATE = object()
 """A state that no call in the history observes."""
 
 
@@ -35,9 +35,13 @@ class RegisterInAnyState(Register):
     """A register with an unknown initial value."""
 
     def __init__(self, calls: Sequence[Call]) -> None:
-        asked = {call.value for call in calls if call.f == "read" and call.answered}
-        asked |= {call.args[0] for call in calls if call.f == "cas"}
-        self.initials: tuple[Hashable, ...] = (None, _OTHER, *sorted(asked - {None}, key=repr))
+        observed = {call.value for call in calls if call.f == "read" and call.answered}
+        observed |= {call.args[0] for call in calls if call.f == "cas"}
+        self.initials: tuple[Hashable, ...] = (
+            None,
+            _OTHER_STATE,
+            *sorted(observed - {None}, key=repr),
+        )
 
 
 class LockInAnyState(Lock):
@@ -83,7 +87,7 @@ def excerpts(model: Model, calls: Sequence[Call], stuck: Call) -> Iterator[list[
     """Yield ever longer excerpts of an object's history that end when `stuck` completes."""
     ends = sorted(call.end for call in calls if call.certain and call.end <= stuck.end)
     short = isinstance(model, (Lock, Lease))
-    for length in _LENGTHS_OF_LOCKS if short else _LENGTHS:
+    for length in _LOCK_LENGTHS if short else _LENGTHS:
         if (length if short else 2 * length) < len(ends):
             yield _excerpt(model, calls, ends[-length - 1], stuck.end)
 
@@ -103,11 +107,11 @@ def _excerpt(model: Model, calls: Sequence[Call], since: Moment, until: Moment) 
     return within + list(_useful(possible, len(within) + 1))
 
 
-def _useful(possible: list[Call], most: int) -> Iterator[Call]:
+def _useful(possible: list[Call], limit: int) -> Iterator[Call]:
     """Yield the first `most` calls of each kind."""
     seen: Counter[Hashable] = Counter()
     for call in sorted(possible, key=lambda call: call.start):
         kind = call.f, call.args, call.answered, call.value
         seen[kind] += 1
-        if seen[kind] <= most:
+        if seen[kind] <= limit:
             yield call

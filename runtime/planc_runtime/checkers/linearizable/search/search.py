@@ -31,7 +31,7 @@ from planc_runtime.checkers.linearizable.search.call_preprocessing import Prepar
 from planc_runtime.checkers.linearizable.search.depth_first import CacheWidth, DepthFirstSearch
 from planc_runtime.checkers.linearizable.search.local_refutation import excerpts, in_any_state
 
-_SHARE = 4
+_BUDGET_DIVISOR = 4
 """One attempt may spend the remaining budget divided by this number."""
 _PATIENCE = 2_000
 """The number of configurations without progress after which a local refutation is tried."""
@@ -99,7 +99,7 @@ def _search_further(
 
 
 def _share(budget: Budget) -> Budget:
-    return budget.part((budget.states - budget.spent) // _SHARE)
+    return budget.part((budget.states - budget.spent) // _BUDGET_DIVISOR)
 
 
 def _stuck(attempt: DepthFirstSearch, model: Model, calls: Sequence[Call]) -> Refutation:
@@ -116,11 +116,11 @@ def refute_locally(
     if in_any_state(model, ()) is None:
         return None
     for excerpt in excerpts(model, calls, stuck):
-        anywhere = in_any_state(model, excerpt)
-        assert anywhere is not None
+        any_state = in_any_state(model, excerpt)
+        assert any_state is not None
         share = _share(budget)
         try:
-            shown = search(anywhere, excerpt, share)
+            shown = search(any_state, excerpt, share)
         except OutOfBudget:
             continue
         finally:

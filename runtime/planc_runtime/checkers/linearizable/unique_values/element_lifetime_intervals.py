@@ -77,11 +77,13 @@ def container_history(
             found.lost.append(call)
         elif call.value is None:
             found.empty.append(call)
-        elif (twin := returned.setdefault(call.value, call)) is not call:
-            return Violation(f"{value_text(call.value)} came out of {name} twice", [twin, call])
-    wrong = _unexpected_take(name, returned, puts)
-    if wrong is not None:
-        return wrong
+        elif (duplicate := returned.setdefault(call.value, call)) is not call:
+            return Violation(
+                f"{value_text(call.value)} came out of {name} twice", [duplicate, call]
+            )
+    violation = _unexpected_take(name, returned, puts)
+    if violation is not None:
+        return violation
     for value, call in puts.items():
         if call.certain or value in returned:
             found.puts.append(call)
@@ -117,26 +119,26 @@ def _number(found: ContainerHistory, calls: Sequence[Call]) -> None:
 
 def covering(lifetimes: Sequence[Lifetime], begin: float, end: float) -> list[int]:
     """Return the fewest lifetimes whose cores cover as much of a span as all cores do."""
-    solid = [
+    with_core = [
         p
         for p, lifetime in enumerate(lifetimes)
         if lifetime[PUT_BY] < min(lifetime[TAKEN_FROM], end)
     ]
-    solid.sort(key=lambda p: lifetimes[p][PUT_BY])
+    with_core.sort(key=lambda p: lifetimes[p][PUT_BY])
     chain: list[int] = []
     moment, place, furthest = begin, 0, -1
     while moment <= end:
-        while place < len(solid) and lifetimes[solid[place]][PUT_BY] < moment:
+        while place < len(with_core) and lifetimes[with_core[place]][PUT_BY] < moment:
             if (
                 furthest < 0
-                or lifetimes[solid[place]][TAKEN_FROM] > lifetimes[furthest][TAKEN_FROM]
+                or lifetimes[with_core[place]][TAKEN_FROM] > lifetimes[furthest][TAKEN_FROM]
             ):
-                furthest = solid[place]
+                furthest = with_core[place]
             place += 1
         if furthest < 0 or lifetimes[furthest][TAKEN_FROM] <= moment:
-            if place == len(solid):
+            if place == len(with_core):
                 break
-            furthest = solid[place]
+            furthest = with_core[place]
         chain.append(furthest)
         moment = lifetimes[furthest][TAKEN_FROM]
     return chain

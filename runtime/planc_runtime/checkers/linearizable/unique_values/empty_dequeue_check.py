@@ -48,7 +48,7 @@ def empty_times(
     return None if isinstance(found, int) else found
 
 
-_TAKEN, _LOOK, _LOOKED, _PUT = range(4)
+_TAKEN, _EMPTY_START, _EMPTY_END, _PUT = range(4)
 """The event kinds, in the order that is most permissive for events at the same time."""
 
 
@@ -71,7 +71,7 @@ def _sweep(
             if waiting and not cores and unseen <= 0:
                 moments.append(moment)
                 waiting.clear()
-        elif kind == _LOOKED:
+        elif kind == _EMPTY_END:
             if detail in waiting:
                 return detail
         elif cores or unseen > 0:
@@ -97,7 +97,7 @@ def _events(
             if taken_from < inf:
                 events.append((taken_from, _TAKEN, 1))
     for number, (begin, end) in enumerate(empty_spans):
-        events += [(begin, _LOOK, number), (end, _LOOKED, number)]
+        events += [(begin, _EMPTY_START, number), (end, _EMPTY_END, number)]
     events.sort()
     return events
 

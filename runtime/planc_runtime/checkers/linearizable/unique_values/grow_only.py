@@ -67,8 +67,8 @@ class _Row:
         """
         name = self.name
         if earlier.f == "read" and later.f == "read":
-            gone = _missing(self.found(later), self.found(earlier))[0]
-            reason = f"{value_text(gone)} was read from {name}, but not by a later read"
+            lost = _missing(self.found(later), self.found(earlier))[0]
+            reason = f"{value_text(lost)} was read from {name}, but not by a later read"
             return Violation(reason, [later, earlier], earlier)
         if earlier.f == "read":
             added = value_text(later.args[0])
@@ -103,8 +103,8 @@ def check_growing_set(name: str, calls: Sequence[Call]) -> CheckResult | None:
     reads = [(elements(call.value), call) for call in calls if call.f == "read"]
     for seen, read in reads:
         if len(seen) < len(listed_or_set(read)):
-            twice = value_text(repeated(read.value)[0])
-            return Violation(f"one read of {name} found {twice} more than once", [read], read)
+            duplicate = value_text(repeated(read.value)[0])
+            return Violation(f"one read of {name} found {duplicate} more than once", [read], read)
     reads.sort(key=lambda read: len(read[0]))
     additions: dict[Hashable, list[Call]] = {}
     for call in calls:
@@ -116,12 +116,14 @@ def check_growing_set(name: str, calls: Sequence[Call]) -> CheckResult | None:
     before: Call | None = None
     for seen, read in reads:
         if not known <= seen and before is not None:
-            return _disagree(name, before, listed_or_set(before), read, listed_or_set(read))
+            return _incomparable_reads(
+                name, before, listed_or_set(before), read, listed_or_set(read)
+            )
         if len(seen) > len(known):
             rank += 1
             if not seen <= additions.keys():
-                nowhere = _missing(listed_or_set(read), additions)[0]
-                return _never_added(name, nowhere, read)
+                unexpected = _missing(listed_or_set(read), additions)[0]
+                return _never_added(name, unexpected, read)
             ranks |= dict.fromkeys(seen - known, rank)
         row.reads.append((2 * rank + 1, read))
         known, before = seen, read
@@ -130,10 +132,10 @@ def check_growing_set(name: str, calls: Sequence[Call]) -> CheckResult | None:
     return row.check()
 
 
-def _place(row: _Row, rank: int | None, behind: int, added: Sequence[Call]) -> None:
+def _place(row: _Row, rank: int | None, last_rank: int, added: Sequence[Call]) -> None:
     """Position the adds of one element. An element that was never read goes after all reads."""
     if rank is None:
-        row.placed += [(behind, call) for call in added if call.certain]
+        row.placed += [(last_rank, call) for call in added if call.certain]
         return
     first = min(added, key=lambda call: call.start)
     row.placed.append((2 * rank, first))
@@ -150,21 +152,21 @@ def check_unique_list(name: str, calls: Sequence[Call]) -> CheckResult | None:
             return None
     reads = [(listed(call), call) for call in calls if call.f == "read"]
     reads.sort(key=lambda read: len(read[0]))
-    wrong = _not_one_list(name, reads, appended)
-    if wrong is not None:
-        return wrong
+    violation = _prefix_violation(name, reads, appended)
+    if violation is not None:
+        return violation
     longest = reads[-1][0] if reads else ()
     row = _Row(name, listed, reads=[(2 * len(seen), read) for seen, read in reads])
     row.placed += [(2 * place + 1, appended[element]) for place, element in enumerate(longest)]
     inside = frozenset(longest)
-    behind = 2 * len(longest) + 1
+    last_rank = 2 * len(longest) + 1
     row.placed += [
-        (behind, call) for e, call in appended.items() if call.certain and e not in inside
+        (last_rank, call) for e, call in appended.items() if call.certain and e not in inside
     ]
     return row.check()
 
 
-def _not_one_list(
+def _prefix_violation(
     name: str,
     reads: Sequence[tuple[tuple[Hashable, ...], Call]],
     appended: dict[Hashable, Call],
@@ -172,7 +174,7 @@ def _not_one_list(
     """Find reads that are not prefixes of one duplicate-free list of appended elements."""
     for (shorter, read), (longer, other) in pairwise(reads):
         if longer[: len(shorter)] != shorter:
-            return _disagree(name, read, shorter, other, longer)
+            return _incomparable_reads(name, read, shorter, other, longer)
     if not reads:
         return None
     longest, read = reads[-1]
@@ -191,7 +193,9 @@ def _never_added(name: str, element: Hashable, read: Call) -> Violation:
     return Violation(f"{value_text(element)} was read from {name}, but no client added it", [read])
 
 
-def _disagree(name: str, read: Call, seen: _Value, other: Call, found: _Value) -> Violation:
+def _incomparable_reads(
+    name: str, read: Call, seen: _Value, other: Call, found: _Value
+) -> Violation:
     """Explain two reads of which neither can precede the other."""
     missing, extra = _missing(seen, found), _missing(found, seen)
     if not missing:

@@ -68,16 +68,16 @@ def deadlines(lifetimes: Sequence[Lifetime], left: Sequence[int]) -> dict[int, D
 
     `left` holds lifetime indices, in order of the invocation of their pushes.
     """
-    solid = [p for p, s in enumerate(lifetimes) if s[PUT_BY] < s[TAKEN_FROM] < inf]
-    solid.sort(key=lambda p: lifetimes[p][PUT_BY])
+    with_core = [p for p, s in enumerate(lifetimes) if s[PUT_BY] < s[TAKEN_FROM] < inf]
+    with_core.sort(key=lambda p: lifetimes[p][PUT_BY])
     place, lower, found = 0, _LowerValues(), dict[int, Deadline]()
     for position in left:
         begin, certain, _, _ = lifetimes[position]
         lower.forget(begin)
-        while place < len(solid) and lifetimes[solid[place]][PUT_BY] < begin:
-            _, _, taken_from, taken_by = lifetimes[solid[place]]
+        while place < len(with_core) and lifetimes[with_core[place]][PUT_BY] < begin:
+            _, _, taken_from, taken_by = lifetimes[with_core[place]]
             if taken_from > begin:
-                lower.add(taken_from, taken_by, solid[place])
+                lower.add(taken_from, taken_by, with_core[place])
             place += 1
         deadline = lower.soonest(certain)
         if deadline is not None:
@@ -94,8 +94,8 @@ class _LowerValues:
     """
 
     def __init__(self) -> None:
-        self._from: list[float] = []
-        self._by: list[float] = []
+        self._starts: list[float] = []
+        self._deadlines: list[float] = []
         """Both lists hold negated times, so that they are in ascending order."""
         self._stays: list[int] = []
         self._moved = 0
@@ -104,25 +104,25 @@ class _LowerValues:
         """Drop the values that may have been popped by `moment`. No later query is earlier than
         that.
         """
-        while self._from and -self._from[-1] <= moment:
-            del self._from[-1], self._by[-1], self._stays[-1]
+        while self._starts and -self._starts[-1] <= moment:
+            del self._starts[-1], self._deadlines[-1], self._stays[-1]
 
     def add(self, taken_from: float, taken_by: float, position: int) -> None:
-        end = bisect_right(self._from, -taken_from)
-        if (end and -self._by[end - 1] <= taken_by) or self._moved > _MAX_MOVED:
+        end = bisect_right(self._starts, -taken_from)
+        if (end and -self._deadlines[end - 1] <= taken_by) or self._moved > _MAX_MOVED:
             return
-        start = bisect_left(self._from, -taken_from)
-        end = bisect_right(self._by, -taken_by, start)
-        self._moved += len(self._from) - start
-        self._from[start:end], self._by[start:end] = [-taken_from], [-taken_by]
+        start = bisect_left(self._starts, -taken_from)
+        end = bisect_right(self._deadlines, -taken_by, start)
+        self._moved += len(self._starts) - start
+        self._starts[start:end], self._deadlines[start:end] = [-taken_from], [-taken_by]
         self._stays[start:end] = [position]
 
     def soonest(self, certain: float) -> Deadline | None:
         """Return the earliest deadline of the values that were definitely on the stack at a given
         time.
         """
-        place = bisect_left(self._from, -certain) - 1
-        return Deadline(-self._by[place], self._stays[place]) if place >= 0 else None
+        place = bisect_left(self._starts, -certain) - 1
+        return Deadline(-self._deadlines[place], self._stays[place]) if place >= 0 else None
 
 
 def shortage(found: dict[int, Deadline], unknown_starts: Sequence[float]) -> Shortage | None:
@@ -153,11 +153,11 @@ def can_be_nested(
         if place < len(moments):
             urgency[position] = min(urgency.get(position, inf), moments[place])
     for _ in range(_ROUNDS):
-        given = _assign_pops(lifetimes, urgency, unknown_starts)
-        chain = find_unnestable(given) if given is not None else None
-        if given is None or chain is None:
-            return given is not None and invalid_empty_take(given, empty_spans, ()) is None
-        if not _tighten_deadlines(lifetimes, given, chain, urgency):
+        assigned = _assign_pops(lifetimes, urgency, unknown_starts)
+        chain = find_unnestable(assigned) if assigned is not None else None
+        if assigned is None or chain is None:
+            return assigned is not None and invalid_empty_take(assigned, empty_spans, ()) is None
+        if not _tighten_deadlines(lifetimes, assigned, chain, urgency):
             return False
     return False
 
@@ -168,34 +168,34 @@ def _assign_pops(
     """Assign the earliest pop to the most urgent value, and so on. Return None if there are too
     few.
     """
-    given = list(lifetimes)
+    assigned = list(lifetimes)
     urgent = sorted(urgency, key=lambda p: (urgency[p], lifetimes[p][PUT_BY]))
     for place, position in enumerate(urgent):
         if place >= len(unknown_starts) or unknown_starts[place] > urgency[position]:
             return None
         put_from, put_by, _, _ = lifetimes[position]
-        given[position] = [put_from, put_by, unknown_starts[place], inf]
-    return given
+        assigned[position] = [put_from, put_by, unknown_starts[place], inf]
+    return assigned
 
 
 def _tighten_deadlines(
     lifetimes: Sequence[Lifetime],
-    given: Sequence[Lifetime],
+    assigned: Sequence[Lifetime],
     chain: Sequence[int],
     urgency: dict[int, float],
 ) -> bool:
     """Tighten the deadlines of the unpopped values in `chain`. Return whether any changed."""
     ends = [lifetimes[p][TAKEN_BY] for p in chain if lifetimes[p][TAKEN_BY] < inf]
-    hurried = False
+    tightened = False
     for position in chain:
         if lifetimes[position][TAKEN_FROM] < inf:
             continue
         before = urgency.get(position, inf)
-        taken = given[position][TAKEN_FROM]
-        sooner = max((end for end in ends if end < taken), default=None)
+        taken = assigned[position][TAKEN_FROM]
+        deadline = max((end for end in ends if end < taken), default=None)
         if taken == inf and ends:
-            sooner = max(ends)
-        if sooner is not None and sooner < before:
-            urgency[position] = sooner
-            hurried = True
-    return hurried
+            deadline = max(ends)
+        if deadline is not None and deadline < before:
+            urgency[position] = deadline
+            tightened = True
+    return tightened

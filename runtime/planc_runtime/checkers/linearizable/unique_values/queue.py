@@ -73,14 +73,14 @@ def overtaken(
     If there are indeterminate dequeues, only messages that were seen to be dequeued can be
     overtaken.
     """
-    begun = sorted(lifetimes, key=itemgetter(PUT_FROM))
+    by_put_start = sorted(lifetimes, key=itemgetter(PUT_FROM))
     soonest: Lifetime | None = None
     for lifetime in sorted(lifetimes, key=itemgetter(PUT_BY), reverse=True):
         _, put_by, taken_from, _ = lifetime
         if unknown_starts and taken_from == inf:
             continue
-        while begun and begun[-1][PUT_FROM] > put_by:
-            other = begun.pop()
+        while by_put_start and by_put_start[-1][PUT_FROM] > put_by:
+            other = by_put_start.pop()
             if soonest is None or other[TAKEN_BY] < soonest[TAKEN_BY]:
                 soonest = other
         if soonest is not None and soonest[TAKEN_BY] < taken_from:

@@ -42,20 +42,20 @@ def check_unique_values(
     for call in calls:
         if call.f == "read":
             readers.setdefault(call.value, []).append(call)
-    happened = _happened(calls, writers, readers)
-    successors = _successors(happened)
-    for call in happened:
-        if call.f == "cas" and (twin := successors[call.args[0]]) is not call:
+    effective = _effective_writes(calls, writers, readers)
+    successors = _successors(effective)
+    for call in effective:
+        if call.f == "cas" and (duplicate := successors[call.args[0]]) is not call:
             shown = [
-                *_with_witnesses(twin, readers, happened),
-                *_with_witnesses(call, readers, happened),
+                *_with_witnesses(duplicate, readers, effective),
+                *_with_witnesses(call, readers, effective),
             ]
-            return _both_found(key, call.args[0], writers, shown)
+            return _duplicate_cas(key, call.args[0], writers, shown)
     seen = [call for group in readers.values() for call in group]
-    wrong = find_unwritten_value(key, [*seen, *happened], happened)
-    if wrong is not None:
-        return Violation(wrong.reason, _with_witnesses(wrong.calls[0], readers, happened))
-    return _check_blocks(key, _blocks(happened, readers, successors), budget or Budget())
+    violation = find_unwritten_value(key, [*seen, *effective], effective)
+    if violation is not None:
+        return Violation(violation.reason, _with_witnesses(violation.calls[0], readers, effective))
+    return _check_blocks(key, _blocks(effective, readers, successors), budget or Budget())
 
 
 def _writers(calls: Iterable[Call]) -> dict[Hashable, Call] | None:
@@ -71,7 +71,7 @@ def _writers(calls: Iterable[Call]) -> dict[Hashable, Call] | None:
     return writers
 
 
-def _happened(
+def _effective_writes(
     calls: Iterable[Call],
     writers: dict[Hashable, Call],
     readers: dict[Hashable, list[Call]],
@@ -88,21 +88,21 @@ def _happened(
     return found
 
 
-def _successors(happened: Iterable[Call]) -> dict[Hashable, Call]:
+def _successors(effective: Iterable[Call]) -> dict[Hashable, Call]:
     """Return the first cas that expected each value."""
     found: dict[Hashable, Call] = {}
-    for call in happened:
+    for call in effective:
         if call.f == "cas":
             found.setdefault(call.args[0], call)
     return found
 
 
 def _with_witnesses(
-    call: Call, readers: dict[Hashable, list[Call]], happened: Iterable[Call]
+    call: Call, readers: dict[Hashable, list[Call]], effective: Iterable[Call]
 ) -> list[Call]:
     """Return a call and, if it is indeterminate, the calls that prove that it took effect."""
     # A cas from a value to the same value is no evidence of itself.
-    others = _successors(each for each in happened if each.args[0] != written_value(each))
+    others = _successors(each for each in effective if each.args[0] != written_value(each))
     shown = [call]
     while not shown[-1].certain:
         value = written_value(shown[-1])
@@ -122,7 +122,7 @@ def find_unwritten_value(
     return None
 
 
-def _both_found(
+def _duplicate_cas(
     key: str, old: Hashable, writers: dict[Hashable, Call], shown: Sequence[Call]
 ) -> Violation:
     reason = f"only one cas can have found {key} = {value_text(old)}, which was written once"
@@ -160,20 +160,20 @@ class Block:
 
 
 def _blocks(
-    happened: Sequence[Call],
+    effective: Sequence[Call],
     readers: dict[Hashable, list[Call]],
     successors: dict[Hashable, Call],
 ) -> list[Block]:
-    roots: list[Call | None] = [None, *(call for call in happened if call.f == "write")]
+    roots: list[Call | None] = [None, *(call for call in effective if call.f == "write")]
     placed: set[int] = set()
     blocks = []
     for root in roots:
         block = _block(root, readers, successors)
         placed.update(id(link) for link in block.links)
         blocks.append(block)
-    stranded = [call for call in happened if id(call) not in placed and call.f == "cas"]
-    if stranded:
-        blocks.append(_cas_cycle(stranded[0], readers, successors))
+    unplaced = [call for call in effective if id(call) not in placed and call.f == "cas"]
+    if unplaced:
+        blocks.append(_cas_cycle(unplaced[0], readers, successors))
     return blocks
 
 

@@ -47,40 +47,40 @@ def check_element(name: str, calls: Sequence[Call]) -> CheckResult | None:
                 return None
     if element.removes and (len(element.removes) > 1 or len(element.adds) > 1):
         return None
-    what = value_text(calls[0].args[0])
-    return _check(element, what, name) or Linearizable()
+    label = value_text(calls[0].args[0])
+    return _check(element, label, name) or Linearizable()
 
 
-def _check(element: _Element, what: str, name: str) -> Violation | None:
+def _check(element: _Element, label: str, name: str) -> Violation | None:
     adds, found = element.adds, element.found
     first = min(found, key=lambda call: call.end, default=None)
     if first is not None and not adds:
-        return Violation(f"{what} was found in {name}, but it was never added", [first])
+        return Violation(f"{label} was found in {name}, but it was never added", [first])
     if first is not None and first.end < min(add.start for add in adds):
         earliest = min(adds, key=lambda call: call.start)
-        reason = f"{what} was found in {name} before it was added"
+        reason = f"{label} was found in {name} before it was added"
         return Violation(reason, [first, earliest], first)
     shown = min((*found, *adds), key=lambda call: call.end, default=None)
     if shown is None or shown.end == NEVER:
         return None
     if not element.removes:
-        return _missed_for_ever(element.missed, shown, adds, what, name)
-    return _removed(element, shown, what, name)
+        return _missed_for_ever(element.missed, shown, adds, label, name)
+    return _removed(element, shown, label, name)
 
 
 def _missed_for_ever(
-    missed: Sequence[Call], shown: Call, adds: Sequence[Call], what: str, name: str
+    missed: Sequence[Call], shown: Call, adds: Sequence[Call], label: str, name: str
 ) -> Violation | None:
     """Find a contains that missed an element which was already present and never removed."""
     late = next((empty_take for empty_take in missed if empty_take.start > shown.end), None)
     if late is None:
         return None
-    how = "had been added to" if shown in adds else "had been found in"
-    reason = f"{what} {how} {name} and was never removed, but it was missing later"
+    phrase = "had been added to" if shown in adds else "had been found in"
+    reason = f"{label} {phrase} {name} and was never removed, but it was missing later"
     return Violation(reason, [shown, late], late)
 
 
-def _removed(element: _Element, shown: Call, what: str, name: str) -> Violation | None:
+def _removed(element: _Element, shown: Call, label: str, name: str) -> Violation | None:
     """Try to linearize one add, which takes effect by the end of `shown`, and one remove."""
     added, removal = shown.end, element.removes[0]
     late = next((empty_take for empty_take in element.missed if empty_take.start > added), None)
@@ -90,13 +90,13 @@ def _removed(element: _Element, shown: Call, what: str, name: str) -> Violation 
     seen_from: Moment = last.start if last is not None else BEGINNING
     involved = [*element.adds, shown, removal]
     if last is not None and seen_from > removal.end:
-        reason = f"{what} was found in {name} after it had been removed"
+        reason = f"{label} was found in {name} after it had been removed"
         if late is not None:
-            reason = f"{what} was found in {name} after its removal, but it was missing later"
+            reason = f"{label} was found in {name} after its removal, but it was missing later"
         proof = [*involved, last, *([late] if late is not None else [])]
         return Violation(reason, _unique(proof), late or last)
     if late is not None and element.adds[0].start > removal.end:
-        reason = f"{what} was added to {name} after its removal, but it was missing later"
+        reason = f"{label} was added to {name} after its removal, but it was missing later"
         return Violation(reason, _unique([*involved, late]), late)
     removed = max(removal.start, seen_from)
     inside = next((m for m in element.missed if m.start > added and m.end < removed), None)
@@ -104,7 +104,7 @@ def _removed(element: _Element, shown: Call, what: str, name: str) -> Violation 
         return None
     if last is not None and removed == seen_from:
         involved.append(last)
-    reason = f"{what} was not found in {name} although it was present during the whole lookup"
+    reason = f"{label} was not found in {name} although it was present during the whole lookup"
     return Violation(reason, _unique([*involved, inside]), inside)
 
 

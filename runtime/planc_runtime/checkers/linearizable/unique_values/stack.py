@@ -76,9 +76,9 @@ def _check_indeterminate(name: str, found: ContainerHistory) -> CheckResult | No
     urgent = deadlines(found.lifetimes, left)
     if can_be_nested(found.lifetimes, found.empty_spans, found.unknown_starts, left, urgent):
         return Linearizable()
-    wrong = _check_known(name, _seen(found))
-    if isinstance(wrong, Violation):
-        return wrong
+    violation = _check_known(name, _seen(found))
+    if isinstance(violation, Violation):
+        return violation
     short = shortage(urgent, found.unknown_starts)
     if short is not None:
         return _shortage_violation(name, found, short)

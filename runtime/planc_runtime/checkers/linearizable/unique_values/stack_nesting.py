@@ -72,7 +72,7 @@ class _Part:
 
 class _Peeling:
     def __init__(self, lifetimes: Sequence[Lifetime]) -> None:
-        solid = [
+        with_core = [
             p for p, lifetime in enumerate(lifetimes) if lifetime[PUT_BY] < lifetime[TAKEN_FROM]
         ]
         self._stays = lifetimes
@@ -82,15 +82,15 @@ class _Peeling:
         self._parts = 0
         self.parts: list[_Part] = []
         """The parts that remain to be processed."""
-        self._part_at_once(solid)
+        self._initial_partition(with_core)
 
-    def _part_at_once(self, solid: list[int]) -> None:
+    def _initial_partition(self, with_core: list[int]) -> None:
         """Make a part of each group of overlapping cores. A single lifetime needs no part."""
-        if not solid:
+        if not with_core:
             return
         lifetimes = self._stays
-        entering = sorted(solid, key=lambda p: lifetimes[p][PUT_BY])
-        leaving = sorted(solid, key=lambda p: lifetimes[p][TAKEN_FROM])
+        entering = sorted(with_core, key=lambda p: lifetimes[p][PUT_BY])
+        leaving = sorted(with_core, key=lambda p: lifetimes[p][TAKEN_FROM])
         begin, reached = 0, -inf
         for place, position in enumerate([*entering, _NONE]):
             if position != _NONE and lifetimes[position][PUT_BY] < reached:
@@ -117,8 +117,8 @@ class _Peeling:
         """
         lifetimes, owner, waiting, ready = self._stays, self._owner, part.waiting, part.ready
         while part.bottom != part.last:
-            must = lifetimes[part.bottom][PUT_BY]
-            while waiting and lifetimes[waiting[-1]][PUT_FROM] <= must:
+            deadline = lifetimes[part.bottom][PUT_BY]
+            while waiting and lifetimes[waiting[-1]][PUT_FROM] <= deadline:
                 position = waiting.pop()
                 if owner[position] == part.number:
                     heappush(ready, (-lifetimes[position][TAKEN_BY], position))
@@ -221,7 +221,7 @@ def _walk(link: Sequence[int], number: int, count: int) -> list[int]:
 
 def shrink_unnestable(lifetimes: Sequence[Lifetime], tangle: Sequence[int]) -> list[int]:
     """Shrink a set of lifetimes that cannot be nested."""
-    remaining, chunk, tries = list(tangle), max(1, len(tangle) // 2), _TRIES
+    remaining, chunk, tries = list(tangle), max(1, len(tangle) // 2), _SHRINK_BUDGET
     while True:
         place, before = 0, len(remaining)
         while place < len(remaining) and tries > 0:
@@ -236,5 +236,5 @@ def shrink_unnestable(lifetimes: Sequence[Lifetime], tangle: Sequence[int]) -> l
         chunk = max(1, chunk // 2)
 
 
-_TRIES = 200_000
+_SHRINK_BUDGET = 200_000
 """The limit on lifetimes examined in all shrinking trials together."""
