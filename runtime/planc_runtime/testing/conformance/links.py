@@ -328,7 +328,7 @@ async def _group_arrivals(
 ) -> tuple[int, int]:
     """Send from n1 to a group, and return how many datagrams n2 and n3 received.
 
-    Wait for the `wanted` counts first and then a little longer, so that any excess shows up too.
+    Wait for the `expected` counts first and then a little longer, so that any excess shows up too.
     """
     names = ("n2", "n3")
     before = [len(await _received(cluster, name, 0)) for name in names]
@@ -377,7 +377,7 @@ class TestRetransmission:
 async def _arrivals(
     cluster: ClusterFixture, pair: Pair, sent: int, expected: int, verb: str = "send"
 ) -> list[str]:
-    """Send datagrams and return those that arrived. Wait for `wanted` and then a little longer."""
+    """Send datagrams and return those that arrived. Wait for `expected`, then a little longer."""
     sender, receiver = pair
     before = len(await _received(cluster, receiver, 0))
     await cluster.request(sender, f"{verb} {receiver} {sent}")
