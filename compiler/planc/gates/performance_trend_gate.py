@@ -66,7 +66,7 @@ def _is_worse(measure: MeasureTrend, share: float) -> bool:
 
 
 def _is_suspect(measure: MeasureTrend, share: float) -> bool:
-    """Return whether it is far worse, or worse than ever in several consecutive runs."""
+    """Return whether a measure is far worse, or worse than ever in several consecutive runs."""
     in_a_row = _exceeds(measure, measure.lately or 1, share)
     return in_a_row or _is_worse(measure, share) or _is_alarming(measure, share)
 
@@ -90,7 +90,9 @@ def _lines(trends: Sequence[MeasureTrend], is_bad: Callable[[MeasureTrend], bool
 
 
 def _sudden_regressions(trends: Sequence[MeasureTrend], share: float) -> Iterator[str]:
-    """Yield the measures that this run made worse. One run is no proof, but it must not pass."""
+    """Yield the measures that regressed in this run. One run does not prove a regression, but it
+    prevents a pass.
+    """
     for measure in trends:
         if measure.before is None or measure.last == measure.before:
             continue

@@ -73,7 +73,9 @@ def check(file: File) -> Iterator[Finding]:
 
 
 def _places(file: File) -> Iterator[tuple[n.Text, str]]:
-    """Yield every string. Those in positions for secrets come first, with a description."""
+    """Yield every string. Strings in positions that usually hold secrets come first, with a
+    description.
+    """
     for part in parts(file.tree):
         if isinstance(part, n.Setting) and part.word == "auth":
             yield from ((each, "a password") for each in part.arguments[1:2] if _is_text(each))  # type: ignore[misc]

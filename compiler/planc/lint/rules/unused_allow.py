@@ -35,5 +35,5 @@ from planc.lint.rule import Finding, rule
     """,
 )
 def check(subject: object) -> Iterator[Finding]:
-    """Yield nothing. The linter implements this rule after all other rules have run."""
+    """Yield nothing, because the linter evaluates this rule itself after all other rules."""
     yield from ()
