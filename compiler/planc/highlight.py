@@ -25,26 +25,26 @@ from pygments.token import (
 from planc_grammar.keywords import load_keywords
 from planc_vocabulary.measures import PERCENTILE_LOOKAHEAD
 
-_WORDS = load_keywords()
+_KEYWORDS = load_keywords()
 _groups: Any = bygroups  # Pygments has no annotations for this function.
-_NOT_INSIDE = r"(?<![\w.-])"
+_WORD_START = r"(?<![\w.-])"
 _NO_NAME_FOLLOWS = r"(?![\w(.-])(?!\s*[=:,)])"
 _NOT_A_NAME = r"(?![\w(-])(?!\s*(?:=(?!=)|[:,).\]}]))"
 
 
-def _first(*roles: str) -> str:
+def _at_line_start(*roles: str) -> str:
     """Match a keyword at the start of a line, unless the word is assigned or called."""
-    listed = "|".join(word for role in roles for word in _WORDS[role])
+    listed = "|".join(word for role in roles for word in _KEYWORDS[role])
     return rf"^([ \t]*)({listed}){_NO_NAME_FOLLOWS}"
 
 
-def _between(*roles: str) -> words:
-    listed = [word for role in roles for word in _WORDS[role]]
-    return words(listed, prefix=_NOT_INSIDE, suffix=_NOT_A_NAME)
+def _mid_line(*roles: str) -> words:
+    listed = [word for role in roles for word in _KEYWORDS[role]]
+    return words(listed, prefix=_WORD_START, suffix=_NOT_A_NAME)
 
 
 def _anywhere(role: str) -> words:
-    return words(_WORDS[role], prefix=_NOT_INSIDE, suffix=r"(?![\w-])")
+    return words(_KEYWORDS[role], prefix=_WORD_START, suffix=r"(?![\w-])")
 
 
 class PlanLexer(RegexLexer):
@@ -78,10 +78,10 @@ class PlanLexer(RegexLexer):
                 r"^([ \t]*)(hook)([ \t]+)([A-Za-z_]\w*)",
                 _groups(Whitespace, Keyword.Reserved, Whitespace, Name.Variable),
             ),
-            (_first("declarations"), _groups(Whitespace, Keyword.Declaration)),
-            (_first("faults"), _groups(Whitespace, Keyword.Pseudo)),
-            (_first("statements"), _groups(Whitespace, Keyword)),
-            (_first("settings"), _groups(Whitespace, Keyword.Reserved)),
+            (_at_line_start("declarations"), _groups(Whitespace, Keyword.Declaration)),
+            (_at_line_start("faults"), _groups(Whitespace, Keyword.Pseudo)),
+            (_at_line_start("statements"), _groups(Whitespace, Keyword)),
+            (_at_line_start("settings"), _groups(Whitespace, Keyword.Reserved)),
             include("values"),
         ],
         "ids": [
@@ -127,8 +127,8 @@ class PlanLexer(RegexLexer):
             (_anywhere("constants"), Keyword.Constant),
             (_anywhere("operators"), Operator.Word),
             (r"(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)\b|SIG[A-Z]+\d*\b", Name.Constant),
-            (_between("faults"), Keyword.Pseudo),
-            (_between("statements", "settings", "connectives"), Keyword),
+            (_mid_line("faults"), Keyword.Pseudo),
+            (_mid_line("statements", "settings", "connectives"), Keyword),
             (r"[A-Za-z_]\w*(?=\()", Name.Function),
             (r"(?<=\.)[A-Za-z_]\w*", Name.Attribute),
             (r"[A-Za-z_]\w*", Name),

@@ -17,7 +17,7 @@ from planc.diff.config_comparison import Settings
 from planc.diff.referenced_code_discovery import Code
 from planc.source import SourceFile, Span
 
-_LONGEST = 90
+_MAX_TEXT_LENGTH = 90
 
 
 @dataclass(frozen=True)
@@ -92,7 +92,9 @@ class Revision:
         if span is None or source is None:
             return ""
         lines = source.text[span.start : span.end].splitlines()
-        words = " ".join((lines or [""])[0].split())
+        excerpt = " ".join((lines or [""])[0].split())
         if len(lines) > 1:
-            words += " ... }" if words.endswith("{") else " ..."
-        return words if len(words) <= _LONGEST else words[: _LONGEST - 3] + "..."
+            excerpt += " ... }" if excerpt.endswith("{") else " ..."
+        return (
+            excerpt if len(excerpt) <= _MAX_TEXT_LENGTH else excerpt[: _MAX_TEXT_LENGTH - 3] + "..."
+        )

@@ -62,7 +62,7 @@ def compare_claims(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
     for kind, subject in (("covers", "`covers`"), ("catches", "`catches`")):
         before, after = set(getattr(old, kind)), set(getattr(new, kind))
         if kind == "catches":
-            renamed = {name: former for (_, name), former in differ.new.plants.items()}
+            renamed = {name: previous for (_, name), previous in differ.new.plants.items()}
             after = {renamed.get(each, each) for each in after}
         report_names(differ, kind, subject, before - after, after - before, (old, new), WEAKER)
     compare_tags(differ, old.tags, new.tags, (old, new))
@@ -188,9 +188,9 @@ def compare_own_clusters(differ: Differ, old: m.Scenario, new: m.Scenario, scope
     """Compare the clusters that two scenarios declare, as `entity_matching` has paired them."""
     ids = {differ.old.identity(each.key): each for each in old.own_clusters}
     for each in new.own_clusters:
-        former = ids.pop(differ.new.identity(each.key), None)
-        if former is not None:
-            declaration_comparison.compare(differ, former, each, scope)
+        previous = ids.pop(differ.new.identity(each.key), None)
+        if previous is not None:
+            declaration_comparison.compare(differ, previous, each, scope)
         else:
             differ.add(DIFFERENT, "cluster", f"the cluster `{each.name}`", None, each)
     for each in ids.values():

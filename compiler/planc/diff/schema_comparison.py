@@ -32,7 +32,7 @@ from planc_vocabulary.json_schema import (
     normalize_schema,
 )
 
-_COMPARED = {
+_COMPARED_KEYWORDS = {
     "const", "enum", "items", "maxItems", "maxLength", "maximum", "minItems", "minLength",
     "minimum", "pattern", "properties", "required", "type",
 }  # fmt: skip
@@ -47,44 +47,56 @@ def compare_schemas(old: Any, new: Any) -> Verdict | None:
         before, after = normalize_schema(old), normalize_schema(new)
     except BadSchema:
         return None if old == new else DIFFERENT
-    return _compared(before, after) or (None if old == new else NEUTRAL)
+    return _compare_shapes(before, after) or (None if old == new else NEUTRAL)
 
 
-def _compared(old: Shape, new: Shape) -> Verdict | None:
+def _compare_shapes(old: Shape, new: Shape) -> Verdict | None:
     if old == new:
         return None
-    return DIFFERENT if _others(old) != _others(new) else combine_verdicts(_steps(old, new))
+    return (
+        DIFFERENT
+        if _other_keywords(old) != _other_keywords(new)
+        else combine_verdicts(_keyword_verdicts(old, new))
+    )
 
 
-def _others(shape: Shape) -> Shape:
+def _other_keywords(shape: Shape) -> Shape:
     closing = ("additionalProperties", NOTHING), ("additionalProperties", ANYTHING)
-    return {word: value for word, value in shape.items()
-            if word not in _COMPARED and (word, value) not in closing}  # fmt: skip
+    return {keyword: value for keyword, value in shape.items()
+            if keyword not in _COMPARED_KEYWORDS and (keyword, value) not in closing}  # fmt: skip
 
 
-def _steps(old: Shape, new: Shape) -> Iterator[Verdict]:
+def _keyword_verdicts(old: Shape, new: Shape) -> Iterator[Verdict]:
     """Yield a verdict for each keyword."""
     choices = _choices(old), _choices(new)
     types = _types(old), _types(new)
     if choices[0] is not None and choices[1] is not None:
         yield by_set(map(repr, choices[0]), map(repr, choices[1]), WEAKER) or NEUTRAL
         return
-    for given, other, lost in ((choices[0], types[1], WEAKER), (choices[1], types[0], STRONGER)):
-        if given is not None:
+    for values, other, verdict in (
+        (choices[0], types[1], WEAKER),
+        (choices[1], types[0], STRONGER),
+    ):
+        if values is not None:
             # An enumeration is stricter than a type if all of its values have that type.
-            yield lost if all(_type_of(each) in other for each in given) else DIFFERENT
+            yield verdict if all(_type_of(each) in other for each in values) else DIFFERENT
             return
     yield by_set(*types, WEAKER) or NEUTRAL
-    for word in ("minimum", "minLength", "minItems", "maximum", "maxLength", "maxItems"):
-        none, more = (-math.inf, STRONGER) if word.startswith("min") else (math.inf, WEAKER)
-        yield by_size(old.get(word, none), new.get(word, none), more) or NEUTRAL
-    yield _pattern(old.get("pattern"), new.get("pattern"))
+    for keyword in ("minimum", "minLength", "minItems", "maximum", "maxLength", "maxItems"):
+        unbounded, on_increase = (
+            (-math.inf, STRONGER) if keyword.startswith("min") else (math.inf, WEAKER)
+        )
+        yield (
+            by_size(old.get(keyword, unbounded), new.get(keyword, unbounded), on_increase)
+            or NEUTRAL
+        )
+    yield _compare_patterns(old.get("pattern"), new.get("pattern"))
     yield by_set(old.get("required", ()), new.get("required", ()), STRONGER) or NEUTRAL
-    yield _compared(old.get("items", ANYTHING), new.get("items", ANYTHING)) or NEUTRAL
-    yield from _properties(old, new)
+    yield _compare_shapes(old.get("items", ANYTHING), new.get("items", ANYTHING)) or NEUTRAL
+    yield from _property_verdicts(old, new)
 
 
-def _properties(old: Shape, new: Shape) -> Iterator[Verdict]:
+def _property_verdicts(old: Shape, new: Shape) -> Iterator[Verdict]:
     """Compare each property. An unlisted property is unrestricted, or forbidden in a closed
     schema.
     """
@@ -93,15 +105,15 @@ def _properties(old: Shape, new: Shape) -> Iterator[Verdict]:
     if closed[0] != closed[1]:
         yield WEAKER if closed[0] else STRONGER
     for name in {*before, *after}:
-        a, b = (None if name not in side and shut else side.get(name, ANYTHING)
-                for side, shut in zip((before, after), closed, strict=True))  # fmt: skip
+        a, b = (None if name not in side and is_closed else side.get(name, ANYTHING)
+                for side, is_closed in zip((before, after), closed, strict=True))  # fmt: skip
         if a is None or b is None:
             yield WEAKER if a is None else STRONGER
         else:
-            yield _compared(a, b) or NEUTRAL
+            yield _compare_shapes(a, b) or NEUTRAL
 
 
-def _pattern(old: str | None, new: str | None) -> Verdict:
+def _compare_patterns(old: str | None, new: str | None) -> Verdict:
     if old is None or new is None:
         return NEUTRAL if old == new else WEAKER if old is not None else STRONGER
     before, after = (("matches", ("line",), ("=", "text", each)) for each in (old, new))
@@ -116,9 +128,9 @@ def _choices(schema: Shape) -> list[Any] | None:
 
 
 def _types(schema: Shape) -> set[str]:
-    wanted = schema.get("type", TYPES)
-    found = {wanted} if isinstance(wanted, str) else set(wanted)
-    return found | {"integer"} if "number" in found else found
+    declared = schema.get("type", TYPES)
+    types = {declared} if isinstance(declared, str) else set(declared)
+    return types | {"integer"} if "number" in types else types
 
 
 def _type_of(value: Any) -> str:

@@ -12,46 +12,48 @@ from planc.diff.change import DIFFERENT, STRONGER, WEAKER
 from planc.diff.change_collector import Differ
 from planc.diff.revision_snapshot import Revision
 
-Moves = dict[tuple[str, str], m.Transition]
+TransitionTable = dict[tuple[str, str], m.Transition]
 """The legal transition for each state and event."""
 
 
 def compare_transitions(differ: Differ, old: m.StateMachine, new: m.StateMachine) -> None:
     """Compare two state machines for each state and event."""
-    sides = _moves(old), _moves(new)
+    sides = _transition_table(old), _transition_table(new)
     refused = _refused(differ.old, old, sides[0]), _refused(differ.new, new, sides[1])
-    for at in sorted({*sides[0], *sides[1]}):
-        before, after = (side.get(at) for side in sides)
+    for pair in sorted({*sides[0], *sides[1]}):
+        before, after = (side.get(pair) for side in sides)
         if before and after:
             if before.target != after.target:
-                subject = f"the target of {_place(at)} of `{new.name}`"
+                subject = f"the target of {_describe_pair(pair)} of `{new.name}`"
                 differ.add(DIFFERENT, "machine", subject, before, after,
                            texts=(before.target, after.target))  # fmt: skip
             continue
         differ.add(STRONGER if after else WEAKER, "machine", f"a transition of `{new.name}`",
                    before, after)  # fmt: skip
-        if at in refused[0] or at in refused[1]:
+        if pair in refused[0] or pair in refused[1]:
             texts = ("refused", "allowed") if after else ("allowed", "refused")
-            differ.add(WEAKER if after else STRONGER, "machine", f"{_place(at)} of `{new.name}`",
+            differ.add(WEAKER if after else STRONGER, "machine", f"{_describe_pair(pair)} of `{new.name}`",
                        before, after, texts=texts)  # fmt: skip
 
 
-def _place(at: tuple[str, str]) -> str:
-    return f"`{at[1]}` in state `{at[0]}`"
+def _describe_pair(pair: tuple[str, str]) -> str:
+    return f"`{pair[1]}` in state `{pair[0]}`"
 
 
-def _moves(machine: m.StateMachine) -> Moves:
+def _transition_table(machine: m.StateMachine) -> TransitionTable:
     return {(state, each.event): each for each in machine.transitions for state in each.sources}
 
 
-def _refused(side: Revision, machine: m.StateMachine, moves: Moves) -> set[tuple[str, str]]:
+def _refused(
+    side: Revision, machine: m.StateMachine, table: TransitionTable
+) -> set[tuple[str, str]]:
     """Return the illegal pairs of state and event, if a scenario expects them to be refused."""
     if not any(_expects_refusals(each, machine.key) for plan in side.snapshot.plans.values()
                for each in plan.scenarios):  # fmt: skip
         return set()
     states = {state for each in machine.transitions for state in (*each.sources, each.target)}
     events = {each.event for each in machine.transitions}
-    return {(state, event) for state in states for event in events} - set(moves)
+    return {(state, event) for state in states for event in events} - set(table)
 
 
 def _expects_refusals(scenario: m.Scenario, machine: str) -> bool:

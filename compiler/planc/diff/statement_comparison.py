@@ -36,8 +36,8 @@ from planc.diff.statement_pairing import pair
 def compare_statements(differ: Differ, old: m.Statement, new: m.Statement, scope: Scope) -> None:
     """Compare two paired statements. Any difference results in at least one change."""
     before = len(differ.found)
-    compare = _COMPARED.get(type(new))
-    if compare is not None and compare is _COMPARED.get(type(old)):
+    compare = _COMPARATORS.get(type(new))
+    if compare is not None and compare is _COMPARATORS.get(type(old)):
         compare(differ, old, new, scope)
     elif fault_comparison.injects_fault(old):
         differ.add(DIFFERENT, "fault", "the fault", old, new, scope)
@@ -86,7 +86,7 @@ def compare_runs(differ: Differ, old: m.Run, new: m.Run, scope: Scope) -> None:
             stricter_edit_caveats.longer_load,
         )
     compare_run_rates(differ, old, new, scope)
-    _timeline(differ, old, new, scope)
+    _compare_timelines(differ, old, new, scope)
 
 
 def compare_run_rates(differ: Differ, old: m.Run, new: m.Run, scope: Scope) -> None:
@@ -110,8 +110,8 @@ def compare_run_rates(differ: Differ, old: m.Run, new: m.Run, scope: Scope) -> N
     paired = [(a, b) for a, b in zip(*rates, strict=False)]
     steps = [compare_rates(differ, a, b, scope) for a, b in paired]
     texts = [", ".join(dict.fromkeys(side.text(each.span).removeprefix("rate ").strip() if each
-                                     else "closed loop" for each in held))
-             for side, held in ((differ.old, rates[0]), (differ.new, rates[1]))]  # fmt: skip
+                                     else "closed loop" for each in side_rates))
+             for side, side_rates in ((differ.old, rates[0]), (differ.new, rates[1]))]  # fmt: skip
     differ.add(
         combine_verdicts(each or NEUTRAL for each in steps),
         "load",
@@ -142,9 +142,9 @@ def compare_replacement(
     one, other = differ.old.declarations.get(old.key), differ.new.declarations.get(new.key)
     if one is None or other is None:
         return DIFFERENT, stricter_edit_caveats.either()
-    trial = differ.part()
-    compare(trial, one, other)
-    return trial.verdict, trial.caveat
+    nested_diff = differ.part()
+    compare(nested_diff, one, other)
+    return nested_diff.verdict, nested_diff.caveat
 
 
 def _compare_amount(
@@ -168,23 +168,25 @@ def compare_over(differ: Differ, old: m.Over, new: m.Over, scope: Scope) -> None
     _compare_amount(
         differ, "duration", "the timeline", old.duration, new.duration, scope, lines, later
     )
-    _timeline(differ, old, new, scope)
+    _compare_timelines(differ, old, new, scope)
 
 
-def _timeline(differ: Differ, old: m.Run | m.Over, new: m.Run | m.Over, scope: Scope) -> None:
+def _compare_timelines(
+    differ: Differ, old: m.Run | m.Over, new: m.Run | m.Over, scope: Scope
+) -> None:
     differ.lengths = differ.forms(old.duration, new.duration, scope)
     compare_blocks(differ, old.body, new.body, scope)
 
 
 def compare_at(differ: Differ, old: m.At, new: m.At, scope: Scope) -> None:
     if not differ.same(old.when, new.when, scope):
-        whens = differ.forms(old.when, new.when, scope)
-        lasts = [fault_comparison.longest(canon, each.body, env) for canon, each, env in (
+        starts = differ.forms(old.when, new.when, scope)
+        active_for = [fault_comparison.longest(canon, each.body, env) for canon, each, env in (
             (differ.old_canon, old, scope.old), (differ.new_canon, new, scope.new))]  # fmt: skip
-        before, after = map(_until_the_end, whens, lasts, differ.lengths)
+        before, after = map(_effective_duration, starts, active_for, differ.lengths)
         # A fault that is moved towards the end of its block is cut short by that end.
-        cut = lasts[0] == lasts[1] and differ.lengths[0] == differ.lengths[1]
-        verdict = (cut and by_size(before, after, STRONGER)) or DIFFERENT
+        same_lengths = active_for[0] == active_for[1] and differ.lengths[0] == differ.lengths[1]
+        verdict = (same_lengths and by_size(before, after, STRONGER)) or DIFFERENT
         differ.add(verdict, "fault-rhythm", "the start time", old.when, new.when, scope,
                    lines=(old.span, new.span),
                    caveat=stricter_edit_caveats.always(
@@ -192,10 +194,10 @@ def compare_at(differ: Differ, old: m.At, new: m.At, scope: Scope) -> None:
     compare_blocks(differ, old.body, new.body, scope)
 
 
-def _until_the_end(when: Form, lasts: float, length: Form) -> float:
+def _effective_duration(when: Form, active_for: float, length: Form) -> float:
     """Return how long a fault lasts before its block ends, as far as the plan specifies it."""
     start, end = strictness.numbers(when), strictness.numbers(length)
-    return min(lasts, end[0] - start[0]) if start and end else lasts
+    return min(active_for, end[0] - start[0]) if start and end else active_for
 
 
 def compare_steps(
@@ -266,12 +268,14 @@ def compare_picks(differ: Differ, old: m.Pick, new: m.Pick, scope: Scope) -> Non
     for i, j in pairs.changed:
         compare_blocks(differ, old.choices[i].body, new.choices[j].body, scope)
     for i in pairs.removed:
-        _choice(differ, old.choices[i], None)
+        _report_choice(differ, old.choices[i], None)
     for j in pairs.added:
-        _choice(differ, None, new.choices[j])
+        _report_choice(differ, None, new.choices[j])
 
 
-def _choice(differ: Differ, old: m.WeightedChoice | None, new: m.WeightedChoice | None) -> None:
+def _report_choice(
+    differ: Differ, old: m.WeightedChoice | None, new: m.WeightedChoice | None
+) -> None:
     """Report a removed or added choice. Removing an empty choice makes the others more likely."""
     choice = old or new
     is_empty = choice is not None and not choice.body
@@ -288,9 +292,9 @@ def _choice(differ: Differ, old: m.WeightedChoice | None, new: m.WeightedChoice 
 
 
 def compare_together(differ: Differ, old: m.Together, new: m.Together, scope: Scope) -> None:
-    trial = differ.part()
-    compare_blocks(trial, old.body, new.body, scope)
-    differ.found += [each for each in trial.found if each.change.kind != "order"]
+    nested_diff = differ.part()
+    compare_blocks(nested_diff, old.body, new.body, scope)
+    differ.found += [each for each in nested_diff.found if each.change.kind != "order"]
 
 
 def compare_deadlines(
@@ -339,7 +343,7 @@ def compare_explore(differ: Differ, old: m.Explore, new: m.Explore, scope: Scope
     )
 
 
-_COMPARED: dict[type[m.Statement], Callable[[Differ, Any, Any, Scope], None]] = {
+_COMPARATORS: dict[type[m.Statement], Callable[[Differ, Any, Any, Scope], None]] = {
     m.Run: compare_runs,
     m.Over: compare_over,
     m.At: compare_at,

@@ -43,15 +43,15 @@ def pair(
     same = equal(old, new)
     left = sorted(set(range(len(old))) - {a for a, _ in same})
     right = sorted(set(range(len(new))) - {b for _, b in same})
-    bags = {("old", i): Counter(leaves(old[i])) for i in left}
-    bags |= {("new", j): Counter(leaves(new[j])) for j in right}
+    leaf_counts = {("old", i): Counter(leaves(old[i])) for i in left}
+    leaf_counts |= {("new", j): Counter(leaves(new[j])) for j in right}
 
     candidates: list[tuple[float, int, int, int]] = []
     if least < SAME and len(left) <= _MAX_CANDIDATES and len(right) <= _MAX_CANDIDATES:
         for i in left:
             for j in right:
                 if kinds[0][i] == kinds[1][j]:
-                    score = overlap(bags["old", i], bags["new", j]) + bonus(i, j)
+                    score = overlap(leaf_counts["old", i], leaf_counts["new", j]) + bonus(i, j)
                     if score >= least:
                         candidates.append((-score, i + j, i, j))
     changed: list[tuple[int, int]] = []
@@ -66,13 +66,13 @@ def pair(
 
 def equal(old: Sequence[Form], new: Sequence[Form]) -> list[tuple[int, int]]:
     """Pair equal items in order of occurrence."""
-    places: dict[Form, list[int]] = {}
+    indices: dict[Form, list[int]] = {}
     for j, form in enumerate(new):
-        places.setdefault(form, []).append(j)
+        indices.setdefault(form, []).append(j)
     found = []
     for i, form in enumerate(old):
-        if places.get(form):
-            found.append((i, places[form].pop(0)))
+        if indices.get(form):
+            found.append((i, indices[form].pop(0)))
     return found
 
 

@@ -19,8 +19,8 @@ Parts = Sequence[m.Part]
 Caveat = Callable[[Parts], str]
 """Returns how an edit can make a scenario easier to pass, or "" if it cannot."""
 
-_SHARES = [row.name for row in MEASURES.values() if row.type == "percent"]
-_RATES = [row.name for row in MEASURES.values() if row.type in ("rate", "bandwidth")]
+_RATIO_MEASURES = [row.name for row in MEASURES.values() if row.type == "percent"]
+_RATE_MEASURES = [row.name for row in MEASURES.values() if row.type in ("rate", "bandwidth")]
 _EXTREMES = ("max", "min", "p100", "increase")
 _FIXED_WINDOWS = ("during faults", "before faults", "between")
 
@@ -28,7 +28,7 @@ _FIXED_WINDOWS = ("during faults", "before faults", "between")
 def is_average(measure: m.Measure) -> bool:
     """Return whether good operations can compensate for bad ones in a measure."""
     summarised = measure.stat is not None and measure.stat not in _EXTREMES
-    return summarised or measure.name in (*_SHARES, *_RATES)
+    return summarised or measure.name in (*_RATIO_MEASURES, *_RATE_MEASURES)
 
 
 def always(reason: str) -> Caveat:
@@ -48,7 +48,10 @@ def longer_load(parts: Parts) -> str:
 
 def heavier_load(parts: Parts) -> str:
     for each in parts:
-        counts = isinstance(each, m.ExpectMeasure) and each.measure.name in (*_RATES, "metric")
+        counts = isinstance(each, m.ExpectMeasure) and each.measure.name in (
+            *_RATE_MEASURES,
+            "metric",
+        )
         if counts and isinstance(each, m.ExpectMeasure) and each.form in (">", ">=", "within"):
             return f"more load raises `{each.measure.name}` towards its limit"
     return expected_failure(parts)

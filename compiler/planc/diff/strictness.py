@@ -46,8 +46,8 @@ def compare_amounts(old: Form, new: Form, more: Verdict) -> Verdict | None:
     before, after = numbers(old), numbers(new)
     if before is None or after is None:
         return DIFFERENT
-    steps = (by_size(x, y, more) for x, y in zip(before, after, strict=True))
-    return combine_verdicts(step for step in steps if step is not None)
+    verdicts = (by_size(x, y, more) for x, y in zip(before, after, strict=True))
+    return combine_verdicts(step for step in verdicts if step is not None)
 
 
 def compare_offsets(old: Form, new: Form, more: Verdict) -> Verdict | None:
@@ -60,7 +60,7 @@ def compare_offsets(old: Form, new: Form, more: Verdict) -> Verdict | None:
 
 # --- nodes --------------------------------------------------------------------------------------
 
-_MANY = 1000.0
+_ASSUMED_SIZE = 1000.0
 """The assumed size of a cluster of unknown size. It is large enough for its fractions to differ."""
 
 Sizes = Mapping[Any, int]
@@ -71,14 +71,14 @@ def compare_targets(old: Form, new: Form, sizes: tuple[Sizes, Sizes]) -> Verdict
     """Compare the targets of a fault. More nodes, or certainly hitting the leader, is stronger."""
     if old == new:
         return None
-    named = (_named(old), _named(new))
+    named = (_named_nodes(old), _named_nodes(new))
     if named[0] is not None and named[1] is not None:
         return by_set(named[0], named[1], STRONGER)
-    before, after = _hit(old, sizes[0]), _hit(new, sizes[1])
+    before, after = _target_extent(old, sizes[0]), _target_extent(new, sizes[1])
     if before is None or after is None or before == after:
         return DIFFERENT
-    steps = [by_size(x, y, STRONGER) for x, y in zip(before, after, strict=True)]
-    return combine_verdicts(each for each in steps if each)
+    verdicts = [by_size(x, y, STRONGER) for x, y in zip(before, after, strict=True)]
+    return combine_verdicts(each for each in verdicts if each)
 
 
 ONE_NODE: Form = ("node", None, None)
@@ -89,19 +89,19 @@ def compare_node_sets(old: Form, new: Form, sizes: tuple[Sizes, Sizes]) -> Verdi
     """Compare the nodes that are checked. A subset of the previous nodes is weaker."""
     if old == new:
         return None
-    named = (_named(old), _named(new))
+    named = (_named_nodes(old), _named_nodes(new))
     if named[0] is not None and named[1] is not None and ONE_NODE not in (old, new):
         return by_set(named[0], named[1], STRONGER)
-    hits = (_hit(old, sizes[0]), _hit(new, sizes[1]))
-    if hits[0] is None or hits[1] is None:
+    extents = (_target_extent(old, sizes[0]), _target_extent(new, sizes[1]))
+    if extents[0] is None or extents[1] is None:
         return DIFFERENT
     # `running` excludes the nodes that are down.
-    counts = [hit[1] - (0.5 if form[:2] == ("apply", "running") else 0)
-              for hit, form in zip(filter(None, hits), (old, new), strict=True)]  # fmt: skip
+    counts = [extent[1] - (0.5 if form[:2] == ("apply", "running") else 0)
+              for extent, form in zip(filter(None, extents), (old, new), strict=True)]  # fmt: skip
     return by_size(counts[0], counts[1], STRONGER) or DIFFERENT
 
 
-def _named(form: Form) -> tuple[Form, ...] | None:
+def _named_nodes(form: Form) -> tuple[Form, ...] | None:
     match form:
         case ("node", *_):
             return (form,)
@@ -112,35 +112,35 @@ def _named(form: Form) -> tuple[Form, ...] | None:
     return None
 
 
-def _hit(form: Form, sizes: Sizes) -> tuple[float, float] | None:
+def _target_extent(form: Form, sizes: Sizes) -> tuple[float, float] | None:
     """Return whether the leader is hit (0 never, 1 possibly, 2 always), and how many nodes are
     hit.
     """
     match form:
         case ("ref", identity):
-            return (2.0, float(sizes.get(identity, _MANY)))
+            return (2.0, float(sizes.get(identity, _ASSUMED_SIZE)))
         case ("node", *_):
             return (1.0, 1.0)
-        case ("ListOf", *_) if (listed := _named(form)) is not None:
+        case ("ListOf", *_) if (listed := _named_nodes(form)) is not None:
             return (1.0, float(len(set(listed))))
         case ("apply", "any_of", _, (count, population)):
-            known, among = numbers(count), _hit(population, sizes)
-            if known is None or among is None:
+            known, pool = numbers(count), _target_extent(population, sizes)
+            if known is None or pool is None:
                 return None
-            every = known[0] >= among[1]
-            return among if every else (min(among[0], 1.0), float(known[0]))
+            selects_all = known[0] >= pool[1]
+            return pool if selects_all else (min(pool[0], 1.0), float(known[0]))
         case ("apply", str() as function, _, arguments):
-            among = _hit(arguments[-1], sizes) if arguments else None
-            return _of_function(function, arguments, among, sizes)
+            pool = _target_extent(arguments[-1], sizes) if arguments else None
+            return _selector_extent(function, arguments, pool, sizes)
     return None
 
 
-def _of_function(
-    function: str, arguments: tuple[Form, ...], among: tuple[float, float] | None, sizes: Sizes
+def _selector_extent(
+    function: str, arguments: tuple[Form, ...], pool: tuple[float, float] | None, sizes: Sizes
 ) -> tuple[float, float] | None:
-    if among is None:
+    if pool is None:
         return None
-    size = among[1]
+    size = pool[1]
     match function:
         case "leader" | "leaders":
             return (2.0, 1.0)
@@ -153,13 +153,13 @@ def _of_function(
         case "majority":
             return (1.0, float(size // 2 + 1))
         case "nodes" | "each" | "running":
-            return among
+            return pool
         case "zone":
             return (1.0, size / 2)
         case "group":
-            hits = [_hit(each, sizes) for each in arguments]
-            known = [each for each in hits if each]
-            if len(known) < len(hits):
+            extents = [_target_extent(each, sizes) for each in arguments]
+            known = [each for each in extents if each]
+            if len(known) < len(extents):
                 return None
             return (max(each[0] for each in known), sum(each[1] for each in known))
     return None

@@ -23,8 +23,8 @@ from planc.diff.change_collector import Differ, Scope
 
 _RARITY_FACTOR = 5
 """The factor by which an operation's share must fall to count as weaker."""
-_KEYS = ("=", "number", 10)
-_STEPS = (("=", "number", 1), ("=", "number", 4))
+_DEFAULT_KEYS = ("=", "number", 10)
+_DEFAULT_STEPS = (("=", "number", 1), ("=", "number", 4))
 _SKEWED = ("zipf", "latest")
 _NO_SIZE = ("=", "size", 0)
 
@@ -39,7 +39,7 @@ def compare_mixes(old: Mapping[str, float], new: Mapping[str, float]) -> Verdict
     return DIFFERENT if rarer == commoner else WEAKER if rarer else STRONGER
 
 
-def _keys(differ: Differ, old: m.Keys | None, new: m.Keys | None) -> Verdict | None:
+def _compare_keys(differ: Differ, old: m.Keys | None, new: m.Keys | None) -> Verdict | None:
     """Compare key settings. More keys or a more uniform distribution cause fewer conflicts."""
     before, after = differ.forms(old and old.count, new and new.count, Scope())
     skews = [
@@ -47,13 +47,13 @@ def _keys(differ: Differ, old: m.Keys | None, new: m.Keys | None) -> Verdict | N
         for each in (old, new)
     ]
     steps = (
-        strictness.compare_amounts(before or _KEYS, after or _KEYS, WEAKER),
+        strictness.compare_amounts(before or _DEFAULT_KEYS, after or _DEFAULT_KEYS, WEAKER),
         by_size(skews[0], skews[1], STRONGER),
     )
-    return _together(*steps)
+    return _combine(*steps)
 
 
-def _values(differ: Differ, old: m.Values | None, new: m.Values | None) -> Verdict | None:
+def _compare_values(differ: Differ, old: m.Values | None, new: m.Values | None) -> Verdict | None:
     forms = {each.form if each else "unique" for each in (old, new)}
     if old and new and forms in ({"like"}, {"unlike"}):
         wider = schema_comparison.compare_schemas(
@@ -67,33 +67,41 @@ def _values(differ: Differ, old: m.Values | None, new: m.Values | None) -> Verdi
     return strictness.compare_amounts(before or _NO_SIZE, after or _NO_SIZE, STRONGER)
 
 
-def _steps(
+def _compare_steps(
     differ: Differ, old: m.TransactionSteps | None, new: m.TransactionSteps | None
 ) -> Verdict | None:
-    ends = differ.forms(old and (old.low, old.high), new and (new.low, new.high), Scope())
-    pairs = zip(ends[0] or _STEPS, ends[1] or _STEPS, strict=True)
+    bounds = differ.forms(old and (old.low, old.high), new and (new.low, new.high), Scope())
+    pairs = zip(bounds[0] or _DEFAULT_STEPS, bounds[1] or _DEFAULT_STEPS, strict=True)
     steps = [strictness.compare_amounts(a, b, STRONGER) for a, b in pairs]
     if old and new and old.shares and new.shares and dict(old.shares) != dict(new.shares):
         steps.append(compare_mixes(dict(old.shares), dict(new.shares)))
-    return _together(*steps)
+    return _combine(*steps)
 
 
-def _nodes(differ: Differ, old: m.Expression | None, new: m.Expression | None) -> Verdict | None:
+def _compare_nodes(
+    differ: Differ, old: m.Expression | None, new: m.Expression | None
+) -> Verdict | None:
     if old is None or new is None:
         return WEAKER if old is None else STRONGER
     return strictness.compare_node_sets(*differ.forms(old, new, Scope()), differ.sizes)
 
 
-def _together(*steps: Verdict | None) -> Verdict | None:
+def _combine(*steps: Verdict | None) -> Verdict | None:
     return combine_verdicts(filter(None, steps)) if any(steps) else None
 
 
 ORDERS: dict[
     str, tuple[Callable[[Differ, Any, Any], Verdict | None], stricter_edit_caveats.Caveat]
 ] = {
-    "keys": (_keys, stricter_edit_caveats.always("less data is stored")),
-    "values": (_values, stricter_edit_caveats.always("the previous values are sent less often")),
-    "steps": (_steps, stricter_edit_caveats.always("longer transactions commit less often")),
-    "nodes": (_nodes, stricter_edit_caveats.other_load),
+    "keys": (_compare_keys, stricter_edit_caveats.always("less data is stored")),
+    "values": (
+        _compare_values,
+        stricter_edit_caveats.always("the previous values are sent less often"),
+    ),
+    "steps": (
+        _compare_steps,
+        stricter_edit_caveats.always("longer transactions commit less often"),
+    ),
+    "nodes": (_compare_nodes, stricter_edit_caveats.other_load),
 }
 """For each workload setting, its comparison and how a stronger value can hide a defect."""

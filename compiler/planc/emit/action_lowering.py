@@ -119,8 +119,8 @@ class Actions:
         name = local.bind(node.name, identifier(node.name))
         inner = Actions(Expressions(self.exprs.module, local), self.marks)
         actions = inner.arguments(node.body, node)
-        alone = len(actions) == 1 and actions[0].comment is None
-        body = actions[0].value if alone else planc("sequence", *actions)
+        is_single = len(actions) == 1 and actions[0].comment is None
+        body = actions[0].value if is_single else planc("sequence", *actions)
         return planc(
             "for_each", Constant(node.name), self.exprs.lower(node.values), Lambda(name, body)
         )
@@ -211,12 +211,12 @@ def expectation(exprs: Expressions, node: m.Expectation) -> Code:
 
 def history(exprs: Expressions, node: m.ExpectHistory) -> Code:
     if node.property == "no-lost-writes":
-        some = "some" if node.negated else "no"
-        return planc(f"{some}_acknowledged_write_is_lost")
-    which = planc("history", *([exprs.lower(node.workload)] if node.workload else []))
+        quantifier = "some" if node.negated else "no"
+        return planc(f"{quantifier}_acknowledged_write_is_lost")
+    selector = planc("history", *([exprs.lower(node.workload)] if node.workload else []))
     model = [keyword("model", Constant(node.model))] if node.model else []
     method = "is_not" if node.negated else "is_"
-    return which.method(method, Argument(Constant(node.property)), *model)
+    return selector.method(method, Argument(Constant(node.property)), *model)
 
 
 def log(exprs: Expressions, node: m.ExpectNoLogLine) -> Code:

@@ -6,7 +6,7 @@ from planc import model as m
 from planc.emit.expression_lowering import Expressions
 from planc.emit.python_tree import Argument, Call, Code, Constant, Dict, call, entry, keyword, planc
 
-_ENDINGS = {"ok": "succeeds", "has": "answers", "fails": "fails", "late": "times_out"}
+_OUTCOME_FUNCTIONS = {"ok": "succeeds", "has": "answers", "fails": "fails", "late": "times_out"}
 
 
 def request(exprs: Expressions, node: m.Probe | m.Action) -> Code:
@@ -85,7 +85,7 @@ def condition(exprs: Expressions, node: m.Condition) -> Code:
     if isinstance(node.call, m.PythonCall):
         return python(exprs, node.call)
     has = [exprs.lower(node.has)] if node.has else []
-    return planc(_ENDINGS[node.form], in_action(exprs, node.call), *has)
+    return planc(_OUTCOME_FUNCTIONS[node.form], in_action(exprs, node.call), *has)
 
 
 def in_scenario(exprs: Expressions, node: m.Call) -> Call:

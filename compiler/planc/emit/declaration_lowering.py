@@ -61,26 +61,26 @@ class Declarations:
     # --- services -------------------------------------------------------------------------------
 
     def service(self, node: m.Service) -> list[Argument]:
-        found = [Argument(Constant(node.name)), constant("folder", node.folder)]
-        found += self.exprs.options(command=node.command)
-        found += [constant("python", node.python)] if node.python else []
-        found += self.exprs.options(cwd=node.cwd, setup=node.setup, user=node.user)
-        found += self.pairs("env", node.env) + self.pairs("files", node.files)
-        found += self.table("copies", {name: Constant(path) for name, path in node.copies})
-        found += self.table("modes", {name: Constant(mode) for name, mode in node.modes})
-        found += self.table("ports", {name: Constant(port) for name, port in node.ports})
-        found += [keyword("tls", strings(node.tls))] if node.tls else []
-        found += self.pairs("params", node.params)
-        found += self.list_argument("needs", [self.need(need) for need in node.needs])
-        found += [keyword("ready", self.ready(node.ready))] if node.ready else []
-        found += [keyword("status", self.status(node.status))] if node.status else []
-        found += [keyword("metrics", self.metrics(node.metrics))] if node.metrics else []
-        found += self.table("roles", {r.name: self.exprs.lower(r.when) for r in node.roles})
-        found += [keyword("stop", self.stop(node.stop))] if node.stop else []
-        found += self.table("plants", {plant.name: self.plant(plant) for plant in node.plants})
-        found += self.table("hooks", {h.name: request(self.exprs, h.request) for h in node.hooks})
-        found += constants({"mortal": node.mortal or None})
-        return found + self.actions.after_ready(node.after_ready)
+        args = [Argument(Constant(node.name)), constant("folder", node.folder)]
+        args += self.exprs.options(command=node.command)
+        args += [constant("python", node.python)] if node.python else []
+        args += self.exprs.options(cwd=node.cwd, setup=node.setup, user=node.user)
+        args += self.pairs("env", node.env) + self.pairs("files", node.files)
+        args += self.table("copies", {name: Constant(path) for name, path in node.copies})
+        args += self.table("modes", {name: Constant(mode) for name, mode in node.modes})
+        args += self.table("ports", {name: Constant(port) for name, port in node.ports})
+        args += [keyword("tls", strings(node.tls))] if node.tls else []
+        args += self.pairs("params", node.params)
+        args += self.list_argument("needs", [self.need(need) for need in node.needs])
+        args += [keyword("ready", self.ready(node.ready))] if node.ready else []
+        args += [keyword("status", self.status(node.status))] if node.status else []
+        args += [keyword("metrics", self.metrics(node.metrics))] if node.metrics else []
+        args += self.table("roles", {r.name: self.exprs.lower(r.when) for r in node.roles})
+        args += [keyword("stop", self.stop(node.stop))] if node.stop else []
+        args += self.table("plants", {plant.name: self.plant(plant) for plant in node.plants})
+        args += self.table("hooks", {h.name: request(self.exprs, h.request) for h in node.hooks})
+        args += constants({"mortal": node.mortal or None})
+        return args + self.actions.after_ready(node.after_ready)
 
     def need(self, need: m.Need) -> Call:
         sources = {source.form: source.name for source in need.sources}
@@ -114,20 +114,20 @@ class Declarations:
 
     def cluster(self, node: m.Cluster) -> list[Argument]:
         """Return the arguments that planc.cluster and s.cluster share."""
-        found = [Argument(Constant(node.name))]
-        found += [Argument(self.nodes(member)) for member in node.members]
-        found += self.pairs("set", node.settings)
+        args = [Argument(Constant(node.name))]
+        args += [Argument(self.nodes(member)) for member in node.members]
+        args += self.pairs("set", node.settings)
         if node.links is not None:
             links = node.links
             options = durations(jitter=links.jitter or None)
             options += quantities("percent", loss=links.loss) + quantities(
                 "bandwidth", rate=links.rate
             )
-            found.append(
+            args.append(
                 keyword("links", planc("links", literal(links.delay, "duration"), *options))
             )
-        found += durations(retransmit=node.retransmit)
-        return found + self.actions.after_ready(node.after_ready)
+        args += durations(retransmit=node.retransmit)
+        return args + self.actions.after_ready(node.after_ready)
 
     def nodes(self, member: m.Nodes) -> Call:
         options = constants(
@@ -138,27 +138,23 @@ class Declarations:
         )
 
     def client(self, node: m.Client) -> list[Argument]:
-        found = [Argument(Constant(node.name)), constant("over", node.over)]
+        args = [Argument(Constant(node.name)), constant("over", node.over)]
         if node.over in ("python", "exec"):
-            found.append(constant("folder", node.folder))
-        found += constants({"python": node.python, "port": node.port})
-        found += self.list_argument(
-            "operations", [self.operation(each) for each in node.operations]
-        )
-        found += [keyword("fail_on", strings(node.fail_on))] if node.fail_on else []
-        found += [keyword("unknown_on", strings(node.unknown_on))] if node.unknown_on else []
-        for word, statuses in (("ok_on", node.ok_on), ("absent_on", node.absent_on)):
-            found += [keyword(word, strings(tuple(map(str, statuses))))] if statuses else []
-        found += self.exprs.options(absent_when=node.absent_when)
-        found += durations(timeout=node.timeout, lease=node.lease) + constants(
-            {"route": node.route}
-        )
-        found += [keyword("headers", headers(self.exprs, node.headers))] if node.headers else []
-        found += self.pairs("connect", node.connect)
-        found += self.exprs.options(isolation=node.isolation)
-        found += [keyword("token", self.token(node.token))] if node.token else []
-        found += [keyword("tls", self.tls(node.tls))] if node.tls else []
-        return found
+            args.append(constant("folder", node.folder))
+        args += constants({"python": node.python, "port": node.port})
+        args += self.list_argument("operations", [self.operation(each) for each in node.operations])
+        args += [keyword("fail_on", strings(node.fail_on))] if node.fail_on else []
+        args += [keyword("unknown_on", strings(node.unknown_on))] if node.unknown_on else []
+        for option, statuses in (("ok_on", node.ok_on), ("absent_on", node.absent_on)):
+            args += [keyword(option, strings(tuple(map(str, statuses))))] if statuses else []
+        args += self.exprs.options(absent_when=node.absent_when)
+        args += durations(timeout=node.timeout, lease=node.lease) + constants({"route": node.route})
+        args += [keyword("headers", headers(self.exprs, node.headers))] if node.headers else []
+        args += self.pairs("connect", node.connect)
+        args += self.exprs.options(isolation=node.isolation)
+        args += [keyword("token", self.token(node.token))] if node.token else []
+        args += [keyword("tls", self.tls(node.tls))] if node.tls else []
+        return args
 
     def token(self, node: m.ClientCall) -> Call:
         arguments = [self.exprs.lower(each) for each in node.arguments]
@@ -186,17 +182,17 @@ class Declarations:
         return node.means not in ("", str(infer_from_names(node.name, node.parameters)))
 
     def workload(self, node: m.Workload) -> list[Argument]:
-        found = [Argument(Constant(node.name))]
-        found += self.exprs.options(on=node.cluster, client=node.client)
-        found += self.numbers(clients=node.clients, processes=node.processes)
-        found += [keyword("rate", self.rate(node.rate))] if node.rate else []
-        found += self.numbers(think=node.think)
-        found += self.table("mix", {name: Constant(share) for name, share in node.mix})
-        found += [keyword("keys", self.keys(node.keys))] if node.keys else []
-        found += [keyword("values", self.values(node.values))] if node.values else []
-        found += [keyword("steps", self.steps(node.steps))] if node.steps else []
-        found += self.numbers(operations=node.operations, timeout=node.timeout)
-        return found + self.exprs.options(nodes=node.nodes)
+        args = [Argument(Constant(node.name))]
+        args += self.exprs.options(on=node.cluster, client=node.client)
+        args += self.numbers(clients=node.clients, processes=node.processes)
+        args += [keyword("rate", self.rate(node.rate))] if node.rate else []
+        args += self.numbers(think=node.think)
+        args += self.table("mix", {name: Constant(share) for name, share in node.mix})
+        args += [keyword("keys", self.keys(node.keys))] if node.keys else []
+        args += [keyword("values", self.values(node.values))] if node.values else []
+        args += [keyword("steps", self.steps(node.steps))] if node.steps else []
+        args += self.numbers(operations=node.operations, timeout=node.timeout)
+        return args + self.exprs.options(nodes=node.nodes)
 
     def rate(self, rate: m.Rate) -> Code:
         if rate.end is None or rate.over is None:
@@ -211,8 +207,8 @@ class Declarations:
         return planc("keys", count, Constant(keys.distribution), *parameter, *name)
 
     def steps(self, steps: m.TransactionSteps) -> Call:
-        ends = self.exprs.number(steps.low), self.exprs.number(steps.high)
-        return planc("steps", *ends, *constants(dict(steps.shares)))
+        bounds = self.exprs.number(steps.low), self.exprs.number(steps.high)
+        return planc("steps", *bounds, *constants(dict(steps.shares)))
 
     def values(self, values: m.Values) -> Call:
         if values.described is not None:
@@ -234,22 +230,22 @@ class Declarations:
             )
             for route in node.routes
         ]
-        found = [Argument(Constant(node.name)), Argument(List(positional(*routes)))]
-        return found + constants({"port": node.port})
+        args = [Argument(Constant(node.name)), Argument(List(positional(*routes)))]
+        return args + constants({"port": node.port})
 
     def reply(self, reply: m.MockReply) -> Call:
-        found = [Argument(self.exprs.number(reply.status))]
-        found += self.exprs.options(json=reply.json_body, text=reply.text)
-        found += [keyword("headers", headers(self.exprs, reply.headers))] if reply.headers else []
-        found += self.numbers(after=reply.after)
+        args = [Argument(self.exprs.number(reply.status))]
+        args += self.exprs.options(json=reply.json_body, text=reply.text)
+        args += [keyword("headers", headers(self.exprs, reply.headers))] if reply.headers else []
+        args += self.numbers(after=reply.after)
         chances = constants({"probability": reply.probability, "cut": reply.cut})
-        return planc("reply", *found, *chances)
+        return planc("reply", *args, *chances)
 
     def machine(self, node: m.StateMachine) -> list[Argument]:
-        found = [Argument(Constant(node.name))]
-        found += self.exprs.options(on=node.cluster, of=node.service, client=node.client)
-        found += self.exprs.options(state=node.state)
-        found += constants({"initial": node.initial})
+        args = [Argument(Constant(node.name))]
+        args += self.exprs.options(on=node.cluster, of=node.service, client=node.client)
+        args += self.exprs.options(state=node.state)
+        args += constants({"initial": node.initial})
         transitions = [
             planc(
                 "transition",
@@ -259,7 +255,7 @@ class Declarations:
             )
             for each in node.transitions
         ]
-        return [*found, keyword("transitions", List(positional(*transitions)))]
+        return [*args, keyword("transitions", List(positional(*transitions)))]
 
     def interleaving(self, node: m.Interleaving) -> Call:
         turns = [
@@ -272,8 +268,8 @@ class Declarations:
             for each in node.turns
         ]
         given = List(positional(*(self.exprs.sql(each) for each in node.given)))
-        found = [keyword("given", given)] if node.given else []
-        return planc("interleaving", Constant(node.title), *turns, *found)
+        args = [keyword("given", given)] if node.given else []
+        return planc("interleaving", Constant(node.title), *turns, *args)
 
     # --- argument helpers -------------------------------------------------------------------------
 

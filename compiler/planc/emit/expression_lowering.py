@@ -57,7 +57,7 @@ _FUNCTIONS = {
     "or_none": "or_none",
 }
 _MIRRORED = {"==": "==", "!=": "!=", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
-_OF_NODES = {"status": "status_of", "log": "log_of"}
+_NODE_FIELD_FUNCTIONS = {"status": "status_of", "log": "log_of"}
 
 
 class Expressions:
@@ -151,8 +151,8 @@ class Expressions:
 
     def member(self, value: m.Expression, field: str) -> Code:
         owner = self.operand(value)
-        if value.type in ("nodes", "cluster") and field in _OF_NODES:
-            return planc(_OF_NODES[field], owner)
+        if value.type in ("nodes", "cluster") and field in _NODE_FIELD_FUNCTIONS:
+            return planc(_NODE_FIELD_FUNCTIONS[field], owner)
         return Subscript(owner, Constant(field))
 
     def items(self, items: tuple[m.Expression, ...], wrapped: bool) -> Code:

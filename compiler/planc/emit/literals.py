@@ -10,16 +10,16 @@ from __future__ import annotations
 import math
 import re
 
-_SHORT = {"\\": "\\\\", "\n": "\\n", "\r": "\\r", "\t": "\\t"}
-_PLAIN = re.compile(r"[ !#-&(-\[\]-~]*")
+_SHORT_ESCAPES = {"\\": "\\\\", "\n": "\\n", "\r": "\\r", "\t": "\\t"}
+_NEEDS_NO_ESCAPE = re.compile(r"[ !#-&(-\[\]-~]*")
 
 
 def string(text: str) -> str:
     """Print `text` as a string literal in the formatter's preferred quotes."""
-    if _PLAIN.fullmatch(text):
+    if _NEEDS_NO_ESCAPE.fullmatch(text):
         return f'"{text}"'
     quote = "'" if text.count('"') > text.count("'") else '"'
-    return quote + "".join(_visible(character, quote) for character in text) + quote
+    return quote + "".join(_escape(character, quote) for character in text) + quote
 
 
 def number(value: int | float) -> str:
@@ -45,7 +45,7 @@ def docstring(text: str) -> str:
     """
     line = " ".join(text.split()).replace('"', "'")[:200] or "A plan"
     closing = "" if line[-1] in ".!?" else "."
-    return '"""' + "".join(_visible(character, "") for character in line) + closing + '"""'
+    return '"""' + "".join(_escape(character, "") for character in line) + closing + '"""'
 
 
 def comment(text: str) -> str:
@@ -54,13 +54,13 @@ def comment(text: str) -> str:
     Colons and equals signs are escaped because a path such as `coding:utf-7` in the first two
     lines would otherwise declare the module's encoding (PEP 263).
     """
-    visible = "".join(_visible(character, ":=") for character in text)
-    return visible.replace("\\:", "\\x3a").replace("\\=", "\\x3d")
+    escaped = "".join(_escape(character, ":=") for character in text)
+    return escaped.replace("\\:", "\\x3a").replace("\\=", "\\x3d")
 
 
-def _visible(character: str, quotes: str) -> str:
-    if character in _SHORT:
-        return _SHORT[character]
+def _escape(character: str, quotes: str) -> str:
+    if character in _SHORT_ESCAPES:
+        return _SHORT_ESCAPES[character]
     if character.isprintable():
         return "\\" + character if character in quotes else character
     code = ord(character)

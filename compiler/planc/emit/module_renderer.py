@@ -32,15 +32,15 @@ def emit(plan: m.Plan, place: LibraryPathOf | None = None) -> Module:
     which indicates a bug in this package, instead of returning code that is not on the allowlist.
     """
     lowered = view(plan, place)
-    return Module(_printed(lowered.view), lowered.tests)
+    return Module(_render(lowered.view), lowered.tests)
 
 
 def emit_library(library: m.Library, place: LibraryPathOf) -> str:
     """Generate the module of a library."""
-    return _printed(view_library(library, place))
+    return _render(view_library(library, place))
 
 
-def _printed(view: ModuleView) -> str:
+def _render(view: ModuleView) -> str:
     text = _template().render(module=view)
     require_allowed(text)
     return text

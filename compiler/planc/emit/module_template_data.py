@@ -192,14 +192,14 @@ class _PlanModule(_Module):
         title = _TitleExpressions(self.names, parameters).lower(node.title)
         arguments = [Argument(Variable("PLAN")), Argument(title)]
         for name, keys in (("clusters", node.clusters), ("mocks", node.mocks)):
-            things = [Variable(self.names.allocate(key, "x")) for key in keys]
-            arguments += [keyword(name, List(positional(*things)))] if things else []
-        for name, words in (
+            variables = [Variable(self.names.allocate(key, "x")) for key in keys]
+            arguments += [keyword(name, List(positional(*variables)))] if variables else []
+        for name, labels in (
             ("covers", node.covers),
             ("catches", node.catches),
             ("tags", node.tags),
         ):
-            arguments += [keyword(name, strings(words))] if words else []
+            arguments += [keyword(name, strings(labels))] if labels else []
         arguments += constants(
             {"severity": node.severity, "timeout": node.timeout, "seed": node.seed}
         )
@@ -212,8 +212,8 @@ class _PlanModule(_Module):
         if units := units_of(node):
             named = [entry(parameters[name], Constant(unit)) for name, unit in units.items()]
             arguments.append(keyword("units", Dict(tuple(named))))
-        if words := needs(self.plan, node):
-            arguments.append(keyword("needs", strings(words)))
+        if labels := needs(self.plan, node):
+            arguments.append(keyword("needs", strings(labels)))
         if run := user_code(self.plan, node):
             arguments.append(keyword("user_code", List(positional(*map(self.run, run)))))
         return planc("scenario", *arguments)

@@ -53,14 +53,14 @@ def fits(line: str) -> bool:
 
     An overestimate is safe: it causes an unnecessary line break, which the formatter keeps.
     """
-    return len(line) <= WIDTH and (line.isascii() or len(line) + _wide(line) <= WIDTH)
+    return len(line) <= WIDTH and (line.isascii() or len(line) + _count_wide(line) <= WIDTH)
 
 
-def _wide(line: str) -> int:
+def _count_wide(line: str) -> int:
     return sum(not character.isascii() for character in line)
 
 
-def _trailing(comment: str | None) -> str:
+def _comment_suffix(comment: str | None) -> str:
     return f"  # {comment}" if comment is not None else ""
 
 
@@ -72,7 +72,7 @@ class _Printer:
         self, code: Code, indent: str, before: str, after: str, comment: str | None
     ) -> list[str]:
         """Print code with its comment, which follows the opening bracket if the code is split."""
-        tail = _trailing(comment)
+        tail = _comment_suffix(comment)
         one_line = not code.must_break and fits(indent + before + code.flat + after + tail)
         if one_line or not isinstance(code, Bracketed) or not code.arguments:
             return self.print(code, indent, before, after + tail)

@@ -15,26 +15,28 @@ from collections.abc import Iterable
 from planc import model as m
 from planc.emit.unicode_identifiers import short_hash, words_of
 
-_TAKEN = frozenset(
+_RESERVED = frozenset(
     {*keyword.kwlist, *keyword.softkwlist, *dir(builtins), "planc", "s", "run", "PLAN"}
 )
-_LOOKED_FOR = re.compile(r"(test|pytest|setup|teardown|load_tests|collect_ignore|_)", re.IGNORECASE)
-_LONGEST = 60
+_SPECIAL_PREFIX = re.compile(
+    r"(test|pytest|setup|teardown|load_tests|collect_ignore|_)", re.IGNORECASE
+)
+_MAX_LENGTH = 60
 
 
 def identifier(name: str) -> str:
     """Convert a name in a plan to an ASCII Python identifier."""
-    plain = re.sub(r"\W", "_", name, flags=re.ASCII)[:_LONGEST] or "x"
-    if _LOOKED_FOR.match(plain) or plain[0].isdigit():
+    plain = re.sub(r"\W", "_", name, flags=re.ASCII)[:_MAX_LENGTH] or "x"
+    if _SPECIAL_PREFIX.match(plain) or plain[0].isdigit():
         plain = f"plan_{plain.lstrip('_')}"
-    return f"{plain}_" if plain in _TAKEN else plain
+    return f"{plain}_" if plain in _RESERVED else plain
 
 
 def name_of_test(title: str) -> str:
     """Convert the literal part of a scenario's title to the name of its test."""
     words = "_".join(words_of(title))
-    if len(words) > _LONGEST:
-        cut = words[:_LONGEST]
+    if len(words) > _MAX_LENGTH:
+        cut = words[:_MAX_LENGTH]
         words = cut.rpartition("_")[0] or cut
         words += "" if words.isascii() else f"_{short_hash(title)}"
     if title.strip() and not words:
@@ -95,7 +97,9 @@ class Names:
 
 def name_tests(names: Names, scenarios: Iterable[m.Scenario]) -> tuple[str, ...]:
     """Name the tests of a plan in order. The declarations must be named already."""
-    return tuple(names.allocate(f"test {each.name}", _of_title(each.title)) for each in scenarios)
+    return tuple(
+        names.allocate(f"test {each.name}", _test_name_for(each.title)) for each in scenarios
+    )
 
 
 def name_all(plan: m.Plan) -> tuple[Names, tuple[str, ...]]:
@@ -143,7 +147,7 @@ def exported_name(name: str) -> str:
     return plain if plain == name else f"{plain.rstrip('_')}_{short_hash(name)}"
 
 
-def _of_title(title: m.Expression) -> str:
+def _test_name_for(title: m.Expression) -> str:
     match title:
         case m.Constant(value=str() as text):
             return name_of_test(text)

@@ -137,14 +137,14 @@ class Subscript(Code):
     __slots__ = ("index", "value")
 
     def __init__(self, value: Code, index: Code) -> None:
-        loose = isinstance(value, Operation | Negative)
-        owner = f"({value.flat})" if loose else value.flat
+        needs_parens = isinstance(value, Operation | Negative)
+        owner = f"({value.flat})" if needs_parens else value.flat
         super().__init__(f"{owner}[{index.flat}]", value.must_break)
         self.value = value
         self.index = index
 
 
-_BINDING = {"*": 3, "/": 3, "+": 2, "-": 2}
+_PRECEDENCE = {"*": 3, "/": 3, "+": 2, "-": 2}
 _COMPARISON = 1
 
 
@@ -157,7 +157,7 @@ class Operation(Code):
         self.operator = operator
         self.left = left
         self.right = right
-        self.binding = _BINDING.get(operator, _COMPARISON)
+        self.binding = _PRECEDENCE.get(operator, _COMPARISON)
         sides = self._operand(left, False), self._operand(right, True)
         super().__init__(f" {operator} ".join(sides), left.must_break or right.must_break)
 
@@ -168,8 +168,10 @@ class Operation(Code):
     def _operand(self, operand: Code, right: bool) -> str:
         """Print an operand, with parentheses if precedence requires them."""
         if isinstance(operand, Operation):
-            loose = operand.binding <= self.binding if right else operand.binding < self.binding
-            if loose or operand.binding == _COMPARISON:
+            needs_parens = (
+                operand.binding <= self.binding if right else operand.binding < self.binding
+            )
+            if needs_parens or operand.binding == _COMPARISON:
                 return f"({operand.flat})"
         return operand.flat
 
@@ -178,8 +180,8 @@ class Negative(Code):
     __slots__ = ("value",)
 
     def __init__(self, value: Code) -> None:
-        loose = isinstance(value, Operation | Negative)
-        super().__init__(f"-({value.flat})" if loose else f"-{value.flat}", value.must_break)
+        needs_parens = isinstance(value, Operation | Negative)
+        super().__init__(f"-({value.flat})" if needs_parens else f"-{value.flat}", value.must_break)
         self.value = value
 
 

@@ -56,10 +56,10 @@ class ScenarioBodyWriter:
 
     def block(self, body: tuple[m.Statement, ...], depth: int) -> None:
         """Write a block in a new scope."""
-        around = self.local
-        self.enter(around.block())
+        outer = self.local
+        self.enter(outer.block())
         self.statements(body, depth)
-        self.enter(around)
+        self.enter(outer)
 
     def statements(self, body: tuple[m.Statement, ...], depth: int) -> None:
         for node in body:
@@ -179,8 +179,8 @@ class ScenarioBodyWriter:
 
     def loop(self, node: m.For, depth: int) -> None:
         values = self.exprs.lower(node.values)
-        around = self.local
-        inner = around.block()
+        outer = self.local
+        inner = outer.block()
         name = inner.bind(node.name, identifier(node.name))
         if node.generated:
             count = self.exprs.number(node.generated.count)
@@ -200,4 +200,4 @@ class ScenarioBodyWriter:
             self.write(code, depth, node, before=f"for {name} in await ", after=":")
         self.enter(inner)
         self.block(node.body, depth + 1)
-        self.enter(around)
+        self.enter(outer)

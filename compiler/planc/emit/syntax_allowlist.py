@@ -78,8 +78,8 @@ def require_allowed(text: str) -> None:
     nodes = list(ast.walk(ast.parse(text)))
     annotations = set(map(id, _annotations(nodes)))
     called = {id(node.func) for node in nodes if isinstance(node, ast.Call)}
-    known = _bound(nodes)
-    libraries = _loaded(nodes)
+    known = _bound_names(nodes)
+    libraries = _library_names(nodes)
     for node in nodes:
         _require(type(node) in NODES, node, f"a {type(node).__name__}")
         match node:
@@ -103,9 +103,9 @@ def require_allowed(text: str) -> None:
                 _require(_is_statement(value), node, "a bare value")
 
 
-def _require(allowed: bool, node: ast.AST, what: str) -> None:
+def _require(allowed: bool, node: ast.AST, construct: str) -> None:
     if not allowed:
-        raise ForbiddenSyntax(f"{what} in line {getattr(node, 'lineno', 0)}")
+        raise ForbiddenSyntax(f"{construct} in line {getattr(node, 'lineno', 0)}")
 
 
 def _require_call(node: ast.Call, known: set[str]) -> None:
@@ -136,7 +136,7 @@ def _annotations(nodes: list[ast.AST]) -> Iterator[ast.expr]:
             yield node.annotation
 
 
-def _loaded(nodes: list[ast.AST]) -> set[str]:
+def _library_names(nodes: list[ast.AST]) -> set[str]:
     """Return the names under which the module has loaded libraries."""
     found = set()
     for node in nodes:
@@ -149,7 +149,7 @@ def _loaded(nodes: list[ast.AST]) -> set[str]:
     return found
 
 
-def _bound(nodes: list[ast.AST]) -> set[str]:
+def _bound_names(nodes: list[ast.AST]) -> set[str]:
     """Return every name that the module binds. Builtins are not included."""
     found = {"planc"}
     for node in nodes:

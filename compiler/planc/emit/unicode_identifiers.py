@@ -5,7 +5,7 @@ from __future__ import annotations
 import unicodedata
 from hashlib import sha256
 
-_DIGITS = 6
+_HASH_LENGTH = 6
 
 
 def words_of(text: str) -> list[str]:
@@ -24,4 +24,4 @@ def is_identifier_character(character: str) -> bool:
 def short_hash(text: str) -> str:
     """Return a short hash of a string, for names that cannot be derived from its words."""
     plain = unicodedata.normalize("NFC", text).encode("utf-8", "surrogatepass")
-    return sha256(plain).hexdigest()[:_DIGITS]
+    return sha256(plain).hexdigest()[:_HASH_LENGTH]

@@ -18,7 +18,7 @@ UNITS = {
     "bandwidth": "bit/s",
 }
 """The runtime's name for the base unit of each type."""
-_READABLE = {
+_DISPLAY_UNITS = {
     "duration": ("s", "ms", "us", "ns"),
     "percent": ("%",),
     "size": ("GiB", "MiB", "KiB", "B"),
@@ -47,7 +47,7 @@ def literal(value: m.Scalar, type_name: str, written: str = "") -> Constant:
 
 def _spellings(value: float, type_name: str, written: str) -> Iterator[str]:
     yield written
-    for unit in _READABLE.get(type_name, ()):
+    for unit in _DISPLAY_UNITS.get(type_name, ()):
         number = value / units.UNITS[unit].factor
         if abs(number) >= 1 or unit == "%":
             yield f"{number:g}{unit}"

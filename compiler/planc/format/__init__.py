@@ -28,9 +28,9 @@ class NotFormatted(ValueError):
 def format_file(source: SourceFile) -> str:
     """Return the formatted text of a plan. Raise NotFormatted if it has syntax errors."""
     lexer = RecordingLexer(source, 0, len(source.text))
-    _, found = parse(source, lexer)
-    if found:
-        raise NotFormatted(found)
+    _, errors = parse(source, lexer)
+    if errors:
+        raise NotFormatted(errors)
     return "".join(join_chunks([ChunkLayout(source.text, lexer.tokens, lexer.comments)]))
 
 

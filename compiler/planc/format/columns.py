@@ -15,9 +15,9 @@ _SETTING_BLOCKS = frozenset({"PLAN", "SERVICE", "CLUSTER", "WORKLOAD", "TEXT"})
 _SCENARIO_SETTINGS = kinds("COVERS CATCHES TAGS SEVERITY TIMEOUT SEED SIMULATOR")
 
 _TIMELINE = kinds("AT ALWAYS NEVER")
-_WIDE = kinds("AT WEIGHT EVENTUALLY STAYS")
+_DOUBLE_SPACED = kinds("AT WEIGHT EVENTUALLY STAYS")
 """Statements with two spaces after their time or weight, to set it apart."""
-_NAMED = kinds("PARAM SET ENV PLANT ROLE")
+_NAMED_SETTINGS = kinds("PARAM SET ENV PLANT ROLE")
 _OPERATORS = kinds("AND OR IN CONTAINS MATCHES")
 
 
@@ -128,12 +128,16 @@ def _columns(lines: Sequence[Line]) -> list[str]:
         return _table([_cells(line.tokens) for line in lines])
     if form == "":
         return [join_tokens(line.tokens) for line in lines]
-    firsts = [join_tokens(line.tokens[: _key_length(line)]) for line in lines]
-    width = max(map(len, firsts)) if form not in ("EVENTUALLY", "STAYS") else 0
-    gap = "  " if form in _WIDE or any(line.tokens[0].kind == "AT" for line in lines) else " "
+    keys = [join_tokens(line.tokens[: _key_length(line)]) for line in lines]
+    width = max(map(len, keys)) if form not in ("EVENTUALLY", "STAYS") else 0
+    gap = (
+        "  "
+        if form in _DOUBLE_SPACED or any(line.tokens[0].kind == "AT" for line in lines)
+        else " "
+    )
     return [
         f"{first:<{width}}{gap}{_rest(line, lines)}"
-        for first, line in zip(firsts, lines, strict=True)
+        for first, line in zip(keys, lines, strict=True)
     ]
 
 
@@ -141,7 +145,7 @@ def _rest(line: Line, lines: Sequence[Line]) -> str:
     """Return the text after the first column. Names, as in `param a = 1`, are also aligned."""
     tokens = line.tokens[_key_length(line) :]
     kind = line.tokens[0].kind
-    if len(tokens) < 2 or kind not in _NAMED:
+    if len(tokens) < 2 or kind not in _NAMED_SETTINGS:
         return join_tokens(tokens)
     width = max(len(each.tokens[1].text) for each in lines if each.tokens[0].kind == kind)
     return f"{tokens[0].text:<{width}} {join_tokens(tokens[1:])}"

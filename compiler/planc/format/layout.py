@@ -113,7 +113,7 @@ class Layout:
             )
         self._add(token)
         if token.kind in _OPENING:
-            self._opened(token, following)
+            self._open_bracket(token, following)
 
     def _begin(self, token: Token) -> None:
         self._flush()
@@ -135,7 +135,7 @@ class Layout:
         self.line.tokens.append(token)
         self.must_break = False
 
-    def _opened(self, token: Token, following: Token | None) -> None:
+    def _open_bracket(self, token: Token, following: Token | None) -> None:
         if token.kind != "LBRACE":
             self.open.append((token.kind, *self._block))
             return

@@ -60,19 +60,19 @@ def join_chunks(parts: Sequence[ChunkLayout]) -> list[str]:
     """
     top_lines = [top for part in parts for top in part.top_lines]
     blanks = separate_declarations([top.line for top in top_lines], list(_blanks(parts)))
-    whole = list(_render_lines(top_lines))
-    found: list[str] = []
+    rendered = list(_render_lines(top_lines))
+    chunks: list[str] = []
     end = 0
     for part in parts:
         start, end = end, end + len(part.top_lines)
         lines = [
-            f"\n{whole[each]}" if blanks[each] and each > start else whole[each]
+            f"\n{rendered[each]}" if blanks[each] and each > start else rendered[each]
             for each in range(start, end)
         ]
         if start < end < len(top_lines) and blanks[end]:
             lines.append("\n")
-        found.append("".join(lines))
-    return found
+        chunks.append("".join(lines))
+    return chunks
 
 
 def _blanks(parts: Iterable[ChunkLayout]) -> Iterator[bool]:

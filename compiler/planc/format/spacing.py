@@ -11,29 +11,29 @@ _OPERANDS = SOFT_NAMES | kinds(
     "NAME NUMBER QUANTITY TEXT RPAR RSQB RBRACE TRUE FALSE NONE OTHERS DASHED"
 )
 """Tokens that can end an operand. A minus after one of them is binary."""
-_CALLED = SOFT_NAMES | kinds("NAME RPAR RSQB TEXT ANY ALL")
-_NOTHING_BEFORE = frozenset({"COMMA", "SEMICOLON", "COLON", "RPAR", "RSQB", "DOT", "RANGE"})
-_NOTHING_AFTER = frozenset({"LPAR", "LSQB", "DOT", "RANGE"})
+_CALLEES = SOFT_NAMES | kinds("NAME RPAR RSQB TEXT ANY ALL")
+_NO_SPACE_BEFORE = frozenset({"COMMA", "SEMICOLON", "COLON", "RPAR", "RSQB", "DOT", "RANGE"})
+_NO_SPACE_AFTER = frozenset({"LPAR", "LSQB", "DOT", "RANGE"})
 
 
 def join_tokens(tokens: Sequence[Token]) -> str:
     """Join the tokens of one line with standard spacing."""
     parts: list[str] = []
     for index, token in enumerate(tokens):
-        if index and _gap(tokens, index):
+        if index and _needs_space(tokens, index):
             parts.append(" ")
         parts.append(token.text)
     return "".join(parts)
 
 
-def _gap(tokens: Sequence[Token], index: int) -> bool:
+def _needs_space(tokens: Sequence[Token], index: int) -> bool:
     before, token = tokens[index - 1], tokens[index]
     if before.kind == "MINUS" and _is_unary(tokens, index - 1):
         return token.kind == "MINUS"
-    if token.kind in _NOTHING_BEFORE or before.kind in _NOTHING_AFTER:
+    if token.kind in _NO_SPACE_BEFORE or before.kind in _NO_SPACE_AFTER:
         return False
     if token.kind == "LPAR":
-        return before.kind not in _CALLED or _follows_time_clause(tokens, index)
+        return before.kind not in _CALLEES or _follows_time_clause(tokens, index)
     if token.kind == "LSQB":
         return before.kind not in ("NAME", "RPAR", "RSQB")
     return not (token.kind == "RBRACE" and before.kind in ("LBRACE", "_RECORD"))

@@ -16,26 +16,26 @@ from planc_runtime.results.quality_gate_results import Gate, GateVerdict
 
 
 def code_coverage(coverage: LineCoverage, share: float) -> Gate:
-    wanted = f"at least {percent(share)} of lines"
+    required = f"at least {percent(share)} of lines"
     if not coverage.lines:
-        return gate("code coverage", GateVerdict.INCONCLUSIVE, "no line was measured", wanted)
+        return gate("code coverage", GateVerdict.INCONCLUSIVE, "no line was measured", required)
     measured = f"{percent(coverage.hit / coverage.lines)} of {coverage.lines:,} lines"
     verdict = at_least(coverage.hit, coverage.lines, share)
     worst = [
         f"{os.path.relpath(name)}: {hit} of {lines} lines" for name, hit, lines in coverage.worst
     ]
-    return gate("code coverage", verdict, measured, wanted, _if_failed(verdict, worst))
+    return gate("code coverage", verdict, measured, required, _if_failed(verdict, worst))
 
 
 def plan_coverage(inputs: GateInputs, share: float) -> Gate:
     """Evaluate the share of catalogue rows that a scenario passed and no scenario failed."""
-    wanted = f"at least {percent(share)} of rows"
+    required = f"at least {percent(share)} of rows"
     named = {row for plan in inputs.compiled.plans for each in plan.scenarios
              for row in each.covers}  # fmt: skip
     removed = inputs.removed_rows
     rows = named if inputs.catalogue is None else {*inputs.catalogue, *removed}
     if not rows:
-        return gate("plan coverage", GateVerdict.INCONCLUSIVE, "no plan has `covers`", wanted)
+        return gate("plan coverage", GateVerdict.INCONCLUSIVE, "no plan has `covers`", required)
     ran = _rows_with(inputs, lambda verdict: verdict != "skipped")
     passed = _rows_with(inputs, lambda verdict: verdict == "passed")
     failed = _rows_with(inputs, lambda verdict: verdict not in OK_VERDICTS)
@@ -53,7 +53,7 @@ def plan_coverage(inputs: GateInputs, share: float) -> Gate:
         return "`covers` cannot name it: use only letters, digits, `_` and single `-`"
 
     details = [f"{row}: {reason(row)}" for row in sorted(rows - covered)]
-    return gate("plan coverage", verdict, measured, wanted, _if_failed(verdict, details))
+    return gate("plan coverage", verdict, measured, required, _if_failed(verdict, details))
 
 
 def _rows_with(inputs: GateInputs, matches: Callable[[str], bool]) -> set[str]:

@@ -37,17 +37,17 @@ class ExpectationPower:
 
 def power(summaries: Sequence[ScenarioSummary], share: float) -> Gate:
     """Evaluate the power of the weakest expectation on a history."""
-    wanted = f"at least {percent(share)} by each expectation on a history"
+    required = f"at least {percent(share)} by each expectation on a history"
     powers = _weakest_first(summaries)
     if not powers:
-        return gate("power", GateVerdict.INCONCLUSIVE, "no expectation on a history held", wanted)
+        return gate("power", GateVerdict.INCONCLUSIVE, "no expectation on a history held", required)
     below = [
         f"{each.line}  {each.text}: {each}"
         for each in powers
         if not each.injected or at_least(each.detected, each.injected, share) is GateVerdict.FAILED
     ]
     verdict = GateVerdict.FAILED if below else GateVerdict.PASSED
-    return gate("power", verdict, f"{powers[0]}, the weakest of {len(powers)}", wanted, below)
+    return gate("power", verdict, f"{powers[0]}, the weakest of {len(powers)}", required, below)
 
 
 def _weakest_first(summaries: Sequence[ScenarioSummary]) -> list[ExpectationPower]:

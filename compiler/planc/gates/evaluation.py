@@ -130,10 +130,10 @@ def _severity(inputs: GateInputs, severity: str, share: float) -> Gate:
     name = f"success rate, {severity}"
     if not selected and not missed:
         count = sum(each == severity for each in severities.values())
-        why = f"{count or 'none'} of the scenarios of these plans {'are' if count > 1 else 'is'}"
-        why += f" of severity {severity}{', and not selected' if count else ''}"
-        wanted = f"at least {percent(share)}"
-        return gate(name, GateVerdict.PASSED, "none was selected", wanted, [why])
+        reason = f"{count or 'none'} of the scenarios of these plans {'are' if count > 1 else 'is'}"
+        reason += f" of severity {severity}{', and not selected' if count else ''}"
+        required = f"at least {percent(share)}"
+        return gate(name, GateVerdict.PASSED, "none was selected", required, [reason])
     rate = verdict_rate_gates.success(
         [each for each in selected if each.verdict != "skipped"], share
     )
@@ -145,13 +145,15 @@ def _severity(inputs: GateInputs, severity: str, share: float) -> Gate:
     return _no_pass_if_incomplete(gate(name, rate.verdict, measured, rate.wanted, details), missed)
 
 
-def _weakening(found: Weakening, ref: str) -> Gate:
-    wanted = f"nothing weaker than at {ref}"
-    if found.error:
-        return gate("weakening", GateVerdict.INCONCLUSIVE, found.error, wanted, found.help)
-    count = len(found.weaker)
+def _weakening(weakening: Weakening, ref: str) -> Gate:
+    required = f"nothing weaker than at {ref}"
+    if weakening.error:
+        return gate(
+            "weakening", GateVerdict.INCONCLUSIVE, weakening.error, required, weakening.help
+        )
+    count = len(weakening.weaker)
     measured = f"{count or 'no'} weakening change{'' if count == 1 else 's'}"
-    if found.allowed:
-        measured += f", {found.allowed} allowed in the plans"
+    if weakening.allowed:
+        measured += f", {weakening.allowed} allowed in the plans"
     verdict = GateVerdict.FAILED if count else GateVerdict.PASSED
-    return gate("weakening", verdict, measured, wanted, found.weaker)
+    return gate("weakening", verdict, measured, required, weakening.weaker)

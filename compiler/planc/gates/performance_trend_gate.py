@@ -11,45 +11,47 @@ from planc.gates.threshold_checks import gate, percent
 from planc_runtime.results.quality_gate_results import Gate, GateVerdict
 from planc_runtime.results.trends import MeasureTrend
 
-_MORE_RUNS = (
+_MORE_RUNS_HINT = (
     "9 runs with one backend and stretch are needed; keep reports/trends.sqlite between them"
 )
-_NO_MEASURE = "add an expectation on a time or a rate, such as `expect p99 latency < 250ms`"
-_ACCEPT = "if the change is intended, `planc run --new-baseline` makes it the new baseline"
-_ALARMING = 2
+_NO_MEASURE_HINT = "add an expectation on a time or a rate, such as `expect p99 latency < 250ms`"
+_BASELINE_HINT = "if the change is intended, `planc run --new-baseline` makes it the new baseline"
+_ALARM_FACTOR = 2
 """A multiple of the allowed regression. Of many measures, some exceed it slightly at random."""
 
 
 def trend(trends: Sequence[MeasureTrend], share: float, error: str = "") -> Gate:
     """Fail if a measure is significantly worse than in earlier runs by more than `share`."""
-    wanted = f"no measure worse than before by more than {percent(share)}"
+    required = f"no measure worse than before by more than {percent(share)}"
 
     def inconclusive(measured: str, *details: str) -> Gate:
-        return gate("trend", GateVerdict.INCONCLUSIVE, measured, wanted, details)
+        return gate("trend", GateVerdict.INCONCLUSIVE, measured, required, details)
 
     compared = [each for each in trends if each.interval]
     if error:
         return inconclusive("earlier runs are not known", error)
     if not trends:
-        return inconclusive("no time or rate was measured", _NO_MEASURE)
+        return inconclusive("no time or rate was measured", _NO_MEASURE_HINT)
     if not compared:
         most = max(each.runs for each in trends)
-        few = "1 run is" if most == 1 else f"{most} runs are"
-        return inconclusive(f"{few} too few to compare", _MORE_RUNS)
-    of = f"of {len(compared)} measure{'' if len(compared) == 1 else 's'}"
+        run_count = "1 run is" if most == 1 else f"{most} runs are"
+        return inconclusive(f"{run_count} too few to compare", _MORE_RUNS_HINT)
+    of_total = f"of {len(compared)} measure{'' if len(compared) == 1 else 's'}"
     new = [f"{_name(each)}: not checked, only {each.runs} of 9 runs are stored"
            for each in trends if not each.interval]  # fmt: skip
     more = f"; {len(new)} more with too few runs" if new else ""
     if worse := list(_lines(compared, lambda each: _is_worse(each, share) and not each.by_seed)):
-        measured = f"{len(worse)} {of} worse{more}"
-        return gate("trend", GateVerdict.FAILED, measured, wanted, [*worse, _ACCEPT, *new])
+        measured = f"{len(worse)} {of_total} worse{more}"
+        return gate("trend", GateVerdict.FAILED, measured, required, [*worse, _BASELINE_HINT, *new])
     if suspect := list(_lines(compared, lambda each: _is_suspect(each, share))):
-        measured = f"{len(suspect)} {of} may be worse, which is not certain{more}"
+        measured = f"{len(suspect)} {of_total} may be worse, which is not certain{more}"
         return inconclusive(measured, *suspect, *new)
     if sudden := list(_sudden_regressions(compared, share)):
-        measured = f"{len(sudden)} {of} worse in this run, which more runs must confirm{more}"
-        return inconclusive(measured, *sudden, _ACCEPT, *new)
-    return gate("trend", GateVerdict.PASSED, f"none {of} certainly worse{more}", wanted, new)
+        measured = f"{len(sudden)} {of_total} worse in this run, which more runs must confirm{more}"
+        return inconclusive(measured, *sudden, _BASELINE_HINT, *new)
+    return gate(
+        "trend", GateVerdict.PASSED, f"none {of_total} certainly worse{more}", required, new
+    )
 
 
 def _exceeds(measure: MeasureTrend, ratio: float, share: float) -> bool:
@@ -74,8 +76,8 @@ def _is_suspect(measure: MeasureTrend, share: float) -> bool:
 def _is_alarming(measure: MeasureTrend, share: float) -> bool:
     ratio = math.inf if measure.ratio is None else measure.ratio
     if measure.better == "higher":
-        return ratio * _ALARMING <= 1 - share
-    return ratio >= _ALARMING * (1 + share)
+        return ratio * _ALARM_FACTOR <= 1 - share
+    return ratio >= _ALARM_FACTOR * (1 + share)
 
 
 def _lines(trends: Sequence[MeasureTrend], is_bad: Callable[[MeasureTrend], bool]) -> Iterator[str]:

@@ -34,19 +34,19 @@ def weakened(root: Path, ref: str) -> Weakening:
     from planc.pipeline.diff_snapshots import snapshots
 
     try:
-        with _former(root, ref) as (folder, version):
-            found = compare(*snapshots(folder, str(root)))
+        with _base_revision(root, ref) as (folder, version):
+            diff = compare(*snapshots(folder, str(root)))
     except GitError as error:
         return Weakening(error=error.message, help=[error.help] if error.help else [])
-    broken = [each.path for each in found.broken]
+    broken = [each.path for each in diff.broken]
     if broken:
         return Weakening(error=f"{broken[0]} has errors in one of the two revisions")
-    if version.present and not found.changes:
+    if version.present and not diff.changes:
         return Weakening(
             error=f"the work tree is {ref} itself, so there is nothing to compare",
             help=[f"when {ref} is built, compare with an earlier commit: `weakening: {ref}~1`"],
         )
-    weaker = [each for each in found.changes if each.verdict is Verdict.WEAKER]
+    weaker = [each for each in diff.changes if each.verdict is Verdict.WEAKER]
     lines = [
         f"{each.span.path}:{each.span.line}  {each.text}" for each in weaker if each.is_unaccepted
     ]
@@ -66,7 +66,7 @@ def gone_rows(root: Path, ref: str | None) -> Mapping[str, str]:
     from planc.pipeline.diff_snapshots import settings_of
 
     try:
-        with _former(root, ref) as (folder, version):
+        with _base_revision(root, ref) as (folder, version):
             lost = rows_lost(settings_of(folder), settings_of(str(root)))
             return {row: f"{file} at {version.name}" for row, file in lost.items()}
     except (GitError, ConfigError):
@@ -74,7 +74,7 @@ def gone_rows(root: Path, ref: str | None) -> Mapping[str, str]:
 
 
 @contextmanager
-def _former(root: Path, ref: str | None) -> Iterator[tuple[str, BaseCommit]]:
+def _base_revision(root: Path, ref: str | None) -> Iterator[tuple[str, BaseCommit]]:
     """Extract an earlier revision into a temporary folder. Raise GitError if that fails."""
     from planc.diff.git_repository import Repository
 

@@ -22,39 +22,39 @@ from planc_vocabulary.text_sanitizer import sanitize
 def success(outcomes: Sequence[ScenarioResult], share: float, *, each: bool = True) -> Gate:
     """Evaluate the share of runs that passed. With `each`, also evaluate every scenario alone."""
     name = "success rate" if each else "total success rate"
-    wanted = f"at least {percent(share)}"
+    required = f"at least {percent(share)}"
     if not outcomes:
-        return gate(name, GateVerdict.INCONCLUSIVE, "no scenario ran", wanted)
+        return gate(name, GateVerdict.INCONCLUSIVE, "no scenario ran", required)
     count = _count(outcomes, "passed")
     below = list(_outliers(outcomes, "passed", lambda low, high: high < share)) if each else []
     verdict = GateVerdict.FAILED if below else at_least(count, len(outcomes), share)
-    return gate(name, verdict, _describe(count, len(outcomes), below), wanted, below)
+    return gate(name, verdict, _describe(count, len(outcomes), below), required, below)
 
 
 def inconclusive(outcomes: Sequence[ScenarioResult], share: float, *, each: bool = True) -> Gate:
     """Evaluate the share of runs that were inconclusive."""
     name = "inconclusive rate" if each else "total inconclusive rate"
-    wanted = f"at most {percent(share)}"
+    required = f"at most {percent(share)}"
     if not outcomes:
-        return gate(name, GateVerdict.INCONCLUSIVE, "no scenario ran", wanted)
+        return gate(name, GateVerdict.INCONCLUSIVE, "no scenario ran", required)
     count = _count(outcomes, "inconclusive")
     above = list(_outliers(outcomes, "inconclusive", lambda low, _: low > share)) if each else []
     verdict = GateVerdict.FAILED if above else at_least(-count, len(outcomes), -share)
-    return gate(name, verdict, _describe(count, len(outcomes), above), wanted, above)
+    return gate(name, verdict, _describe(count, len(outcomes), above), required, above)
 
 
 def unavailable(outcomes: Sequence[ScenarioResult], share: float) -> Gate:
     """Evaluate the share of scenarios that were skipped although their plan declares no skip."""
-    due = [each for each in outcomes if each.verdict != "skipped" or each.unavailable]
-    missing = [each for each in due if each.unavailable]
+    expected = [each for each in outcomes if each.verdict != "skipped" or each.unavailable]
+    missing = [each for each in expected if each.unavailable]
     details = dict.fromkeys(
         f"{each.line}  {each.title}: {' '.join(sanitize(each.because).split())}" for each in missing
     )
     remedy = "provide what is missing, or declare the skip with `skip on` or `only on`"
     return gate(
         "unavailable rate",
-        at_least(len(due) - len(missing), len(due), 1 - share),
-        f"{len(missing)} of {len(due)} skipped for a missing program or capability",
+        at_least(len(expected) - len(missing), len(expected), 1 - share),
+        f"{len(missing)} of {len(expected)} skipped for a missing program or capability",
         f"at most {percent(share)}",
         [remedy, *details] if missing else (),
     )

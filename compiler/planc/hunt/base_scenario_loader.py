@@ -244,8 +244,8 @@ class _PlanLoader:
         needed = frozenset(names_in(roots))
         for use in self._file.uses:
             alias = use.node.alias.id if use.node.alias else None
-            offered = [alias] if alias else map(declared_name, use.file.tree.declarations)
-            if names := needed.intersection(offered):
+            exported = [alias] if alias else map(declared_name, use.file.tree.declarations)
+            if names := needed.intersection(exported):
                 yield LibraryUse(use.file.path, alias, names)
 
 

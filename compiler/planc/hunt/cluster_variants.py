@@ -87,9 +87,9 @@ def apply_cluster_variants(
         return
     index = base.declarations.index(original)
     actions = tuple(each for each in base.own_schedule if each.is_operator_action)
-    users = (*base.step_nodes(), *base.declarations[:index], *(e.statements for e in actions))
-    uses_zones = any(isinstance(node, n.ZoneOf) for node in walk(users))
-    if uses_zones or words_in(users) & {*model.nodes, "spares", "zone"}:
+    referrers = (*base.step_nodes(), *base.declarations[:index], *(e.statements for e in actions))
+    uses_zones = any(isinstance(node, n.ZoneOf) for node in walk(referrers))
+    if uses_zones or words_in(referrers) & {*model.nodes, "spares", "zone"}:
         return
     service_names = {each.service for each in original.body if isinstance(each, n.Nodes)}
     for variant in variants:

@@ -117,13 +117,13 @@ class _PlanPrinter:
         return self._syntax.text(duration(milliseconds))
 
 
-def _without_unused(items: Sequence[Step], users: Sequence[Step]) -> list[Step]:
+def _without_unused(items: Sequence[Step], referrers: Sequence[Step]) -> list[Step]:
     """Drop each `let`, fault declaration and client that no other item or user refers to.
 
     An unused `let` of a call becomes the call, because the call may have side effects.
     """
     remaining = list(items)
-    names, external = [_names([item]) for item in items], _names(users)
+    names, external = [_names([item]) for item in items], _names(referrers)
     for index, item in reversed(list(enumerate(items))):
         if isinstance(item, n.Let | n.FaultDeclaration | n.Client):
             others = (*names[:index], *names[index + 1 :], external)

@@ -123,9 +123,9 @@ class TrialGenerator:
         if kind and key not in self._failovers:
             statement = n.Fault(GENERATED, kind, (call("leader", name(model.cluster)),))
             fault = ScheduledFault(1000, _CALIBRATION_OUTAGE, (statement,))
-            quiet = scale_workloads(base, "rate", lambda rate: min(rate, 5))
-            quiet = replace(quiet, steps=quiet.steps[: quiet.target_index + 1])
-            trial = Trial(quiet, (fault,), fault.end, 0, planted_bug=self._planted_bug)
+            low_load = scale_workloads(base, "rate", lambda rate: min(rate, 5))
+            low_load = replace(low_load, steps=low_load.steps[: low_load.target_index + 1])
+            trial = Trial(low_load, (fault,), fault.end, 0, planted_bug=self._planted_bug)
             self._failovers[key] = self._calibrate(trial)
         return self._failovers.get(key)
 

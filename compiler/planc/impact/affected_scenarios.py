@@ -28,7 +28,7 @@ from planc.project.project import CompiledPlan, Project
 from planc_runtime.results.line_coverage import read_line_coverage
 
 _NO_CHANGED_DEPENDENCY = "none of its dependencies has changed"
-_NOT_RUN = "its nodes ran none of the changed lines"
+_NO_CHANGED_LINE_RAN = "its nodes ran none of the changed lines"
 
 
 @dataclass(frozen=True)
@@ -63,7 +63,11 @@ class Impact:
         return self.all or self.plans.get(plan) or self.scenarios.get((plan, title), "")
 
     def exclusion_reason(self, plan: str, title: str) -> str:
-        return _NOT_RUN if (plan, title) in self.excluded_by_coverage else _NO_CHANGED_DEPENDENCY
+        return (
+            _NO_CHANGED_LINE_RAN
+            if (plan, title) in self.excluded_by_coverage
+            else _NO_CHANGED_DEPENDENCY
+        )
 
 
 def analyze_impact(
@@ -79,22 +83,22 @@ def analyze_impact(
         version = repository.version(ref)
         before = tree.at(version.commit)
         changes = ChangedFiles(tree, before, tree.now(), [project.config.catalogue or ""])
-        found = Impact(note=version.note)
-        edited = _by_files(found, tree, changes, {*before, *tree.paths}, plans, run)
-        _by_plans(found, repository, version, edited, run.profile)
+        impact = Impact(note=version.note)
+        edited = _add_file_changes(impact, tree, changes, {*before, *tree.paths}, plans, run)
+        _add_plan_changes(impact, repository, version, edited, run.profile)
     except GitError as error:
         help = error.help if "planc diff" not in error.help else "omit `--changed-since`"
         raise UsageError(error.message, help) from error
     for plan in edited:
         if not is_below(plan, posixpath.normpath(project.config.plans)):
-            found.plans.setdefault(
+            impact.plans.setdefault(
                 plan, f"{plan} or one of its libraries, outside the plans folder"
             )
-    return found
+    return impact
 
 
-def _by_plans(
-    found: Impact,
+def _add_plan_changes(
+    impact: Impact,
     repository: Repository,
     version: BaseCommit,
     edited: Collection[str],
@@ -108,30 +112,30 @@ def _by_plans(
         try:
             compared = compare(*snapshots(folder, str(repository.root)))
         except ConfigError:
-            found.all = "planc.yaml had errors"
+            impact.all = "planc.yaml had errors"
             return
-    found.plans |= {each.path: f"{each.path} had errors" for each in compared.broken}
+    impact.plans |= {each.path: f"{each.path} had errors" for each in compared.broken}
     for change in compared.changes:
         if change.verdict is Verdict.NEUTRAL:
             continue
         reason = f"{change.span.path}:{change.span.line}  {change.text}"
         if change.kind == "settings":
-            found.all = found.all or (reason if _is_of_this_run(change, profile) else "")
+            impact.all = impact.all or (reason if _affects_this_run(change, profile) else "")
         elif change.scenario is not None:
-            found.scenarios.setdefault((change.plan, change.scenario), reason)
+            impact.scenarios.setdefault((change.plan, change.scenario), reason)
         elif change.kind == "scenario" and change.new:
-            found.scenarios.setdefault((change.plan, change.new[1:-1]), reason)
+            impact.scenarios.setdefault((change.plan, change.new[1:-1]), reason)
         elif change.reaches or change.kind == "python":
             for each in change.reaches:
                 # Python files are checked one by one, but an edited plan may now refer to different
                 # files.
                 if change.kind != "python" or each.plan in edited:
-                    found.scenarios.setdefault((each.plan, each.scenario), reason)
+                    impact.scenarios.setdefault((each.plan, each.scenario), reason)
         else:
-            found.plans.setdefault(change.plan, reason)
+            impact.plans.setdefault(change.plan, reason)
 
 
-def _is_of_this_run(setting: Change, profile: str | None) -> bool:
+def _affects_this_run(setting: Change, profile: str | None) -> bool:
     """Return whether a setting changes how scenarios run or which gates they must pass."""
     first, _, rest = setting.subject.strip("`").partition(".")
     if first == "profiles":
@@ -139,8 +143,8 @@ def _is_of_this_run(setting: Change, profile: str | None) -> bool:
     return first in ("backend", "backends", "gates")
 
 
-def _by_files(
-    found: Impact,
+def _add_file_changes(
+    impact: Impact,
     tree: WorkTree,
     changes: ChangedFiles,
     paths: Collection[str],
@@ -162,7 +166,7 @@ def _by_files(
         for scenario in plan.scenarios:
             key = (plan.source, scenario.title)
             if (dependencies := by_scenario.get(key)) is None:
-                found.scenarios[key] = f"{plan.source}, whose dependencies are unknown"
+                impact.scenarios[key] = f"{plan.source}, whose dependencies are unknown"
                 continue
             measured = measurements.get(f"{plan.source}::{scenario.test}")
             ran = measured.lines if measured else seen
@@ -172,14 +176,14 @@ def _by_files(
             if reasons and measured and changes.is_current(measured, dependencies, run.conditions):
                 lines = (changes.reason_by_lines(path, dependencies, measured) for path in reasons)
                 if reason := next(filter(None, lines), ""):
-                    found.scenarios[key] = reason
+                    impact.scenarios[key] = reason
                 else:
-                    found.excluded_by_coverage.add(key)
+                    impact.excluded_by_coverage.add(key)
             elif reasons:
-                found.scenarios[key] = next(iter(reasons.values()))
+                impact.scenarios[key] = next(iter(reasons.values()))
                 if dependencies.nodes.files.issuperset(reasons):
-                    found.unmeasured.add(key)
-    found.unused_files = [path for path in changes.files if path not in reached]
+                    impact.unmeasured.add(key)
+    impact.unused_files = [path for path in changes.files if path not in reached]
     return {
         plan for (plan, _), each in by_scenario.items() if not each.plans.isdisjoint(changes.all)
     }

@@ -67,7 +67,7 @@ class ChangedFiles:
             return f"{path}, which its services use"
         if path in ran:
             return f"{path}, which its nodes ran"
-        if kind is FileKind.SETUP and self._sets_up(path, scenario):
+        if kind is FileKind.SETUP and self._configures(path, scenario):
             return f"{path}, which configures the installation or the test run"
         if kind is FileKind.GO and any(self._builds(path, module) for module in scenario.go):
             return f"{path}, in the Go module that its nodes are built from"
@@ -83,7 +83,7 @@ class ChangedFiles:
             return f"{path}, which its code may read"
         return ""
 
-    def _sets_up(self, path: str, scenario: Dependencies) -> bool:
+    def _configures(self, path: str, scenario: Dependencies) -> bool:
         folder, name = posixpath.split(path)
         if name != "conftest.py" and not path.startswith("../"):
             return True
@@ -104,14 +104,14 @@ class ChangedFiles:
         if path.endswith((SUFFIX, ".go")):
             return False
         embedded = any(is_below(posixpath.dirname(path), module) for module in scenario.go)
-        return embedded or not scenario.words.isdisjoint(_hints(path))
+        return embedded or not scenario.words.isdisjoint(_path_fragments(path))
 
     def _may_read(self, path: str, scenario: Dependencies) -> bool:
         if any(is_below(path, module) for module in scenario.go):
             return True
         if (self._tree.root / path).is_dir():  # A submodule or link may contain any code.
             return True
-        if not scenario.words.isdisjoint(_hints(path)):
+        if not scenario.words.isdisjoint(_path_fragments(path)):
             return True
         lists = scenario.nodes.lists or scenario.helpers.lists
         if posixpath.basename(path) in self._named and not lists:
@@ -143,7 +143,7 @@ class ChangedFiles:
             ]
         for side, paths in zip(self._sides, self._since[measured.state], strict=True):
             if scenario.plans.isdisjoint(paths) and not any(
-                self._matters(path, scenario, measured, side)
+                self._reason_at(path, scenario, measured, side)
                 for path in paths
                 if self._is_relevant(path, measured.files, side)
             ):
@@ -153,11 +153,11 @@ class ChangedFiles:
     def reason_by_lines(self, path: str, scenario: Dependencies, measured: Measurement) -> str:
         """Return why a file affects a scenario whose measurement is current, or ""."""
         for side in self._sides:
-            if found := self._matters(path, scenario, measured, side):
+            if found := self._reason_at(path, scenario, measured, side):
                 return found
         return ""
 
-    def _matters(
+    def _reason_at(
         self, path: str, scenario: Dependencies, measured: Measurement, side: Blobs
     ) -> str:
         reason = self.reason(path, scenario, measured.lines)
@@ -171,7 +171,7 @@ class ChangedFiles:
         return "" if line is None else f"{path}:{line}, which its nodes ran"
 
 
-def _hints(path: str) -> set[str]:
+def _path_fragments(path: str) -> set[str]:
     """Return the words from which code could build a file's path without containing its name."""
     *folders, name = path.split("/")
     stem, suffix = posixpath.splitext(name)

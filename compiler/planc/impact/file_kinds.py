@@ -26,7 +26,7 @@ class FileKind(Enum):
     """All other files. Any program may read them or be built from them."""
 
 
-_NAMES = {
+_PATTERNS = {
     FileKind.PLAN: ("*.plan", *CONFIGS),
     FileKind.SETUP: (
         "*requirements*.txt", "*requirements*.in", "constraints*.txt", "pyproject.toml", "setup.py",
@@ -49,8 +49,10 @@ def kind_of(path: str) -> FileKind:
     folder, name = posixpath.split(path)
     if posixpath.basename(folder) == "requirements" and name.endswith((".txt", ".in")):
         return FileKind.SETUP
-    fitting = (kind for kind, names in _NAMES.items() if any(fnmatchcase(name, e) for e in names))
-    found = next(fitting, FileKind.DATA)
+    matching = (
+        kind for kind, names in _PATTERNS.items() if any(fnmatchcase(name, e) for e in names)
+    )
+    found = next(matching, FileKind.DATA)
     first = posixpath.basename(top_folder(path))
     return (
         FileKind.AUXILIARY if found is not FileKind.PLAN and first in _AUXILIARY_FOLDERS else found

@@ -24,16 +24,16 @@ from planc.impact.work_tree import WorkTree
 
 _DOTTED = re.compile(r"\w+(\.\w+)+")
 _WORD = re.compile(r"[\w.*-]+")
-_BY_NAME = frozenset({"import_module", "__import__", "run_module"})
+_IMPORT_BY_NAME = frozenset({"import_module", "__import__", "run_module"})
 """Functions that import the module whose name they receive."""
-_LOADING = frozenset({
+_DYNAMIC_LOADERS = frozenset({
     "spec_from_file_location", "SourceFileLoader", "module_from_spec", "run_path", "resolve_name",
     "iter_modules", "walk_packages", "entry_points", "import_string", "exec", "eval",
     "django", "celery", "alembic", "pluggy", "stevedore", "hydra",
 })  # fmt: skip
 """Functions and packages that load modules without an `import` statement."""
-_LISTING = frozenset({"listdir", "scandir", "iterdir", "glob", "rglob", "walk"})
-_STARTING = re.compile(
+_DIRECTORY_LISTERS = frozenset({"listdir", "scandir", "iterdir", "glob", "rglob", "walk"})
+_PROCESS_STARTERS = re.compile(
     r"subprocess|create_subprocess_\w+|subprocess_(exec|shell)|system|popen|exec[lv]p?e?"
     r"|posix_spawnp?|fork|multiprocessing|ProcessPoolExecutor|ctypes|cffi"
 )
@@ -105,13 +105,13 @@ class ImportGraph:
         key = (frozenset(files), tuple(near))
         if key not in self._codes:
             found: dict[str, _Module] = {}
-            waiting = list(key[0])
-            while waiting:
-                if (path := waiting.pop()) not in found:
+            pending = list(key[0])
+            while pending:
+                if (path := pending.pop()) not in found:
                     found[path] = self._module(path)
                     if (path, key[1]) not in self._imports:
                         self._imports[path, key[1]] = set(self._imported(path, near))
-                    waiting += self._imports[path, key[1]]
+                    pending += self._imports[path, key[1]]
             self._codes[key] = ImportClosure(
                 frozenset(found),
                 frozenset().union(*(each.words for each in found.values())),
@@ -150,15 +150,15 @@ def _module(data: bytes, path: str) -> _Module:
     docstrings = {node.value for node in nodes if isinstance(node, ast.Expr)}
     texts = [node.value for node in nodes if isinstance(node, ast.Constant)
              and isinstance(node.value, str) and node not in docstrings]  # fmt: skip
-    used = {part for name, _ in found for part in name.split(".")} - _BY_NAME
+    used = {part for name, _ in found for part in name.split(".")} - _IMPORT_BY_NAME
     used |= {each.name for node in nodes if isinstance(node, ast.ImportFrom)
              for each in node.names if each.asname}  # fmt: skip
     for node in nodes:
         match node:
-            case ast.Call(func=ast.Name(id=name) | ast.Attribute(attr=name), args=given):
-                match given:
+            case ast.Call(func=ast.Name(id=name) | ast.Attribute(attr=name), args=arguments):
+                match arguments:
                     case [ast.Constant(value=str(text)), *_] if (
-                        name in _BY_NAME and text.partition(".")[0]
+                        name in _IMPORT_BY_NAME and text.partition(".")[0]
                     ):
                         found += [(text, here), (f"{text}.__main__", here)]
                     case _:
@@ -172,7 +172,7 @@ def _module(data: bytes, path: str) -> _Module:
     return _Module(
         tuple(found),
         words_of(texts),
-        loads=bool(used & (_LOADING | _BY_NAME)),
-        starts=any(map(_STARTING.fullmatch, used)),
-        lists=bool(used & _LISTING),
+        loads=bool(used & (_DYNAMIC_LOADERS | _IMPORT_BY_NAME)),
+        starts=any(map(_PROCESS_STARTERS.fullmatch, used)),
+        lists=bool(used & _DIRECTORY_LISTERS),
     )

@@ -99,16 +99,16 @@ def _store(
     for outcome in outcomes:
         runs.setdefault((outcome.plan, outcome.function), []).append(outcome)
     # If a file was modified during the run, the version that ran is unknown.
-    now = tree.now()
-    files = {path: name if now.get(path) == name else "" for path, name in files.items()}
+    current = tree.now()
+    files = {path: name if current.get(path) == name else "" for path, name in files.items()}
     state = blob_hash(json.dumps(files, sort_keys=True).encode())
     known = {test: each for test, each in load_measurements(reports).items()
              if (tree.root / test.rpartition("::")[0]).exists()}  # fmt: skip
     for plan in plans:
         for scenario in plan.scenarios:
             ran = runs.get((plan.key, scenario.test), [])
-            whole = len(ran) >= max(scenario.cases, 1) * conditions.repeat
-            if not whole or any(each.verdict != "passed" for each in ran):
+            is_complete = len(ran) >= max(scenario.cases, 1) * conditions.repeat
+            if not is_complete or any(each.verdict != "passed" for each in ran):
                 continue
             if lines := _lines(tree, files, [reports / each.folder for each in ran]):
                 known[f"{plan.source}::{scenario.test}"] = Measurement(

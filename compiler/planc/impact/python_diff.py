@@ -31,7 +31,7 @@ def first_executed_difference(measured: bytes, other: bytes, ran: Collection[int
     if first is None or first.lineno not in ran:
         return 1  # It was imported before the measurement started.
     try:
-        return next(_in_block(old.body, new.body, frozenset(ran), 1), None)
+        return next(_block_differences(old.body, new.body, frozenset(ran), 1), None)
     except RecursionError:
         return 1
 
@@ -46,27 +46,27 @@ def _compiles(source: bytes) -> bool:
     return True
 
 
-def _in_block(
+def _block_differences(
     old: Sequence[ast.stmt], new: Sequence[ast.stmt], ran: frozenset[int], head: int
 ) -> Iterator[int]:
     """Yield the lines at which two blocks diverge. `head` is the executed line that owns the
     block.
     """
-    at = 0
-    while at < min(len(old), len(new)) and _head(old[at]) == _head(new[at]):
-        if _has_run(old[at], ran):
-            yield from _in_statement(old[at], new[at], ran)
-        at += 1
-    if at == len(old) == len(new):
+    index = 0
+    while index < min(len(old), len(new)) and _head(old[index]) == _head(new[index]):
+        if _has_run(old[index], ran):
+            yield from _statement_differences(old[index], new[index], ran)
+        index += 1
+    if index == len(old) == len(new):
         return
-    rest = [each for each in old[at:] if _is_traceable(each)]
-    before = [each for each in old[:at] if _is_traceable(each)]
+    rest = [each for each in old[index:] if _is_traceable(each)]
+    before = [each for each in old[:index] if _is_traceable(each)]
     if not rest and not before:
         yield head
     yield from (each.lineno for each in rest or before[-1:] if _has_run(each, ran))
 
 
-def _in_statement(old: ast.AST, new: ast.AST, ran: frozenset[int]) -> Iterator[int]:
+def _statement_differences(old: ast.AST, new: ast.AST, ran: frozenset[int]) -> Iterator[int]:
     line = old.pattern.lineno if isinstance(old, ast.match_case) else getattr(old, "lineno", 1)
     if isinstance(old, _Function) and isinstance(new, _Function) and _scope_differs(old, new):
         # Calling a generator function executes none of its lines.
@@ -74,10 +74,10 @@ def _in_statement(old: ast.AST, new: ast.AST, ran: frozenset[int]) -> Iterator[i
         if called or _yields(old) != _yields(new):
             yield line
     for name in _BLOCKS:
-        yield from _in_block(getattr(old, name, ()), getattr(new, name, ()), ran, line)
+        yield from _block_differences(getattr(old, name, ()), getattr(new, name, ()), ran, line)
     for name in _CLAUSES:
         for one, other in zip(getattr(old, name, ()), getattr(new, name, ()), strict=True):
-            yield from _in_statement(one, other, ran)
+            yield from _statement_differences(one, other, ran)
 
 
 def _head(node: ast.AST) -> list[object]:
@@ -123,18 +123,18 @@ def _yields(function: _Function) -> bool:
 
 def _local_names(function: _Function) -> set[str]:
     """Return the local names of a function."""
-    found, foreign = set(), set()
+    found, nonlocals = set(), set()
     for node in _nodes_in_scope(function):
         match node:
             case ast.Global(names=names) | ast.Nonlocal(names=names):
-                foreign.update(names)
+                nonlocals.update(names)
             case ast.Name(id=name, ctx=ast.Store() | ast.Del()) | ast.arg(arg=name):
                 found.add(name)
             case ast.alias():
                 found.add(node.asname or node.name.partition(".")[0])
-            case _ if isinstance(given := getattr(node, "name", None), str):
-                found.add(given)
-    return found - foreign
+            case _ if isinstance(bound_name := getattr(node, "name", None), str):
+                found.add(bound_name)
+    return found - nonlocals
 
 
 def _nodes_in_scope(node: ast.AST) -> Iterator[ast.AST]:

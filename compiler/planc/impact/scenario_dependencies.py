@@ -47,15 +47,15 @@ def find_dependencies(
 ) -> dict[tuple[str, str], Dependencies]:
     """Return the dependencies among `paths` of each scenario, by plan and title."""
     paths = list(paths)
-    side = Revision(snapshot(str(tree.root), plans))
-    usage, modules = DeclarationUsage(side), ImportGraph(tree, paths)
+    revision = Revision(snapshot(str(tree.root), plans))
+    usage, modules = DeclarationUsage(revision), ImportGraph(tree, paths)
     go = {posixpath.dirname(path) for path in paths if posixpath.basename(path) == "go.mod"}
     found = {}
-    for plan in side.snapshot.plans.values():
+    for plan in revision.snapshot.plans.values():
         for scenario in plan.scenarios:
             named = (*m.references(scenario), *scenario.clusters, *scenario.mocks)
             keys = sorted({key for each in named for key in usage.closure(each)})
-            used = [side.declarations[key] for key in keys if key in side.declarations]
+            used = [revision.declarations[key] for key in keys if key in revision.declarations]
             found[plan.path, scenario.name] = _dependencies_of(plan, scenario, used, modules, go)
     return found
 
@@ -63,17 +63,17 @@ def find_dependencies(
 def _dependencies_of(
     plan: m.Plan, scenario: m.Scenario, used: Sequence[Part], modules: ImportGraph, go: set[str]
 ) -> Dependencies:
-    near = sorted({"", *map(posixpath.dirname, (plan.path, *plan.uses))})
+    search_path = sorted({"", *map(posixpath.dirname, (plan.path, *plan.uses))})
     services = [each for each in used if isinstance(each, m.Service)]
-    around = [each for each in (scenario, *used) if not isinstance(each, m.Service)]
-    around += [each.changed(command=None, python=None) for each in services]
+    non_node_parts = [each for each in (scenario, *used) if not isinstance(each, m.Service)]
+    non_node_parts += [each.changed(command=None, python=None) for each in services]
 
     def files(names: Iterable[str]) -> set[str]:
-        return {path for name in names for path in modules.find(name, near)}
+        return {path for name in names for path in modules.find(name, search_path)}
 
     nodes = files(each.python.partition(":")[0] for each in services if each.python)
     built: set[str] = set()
-    programs = [f"`{text.strip()}`" for text in _commands(around) if _SHELL.search(text)]
+    programs = [f"`{text.strip()}`" for text in _commands(non_node_parts) if _SHELL.search(text)]
     for service in services:
         command = " ".join(_strings(service.command))
         own = files(programs_in_command(command))
@@ -88,22 +88,22 @@ def _dependencies_of(
         else:
             programs.append(f"the command of `{service.name}`")
 
-    named = [reference for part in around for reference, _ in code_references(part)]
+    named = [reference for part in non_node_parts for reference, _ in code_references(part)]
     copies = frozenset(reference.name for reference in named if reference.copied)
-    texts = [text for part in around for text in _strings(part)]
+    texts = [text for part in non_node_parts for text in _strings(part)]
     helpers = files(reference.name for reference in named if not reference.copied)
     helpers |= files(name for text in texts for name in programs_in_command(text))
     helpers |= {path for path in copies if path.endswith(SUFFIX)}
-    both = modules.code(nodes, near), modules.code(helpers, near)
+    closures = modules.code(nodes, search_path), modules.code(helpers, search_path)
     texts += [text for each in services for text in _strings(each.command)]
     texts += [source.name for each in services for need in each.needs for source in need.sources]
     return Dependencies(
         frozenset((plan.path, *plan.uses)),
-        *both,
+        *closures,
         copies,
-        words_of(texts) | both[0].words | both[1].words,
+        words_of(texts) | closures[0].words | closures[1].words,
         frozenset(built),
-        next(filter(None, (*programs, *(each.starts for each in both))), ""),
+        next(filter(None, (*programs, *(each.starts for each in closures))), ""),
         scenario.mortal or any(each.mortal for each in services),
     )
 

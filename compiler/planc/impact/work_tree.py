@@ -67,15 +67,15 @@ class Git(Repository):
     def commits(self) -> Counter[str]:
         """Return the number of commits that changed each file, following renames."""
         output = self._read("log", "--format=", "--name-status", "--find-renames", "-z")
-        words = iter(os.fsdecode(output).split("\0"))
-        present: dict[str, str] = {}
+        fields = iter(os.fsdecode(output).split("\0"))
+        current_names: dict[str, str] = {}
         found: Counter[str] = Counter()
-        for status in filter(None, map(str.strip, words)):
-            paths = [next(words) for _ in range(2 if status[0] in "RC" else 1)]
-            name = present.get(paths[-1], paths[-1])
+        for status in filter(None, map(str.strip, fields)):
+            paths = [next(fields) for _ in range(2 if status[0] in "RC" else 1)]
+            name = current_names.get(paths[-1], paths[-1])
             found[name] += 1
             if status[0] == "R":
-                present[paths[0]] = name
+                current_names[paths[0]] = name
         return found
 
 
@@ -167,13 +167,13 @@ class WorkTree:
 
     def _is_generated(self, folder: str) -> bool:
         if folder not in self._generated:
-            above, name = posixpath.split(folder)
+            parent, name = posixpath.split(folder)
             self._generated[folder] = name != ".." and (
                 name in _GENERATED
                 or name.endswith(".egg-info")
-                or self._is_generated(above)
-                or any(all((self.root / folder / each).exists() for each in signs)
-                       for signs in _GENERATED_MARKERS)
+                or self._is_generated(parent)
+                or any(all((self.root / folder / each).exists() for each in markers)
+                       for markers in _GENERATED_MARKERS)
             )  # fmt: skip
         return self._generated[folder]
 
@@ -194,9 +194,9 @@ def _object_id(path: Path) -> str:
         if not (path / ".git").exists():
             return ""
         inner = Git(path)
-        held = {each: _object_id(path / each) for each in inner.listed()}
-        if held == inner.entries("HEAD"):
+        object_ids = {each: _object_id(path / each) for each in inner.listed()}
+        if object_ids == inner.entries("HEAD"):
             return inner.head()
-        return blob_hash(ascii(sorted(held.items())).encode())
+        return blob_hash(ascii(sorted(object_ids.items())).encode())
     except (OSError, GitError):
         return ""

@@ -13,15 +13,15 @@ from planc.diagnostics import Diagnostic, Edit
 
 def select_edits(diagnostics: Iterable[Diagnostic]) -> dict[str, list[Edit]]:
     """Return one round's edits by file. The edits of a diagnostic are accepted all or none."""
-    taken: dict[str, list[Edit]] = {}
+    accepted: dict[str, list[Edit]] = {}
     for each in diagnostics:
         if each.fix and not any(
-            _overlaps(edit, taken.get(edit.span.path, ())) for edit in each.fix
+            _overlaps(edit, accepted.get(edit.span.path, ())) for edit in each.fix
         ):
             for edit in each.fix:
-                if edit not in taken.setdefault(edit.span.path, []):
-                    taken[edit.span.path].append(edit)
-    return taken
+                if edit not in accepted.setdefault(edit.span.path, []):
+                    accepted[edit.span.path].append(edit)
+    return accepted
 
 
 def apply(text: str, edits: Iterable[Edit]) -> str:

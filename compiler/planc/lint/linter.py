@@ -43,7 +43,7 @@ def lint(
         for each in Diagnostics(_findings(rules, plans, files))
         if each.span.path in own and not allows.accept(each)
     ]
-    found += _of_allows(rules, chosen, allows, {each.path: each for each in files})
+    found += _check_suppressions(rules, chosen, allows, {each.path: each for each in files})
     return Diagnostics(found)
 
 
@@ -69,19 +69,19 @@ def _findings_of(rule: Rule, subject: Subject | File) -> list[Diagnostic]:
 # --- suppressions -------------------------------------------------------------------------------
 
 
-def _of_allows(
+def _check_suppressions(
     rules: list[Rule], selection: Selection, allows: Suppressions, files: dict[str, File]
 ) -> Iterator[Diagnostic]:
     """Yield the findings about the `allow` lines themselves, which cannot be suppressed."""
     known = selection.known()
     ran = {each.name: each for each in rules}
-    idle = unused(allows.entries, ran)
+    unused_allows = unused(allows.entries, ran)
     for suppression in allows.entries:
         if suppression.rule not in known and UNKNOWN in ran:
             yield ran[UNKNOWN].diagnostic(_unknown(suppression, known))
         elif not suppression.reason and EMPTY in ran:
-            yield ran[EMPTY].diagnostic(_reasonless(suppression))
-        if suppression in idle and UNUSED in ran:
+            yield ran[EMPTY].diagnostic(_missing_reason(suppression))
+        if suppression in unused_allows and UNUSED in ran:
             yield ran[UNUSED].diagnostic(_unused(suppression, files[suppression.span.path]))
 
 
@@ -96,16 +96,16 @@ def _unknown(suppression: Suppression, known: Iterable[str]) -> Finding:
 
 
 def _unused(suppression: Suppression, file: File) -> Finding:
-    where = "scenario" if suppression.within else "file"
+    scope = "scenario" if suppression.within else "file"
     return Finding(
         suppression.span,
-        f"`allow {suppression.rule}` is unused: the rule finds nothing in this {where}",
+        f"`allow {suppression.rule}` is unused: the rule finds nothing in this {scope}",
         help="remove the line",
         fix=(Edit(deletion_span(file, suppression.span), ""),),
     )
 
 
-def _reasonless(suppression: Suppression) -> Finding:
+def _missing_reason(suppression: Suppression) -> Finding:
     return Finding(
         suppression.span,
         f"`allow {suppression.rule}` gives no reason",

@@ -70,13 +70,13 @@ def min_selected(target: m.Expression, known: Declarations) -> int | None:
         return len(named)
     match target:
         case m.Apply(function="any_of", arguments=(count, _)):
-            drawn = number(count)
-            return int(drawn) if drawn is not None else None
-        case m.Apply(function="majority" | "minority" as word, arguments=(inner,)):
-            of = nodes_of(inner, known)
-            if of is None:
+            requested = number(count)
+            return int(requested) if requested is not None else None
+        case m.Apply(function="majority" | "minority" as selector, arguments=(inner,)):
+            nodes = nodes_of(inner, known)
+            if nodes is None:
                 return None
-            return len(of) // 2 + 1 if word == "majority" else (len(of) - 1) // 2
+            return len(nodes) // 2 + 1 if selector == "majority" else (len(nodes) - 1) // 2
         case m.Apply(function="leader"):
             return 1
     return None

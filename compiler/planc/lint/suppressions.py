@@ -51,10 +51,10 @@ class Suppressions:
 
     def accept(self, diagnostic: Diagnostic) -> bool:
         """Return whether a finding is suppressed, and count it for the innermost `allow`."""
-        fitting = [each for each in self.entries if _applies(each, diagnostic)]
-        for each in sorted(fitting, key=lambda each: each.within is None)[:1]:
+        matching = [each for each in self.entries if _applies(each, diagnostic)]
+        for each in sorted(matching, key=lambda each: each.within is None)[:1]:
             each.used += 1
-        return bool(fitting)
+        return bool(matching)
 
 
 def _lines(tree: n.File) -> Iterator[tuple[n.Allow, Span | None]]:
@@ -65,10 +65,10 @@ def _lines(tree: n.File) -> Iterator[tuple[n.Allow, Span | None]]:
             yield from ((each, node.span) for each in node.body if isinstance(each, n.Allow))
 
 
-def _applies(suppression: Suppression, of: Diagnostic) -> bool:
-    if suppression.rule != of.code or suppression.span.path != of.span.path:
+def _applies(suppression: Suppression, diagnostic: Diagnostic) -> bool:
+    if suppression.rule != diagnostic.code or suppression.span.path != diagnostic.span.path:
         return False
-    return suppression.within is None or _inside(of.span, suppression.within)
+    return suppression.within is None or _inside(diagnostic.span, suppression.within)
 
 
 def _inside(span: Span, outer: Span) -> bool:

@@ -158,9 +158,9 @@ class StaticTimeline:
 
 def build_timeline(scenario: m.Scenario, known: Declarations) -> StaticTimeline:
     """Build the static timeline of a scenario."""
-    reader = _TimelineBuilder(StaticTimeline(scenario, known))
-    reader.steps(scenario.body, _Position(reader.block(None)))
-    return reader.timeline
+    builder = _TimelineBuilder(StaticTimeline(scenario, known))
+    builder.steps(scenario.body, _Position(builder.block(None)))
+    return builder.timeline
 
 
 @dataclass(frozen=True)
@@ -227,17 +227,17 @@ class _TimelineBuilder:
         return at
 
     def compound(self, part: m.Statement, at: _Position) -> None:
-        unsure = replace(at, now=None, certain=False)
+        uncertain = replace(at, now=None, certain=False)
         match part:
             case m.RepeatTimes(body=body) | m.RepeatEvery(body=body) | m.For(body=body):
                 self.timeline.steps.append((self.order, at.block, part))
-                self.steps(body, unsure)
+                self.steps(body, uncertain)
             case m.Pick(choices=choices):
                 for choice in choices:
                     self.steps(choice.body, replace(at, certain=False))
             case m.When(body=body, otherwise=otherwise):
-                self.steps(body, unsure)
-                self.steps(otherwise, unsure)
+                self.steps(body, uncertain)
+                self.steps(otherwise, uncertain)
             case m.Together(body=body):
                 for each in body:
                     self.order += 1

@@ -23,15 +23,15 @@ class Actions:
 
     def at(self, start: int, end: int, wanted: Callable[[str], bool]) -> list[lsp.CodeAction]:
         """Return the quick fixes that overlap a range, and a fix-all action for the file."""
-        made = []
+        result = []
         if wanted(lsp.CodeActionKind.QuickFix):
-            touched = (x for x in self.found if x.span.start <= end and start <= x.span.end)
-            made = [self._fix(each) for each in touched]
+            overlapping = (x for x in self.found if x.span.start <= end and start <= x.span.end)
+            result = [self._fix(each) for each in overlapping]
         if wanted(FIX_ALL) and self.found:
             edits = [edit for each in select_edits(self.found).values() for edit in each]
             title = "Fix all auto-fixable problems"
-            made.append(lsp.CodeAction(title, kind=FIX_ALL, edit=self._edit(edits)))
-        return made
+            result.append(lsp.CodeAction(title, kind=FIX_ALL, edit=self._edit(edits)))
+        return result
 
     def _fix(self, found: Diagnostic) -> lsp.CodeAction:
         return lsp.CodeAction(
@@ -45,8 +45,8 @@ class Actions:
     def _edit(self, edits: Iterable[Edit]) -> lsp.WorkspaceEdit:
         changes: dict[str, list[lsp.TextEdit]] = {}
         for each in edits:
-            made = lsp.TextEdit(range_of(each.span, self.positions), each.replacement)
-            changes.setdefault(self.uri_of(each.span.path), []).append(made)
+            result = lsp.TextEdit(range_of(each.span, self.positions), each.replacement)
+            changes.setdefault(self.uri_of(each.span.path), []).append(result)
         return lsp.WorkspaceEdit(changes=changes)
 
 

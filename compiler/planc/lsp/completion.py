@@ -121,9 +121,9 @@ def _candidates(context: CompletionContext) -> Iterator[Candidate]:
             context.project, context.document, context.positioned, cursor
         ):
             yield Candidate(name, KINDS.get(kind, Kind.Field), detail=detail, rank=1)
-    elif what := candidate_kind(cursor.block, cursor.kinds):
-        yield from _named(context, what)
-        if what in ("method", "state"):
+    elif category := candidate_kind(cursor.block, cursor.kinds):
+        yield from _named(context, category)
+        if category in ("method", "state"):
             yield from _keywords(context)
     else:
         if cursor.begins:
@@ -206,14 +206,14 @@ def _units(cursor: Cursor) -> Iterator[Candidate]:
 # --- names --------------------------------------------------------------------------------------
 
 
-def _named(context: CompletionContext, what: str) -> Iterator[Candidate]:
-    if what == "value":
+def _named(context: CompletionContext, category: str) -> Iterator[Candidate]:
+    if category == "value":
         yield from _values(context)
         return
     for name, kind, detail in names_for(
-        context.project, context.document, context.positioned, context.cursor, what
+        context.project, context.document, context.positioned, context.cursor, category
     ):
-        about = partial(describe_property, name) if what == "property" else None
+        about = partial(describe_property, name) if category == "property" else None
         yield Candidate(name, KINDS.get(kind, Kind.EnumMember), detail=detail, about=about, rank=1)
 
 
@@ -258,6 +258,6 @@ def _paths(context: CompletionContext) -> Iterator[Candidate]:
     for path in context.project.paths():
         header = context.project.document(path).header
         if path != context.document.path and header is not None and header.kind == "library":
-            near = os.path.relpath(path, folder or ".").replace(os.sep, "/")
-            shown = path if near.startswith("../") else near
+            relative = os.path.relpath(path, folder or ".").replace(os.sep, "/")
+            shown = path if relative.startswith("../") else relative
             yield Candidate(shown, Kind.File, detail="library", rank=1, filter=shown)

@@ -27,7 +27,7 @@ from planc.vocabulary import (
 
 NameInfo = tuple[str, str, str]
 """A name, its kind and a short description."""
-_WORDS: Mapping[str, tuple[str, ...]] = {
+_FIXED_CHOICES: Mapping[str, tuple[str, ...]] = {
     "protocol": CLIENT_PROTOCOLS,
     "distribution": DISTRIBUTIONS,
     "route": ROUTES,
@@ -39,7 +39,7 @@ _WORDS: Mapping[str, tuple[str, ...]] = {
     "property": tuple(HISTORY_PROPERTIES),
     "model": MODELS,
 }
-_DECLARED = (
+_DECLARATION_KINDS = (
     "cluster",
     "service",
     "client",
@@ -56,9 +56,9 @@ def names_for(
     project: Project, document: Document, positioned: PositionedChunk, cursor: Cursor, what: str
 ) -> Iterator[NameInfo]:
     """Yield the names of one kind that are visible at the cursor."""
-    if what in _WORDS:
-        yield from ((word, what, what) for word in _WORDS[what])
-    elif what in _DECLARED:
+    if what in _FIXED_CHOICES:
+        yield from ((word, what, what) for word in _FIXED_CHOICES[what])
+    elif what in _DECLARATION_KINDS:
         yield from _declared(project, document, what)
         if what == "cluster":
             names = positioned.chunk.names.visible(cursor.end)
@@ -92,32 +92,32 @@ def operations_of(project: Project, document: Document, client: str) -> Iterator
 
 
 def _operation_of_client(
-    p: Project, document: Document, positioned: PositionedChunk, at: Cursor
+    project: Project, document: Document, positioned: PositionedChunk, cursor: Cursor
 ) -> Iterator[NameInfo]:
     """Yield the operations of the enclosing workload's or state machine's client."""
-    name = at.blocks[-1][1].text if at.blocks and len(at.blocks[-1]) > 1 else ""
+    name = cursor.blocks[-1][1].text if cursor.blocks and len(cursor.blocks[-1]) > 1 else ""
     found = document.symbols.get(name)
     for each in getattr(found.declaration.node, "body", ()) if found else ():
         if isinstance(each, n.Setting) and each.word == "client":
-            yield from operations_of(p, document, qualified_name(each.arguments[0]))
+            yield from operations_of(project, document, qualified_name(each.arguments[0]))
 
 
 def _operations(
-    p: Project, document: Document, positioned: PositionedChunk, at: Cursor
+    project: Project, document: Document, positioned: PositionedChunk, cursor: Cursor
 ) -> Iterator[NameInfo]:
     seen = set()
-    for file, declaration in _of_kind(p, document, "client"):
-        for found in operations_of(p, file, declaration.node.name.id):
+    for file, declaration in _of_kind(project, document, "client"):
+        for found in operations_of(project, file, declaration.node.name.id):
             if found[0] not in seen:
                 seen.add(found[0])
                 yield found
 
 
 def _parameters(
-    p: Project, document: Document, positioned: PositionedChunk, at: Cursor
+    project: Project, document: Document, positioned: PositionedChunk, cursor: Cursor
 ) -> Iterator[NameInfo]:
     """Yield the service parameters that a cluster in this file can set."""
-    for _, declaration in _of_kind(p, document, "service"):
+    for _, declaration in _of_kind(project, document, "service"):
         for each in declaration.node.body:
             if isinstance(each, n.Setting) and each.word == "param":
                 name = each.arguments[0]
@@ -126,14 +126,14 @@ def _parameters(
 
 
 def _ports(
-    p: Project, document: Document, positioned: PositionedChunk, at: Cursor
+    project: Project, document: Document, positioned: PositionedChunk, cursor: Cursor
 ) -> Iterator[NameInfo]:
-    for _, declaration in _of_kind(p, document, "service"):
+    for _, declaration in _of_kind(project, document, "service"):
         yield from _ports_of(declaration.node)
 
 
 def _own_ports(
-    p: Project, document: Document, positioned: PositionedChunk, at: Cursor
+    project: Project, document: Document, positioned: PositionedChunk, cursor: Cursor
 ) -> Iterator[NameInfo]:
     for item in positioned.chunk.items:
         if isinstance(item, n.Service):
@@ -148,7 +148,7 @@ def _ports_of(service: n.Service) -> Iterator[NameInfo]:
 
 
 def _states(
-    p: Project, document: Document, positioned: PositionedChunk, at: Cursor
+    project: Project, document: Document, positioned: PositionedChunk, cursor: Cursor
 ) -> Iterator[NameInfo]:
     for _, group, name in positioned.chunk.names.members:
         if group == "state":
@@ -156,9 +156,9 @@ def _states(
 
 
 def _plants(
-    p: Project, document: Document, positioned: PositionedChunk, at: Cursor
+    project: Project, document: Document, positioned: PositionedChunk, cursor: Cursor
 ) -> Iterator[NameInfo]:
-    for each in p.reach(document.path):
+    for each in project.reach(document.path):
         for found in each.symbols.values():
             for line in getattr(found.declaration.node, "body", ()):
                 if isinstance(line, n.Plant):
@@ -168,12 +168,12 @@ def _plants(
 
 def _used_in_project(group: str) -> Callable[..., Iterator[NameInfo]]:
     def find(
-        p: Project, document: Document, positioned: PositionedChunk, at: Cursor
+        project: Project, document: Document, positioned: PositionedChunk, cursor: Cursor
     ) -> Iterator[NameInfo]:
         from planc.lsp.name_index import Undeclared
 
-        for path in p.paths():
-            for _, each in p.document(path).occurrences():
+        for path in project.paths():
+            for _, each in project.document(path).occurrences():
                 if isinstance(each.target, Undeclared) and each.target.group == group:
                     yield each.name, group, group
 
@@ -181,30 +181,30 @@ def _used_in_project(group: str) -> Callable[..., Iterator[NameInfo]]:
 
 
 def _rows(
-    p: Project, document: Document, positioned: PositionedChunk, at: Cursor
+    project: Project, document: Document, positioned: PositionedChunk, cursor: Cursor
 ) -> Iterator[NameInfo]:
     """Yield the catalogue's rows, followed by all rows that plans cover."""
     covered = dict.fromkeys(
-        name for name, *_ in _used_in_project("cover")(p, document, positioned, at)
+        name for name, *_ in _used_in_project("cover")(project, document, positioned, cursor)
     )
-    for row in filter(coverable, p.rows()):
+    for row in filter(coverable, project.rows()):
         yield row, "cover", "covered" if row in covered else "not covered yet"
     yield from ((row, "cover", "cover") for row in covered)
 
 
 def _zones(
-    p: Project, document: Document, positioned: PositionedChunk, at: Cursor
+    project: Project, document: Document, positioned: PositionedChunk, cursor: Cursor
 ) -> Iterator[NameInfo]:
-    for _, declaration in _of_kind(p, document, "cluster"):
+    for _, declaration in _of_kind(project, document, "cluster"):
         for each in declaration.node.body:
             if isinstance(each, n.Nodes) and each.zone:
                 yield each.zone, "zone", "zone"
 
 
 def _nodes(
-    p: Project, document: Document, positioned: PositionedChunk, at: Cursor
+    project: Project, document: Document, positioned: PositionedChunk, cursor: Cursor
 ) -> Iterator[NameInfo]:
-    for _, declaration in _of_kind(p, document, "cluster"):
+    for _, declaration in _of_kind(project, document, "cluster"):
         for name in node_names(declaration.node):
             yield name, "node", f"node of {declaration.node.name.id}"
 
@@ -212,13 +212,13 @@ def _nodes(
 def node_names(cluster: n.Cluster) -> list[str]:
     """Return the names of a cluster's nodes, for lines whose count is a literal."""
     found: list[str] = []
-    plain = 0
+    unlabelled = 0
     for each in cluster.body:
         if isinstance(each, n.Nodes) and isinstance(each.count, n.Number):
             count = int(min(each.count.value, 99))
             if each.label is None:
-                found += [f"n{plain + index + 1}" for index in range(count)]
-                plain += count
+                found += [f"n{unlabelled + index + 1}" for index in range(count)]
+                unlabelled += count
             elif count == 1:
                 found.append(each.label.id)
             else:
@@ -227,7 +227,7 @@ def node_names(cluster: n.Cluster) -> list[str]:
 
 
 def _rules(
-    p: Project, document: Document, positioned: PositionedChunk, at: Cursor
+    project: Project, document: Document, positioned: PositionedChunk, cursor: Cursor
 ) -> Iterator[NameInfo]:
     from planc.lsp.lint_diagnostics import rules
 

@@ -12,13 +12,13 @@ from collections.abc import Callable
 from planc_vocabulary.measures import GENERATED_RULES, PERCENTILE, MeasureDefinition
 
 
-def _measures(wanted: Callable[[MeasureDefinition], bool]) -> str:
+def _measures(predicate: Callable[[MeasureDefinition], bool]) -> str:
     """Return a pattern for the token kinds of the forms of some measures."""
-    forms = (" ".join(words) for row, words in GENERATED_RULES.values() if wanted(row))
+    forms = (" ".join(words) for row, words in GENERATED_RULES.values() if predicate(row))
     return f"(?:{'|'.join(forms)})".replace(PERCENTILE, "percentile").upper()
 
 
-_OF_OPERATIONS = _measures(lambda row: row.per_operation)
+_OPERATION_MEASURES = _measures(lambda row: row.per_operation)
 _RATES = _measures(lambda row: row.type == "rate")
 
 _TABLE: tuple[tuple[str, str, str], ...] = (
@@ -56,13 +56,15 @@ _TABLE: tuple[tuple[str, str, str], ...] = (
     ("", r"^EXPECT HISTORY OF$", "workload"),
     ("", r"^EXPECT HISTORY .*IS(?: NOT)?$", "property"),
     ("", r"^EXPECT HISTORY .*AS$", "model"),
-    ("", rf"^EXPECT {_OF_OPERATIONS} OF$", "operation"),
-    ("", rf"^EXPECT {_OF_OPERATIONS}(?: OF \w+)? ON$", "workload"),
+    ("", rf"^EXPECT {_OPERATION_MEASURES} OF$", "operation"),
+    ("", rf"^EXPECT {_OPERATION_MEASURES}(?: OF \w+)? ON$", "workload"),
     ("", r"ZONE$", "zone"),
     ("", r"CUT CONNECTIONS OF$|REFUSE CONNECTIONS (?:TO|FROM)$", "value"),
 )  # fmt: skip
 
-_COMPILED = [(blocks.split(), re.compile(pattern), what) for blocks, pattern, what in _TABLE]
+_COMPILED = [
+    (blocks.split(), re.compile(pattern), category) for blocks, pattern, category in _TABLE
+]
 
 PREFERRED_UNITS: tuple[tuple[str, str], ...] = (
     (r"(?:DROP|DUPLICATE|REORDER|CORRUPT|LOSS|AVAILABILITY.*|ERROR RATE.*|CPU.*TO)$", "percent"),
@@ -76,9 +78,9 @@ PREFERRED_UNITS: tuple[tuple[str, str], ...] = (
 
 def candidate_kind(block: str, statement: str) -> str:
     """Return the kind of name to complete, or "" if only the grammar applies."""
-    for blocks, pattern, what in _COMPILED:
+    for blocks, pattern, category in _COMPILED:
         if (not blocks or block in blocks) and pattern.search(statement):
-            return what
+            return category
     return ""
 
 

@@ -18,7 +18,7 @@ from planc.show.text_formatting import SourceText, seconds, share
 from planc.show.timeline_builder import Timeline, timeline
 from planc.syntax import nodes as n
 
-_UNITS: dict[str, Callable[[float], str]] = {
+_FORMATTERS: dict[str, Callable[[float], str]] = {
     "duration": seconds,
     "percent": share,
     "size": lambda value: f"{value:,.0f} bytes",
@@ -46,16 +46,16 @@ class Values:
         node = next((each for each in positioned.chunk.items if isinstance(each, n.Scenario)), None)
         if node is None:
             return None
-        made = scenario(self.analyzer.resolver, node, self.symbols, positioned.index)
+        model = scenario(self.analyzer.resolver, node, self.symbols, positioned.index)
         plan = m.Plan(
             path=self.document.path,
             line=1,
             title="",
-            declarations=self.analyzer.used_declarations(self.symbols, (made,)),
-            scenarios=(made,),
+            declarations=self.analyzer.used_declarations(self.symbols, (model,)),
+            scenarios=(model,),
         )
-        words = SourceText({"": positioned.chunk.source})
-        return made, timeline(plan, made, words)
+        source_text = SourceText({"": positioned.chunk.source})
+        return model, timeline(plan, model, source_text)
 
 
 def format_constant(expression: m.Expression) -> str:
@@ -73,8 +73,8 @@ def scalar(value: m.Scalar, kind: str) -> str:
     if isinstance(value, bool):
         return str(value).lower()
     if isinstance(value, int | float):
-        shows = _UNITS.get(kind)
-        return shows(value) if shows else f"{value:.12g}"
+        formatter = _FORMATTERS.get(kind)
+        return formatter(value) if formatter else f"{value:.12g}"
     if isinstance(value, str):
         return f'"{value}"'
     return "none"

@@ -145,14 +145,16 @@ class _SilentRecovery:
         raise _AtCursor
 
 
-def _describe(parser: LalrParser, lexer: RecordingLexer, cut: int, offset: int) -> Cursor:
-    tokens = [token for token in lexer.tokens if token.start < cut]
-    found = Cursor(cut, offset)
-    found.expected = parser.expected()
-    found.statement = _statement(tokens)
-    opened = [place for kind, place in lexer.brackets if kind == "LBRACE" and place < cut]
-    found.blocks = [_statement([token for token in tokens if token.start < at]) for at in opened]
-    return found
+def _describe(parser: LalrParser, lexer: RecordingLexer, boundary: int, offset: int) -> Cursor:
+    tokens = [token for token in lexer.tokens if token.start < boundary]
+    context = Cursor(boundary, offset)
+    context.expected = parser.expected()
+    context.statement = _statement(tokens)
+    opened = [
+        position for kind, position in lexer.brackets if kind == "LBRACE" and position < boundary
+    ]
+    context.blocks = [_statement([token for token in tokens if token.start < at]) for at in opened]
+    return context
 
 
 def _statement(tokens: list[Token]) -> list[Token]:
@@ -167,22 +169,22 @@ def _in_string(
     source: SourceFile, parser: LalrParser, lexer: RecordingLexer, start: int, offset: int
 ) -> Cursor:
     """Describe a cursor inside a string, either in an interpolation or in literal text."""
-    cut = len(source.text) - len(_PLACEHOLDER)
+    boundary = len(source.text) - len(_PLACEHOLDER)
     shape = scan_string(source.text, start, len(source.text))
-    found = _describe(parser, lexer, start, offset)
-    found.start = cut
+    context = _describe(parser, lexer, start, offset)
+    context.start = boundary
     if shape.unclosed_interpolation is None:
-        found.text, found.expected = start, frozenset()
-        return found
-    inner_lexer = _CursorLexer(source, shape.unclosed_interpolation + 1, len(source.text), cut)
+        context.text, context.expected = start, frozenset()
+        return context
+    inner_lexer = _CursorLexer(source, shape.unclosed_interpolation + 1, len(source.text), boundary)
     inner_lexer.inside_text = True
     inner = LalrParser(inner_lexer, TreeBuilder(source, []), "interpolation")
-    recovery = _SilentRecovery(source, cut)
+    recovery = _SilentRecovery(source, boundary)
     with suppress(_AtCursor, TooDeep):
         inner.run(recovery.stop)
     if recovery.inside is not None:
-        found.text, found.expected = recovery.inside, frozenset()
-        return found
-    found.expected = inner.expected()
-    found.statement = [token for token in inner_lexer.tokens if token.start < cut]
-    return found
+        context.text, context.expected = recovery.inside, frozenset()
+        return context
+    context.expected = inner.expected()
+    context.statement = [token for token in inner_lexer.tokens if token.start < boundary]
+    return context

@@ -54,21 +54,21 @@ class ProjectChecker:
 
     def check(self, texts: Mapping[str, str], paths: Iterable[str]) -> CheckResult:
         """Analyse files and their libraries. `texts` holds the content of the open files."""
-        now: dict[str, Parsed] = {}
+        parsed: dict[str, Parsed] = {}
 
         def read(path: str) -> tuple[File, list[Diagnostic]]:
-            now[path] = self._parse(path, texts.get(path))
-            return now[path][1], list(now[path][2])
+            parsed[path] = self._parse(path, texts.get(path))
+            return parsed[path][1], list(parsed[path][2])
 
         project = Analysed(Path(self.root), read)
         analyzer = Analyzer(project)
         plans = {path: analyzer.plan(path) for path in sorted(paths)}
-        found: dict[str, list[Diagnostic]] = {path: [] for path in now}
-        linted = lint(analyzer, plans, {path: each[0] for path, each in now.items()})
+        found: dict[str, list[Diagnostic]] = {path: [] for path in parsed}
+        linted = lint(analyzer, plans, {path: each[0] for path, each in parsed.items()})
         for each in Diagnostics([*project.problems.all(), *linted]):
             found.setdefault(each.span.path, []).append(each)
-        self._parsed_files = now
-        sources = {path: each[0] for path, each in now.items() if found[path]}
+        self._parsed_files = parsed
+        sources = {path: each[0] for path, each in parsed.items() if found[path]}
         return CheckResult(found, sources)
 
     def _parse(self, path: str, text: str | None) -> Parsed:
@@ -91,8 +91,8 @@ class Request:
 
 def serve() -> None:
     """Handle requests until the pipe closes, which happens at the latest when the server exits."""
-    waiting: SimpleQueue[Request] = SimpleQueue()
-    Thread(target=_read, args=(sys.stdin.buffer, waiting), daemon=True).start()
+    queue: SimpleQueue[Request] = SimpleQueue()
+    Thread(target=_read, args=(sys.stdin.buffer, queue), daemon=True).start()
     responses = os.fdopen(os.dup(1), "wb")
     # Redirect stdout so that output from libraries cannot corrupt the responses.
     os.dup2(2, 1)
@@ -100,7 +100,7 @@ def serve() -> None:
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     checkers: dict[str, ProjectChecker] = {}
     while True:
-        request = waiting.get()
+        request = queue.get()
         checker = checkers.setdefault(request.root, ProjectChecker(request.root))
         response: CheckResult | Exception
         try:
@@ -112,10 +112,10 @@ def serve() -> None:
         responses.flush()
 
 
-def _read(requests: IO[bytes], waiting: SimpleQueue[Request]) -> None:
+def _read(requests: IO[bytes], queue: SimpleQueue[Request]) -> None:
     """Queue requests, and exit the process when the pipe closes, even if a check is stuck."""
     while header := requests.read(LENGTH.size):
-        waiting.put(pickle.loads(requests.read(*LENGTH.unpack(header))))
+        queue.put(pickle.loads(requests.read(*LENGTH.unpack(header))))
     os._exit(0)
 
 

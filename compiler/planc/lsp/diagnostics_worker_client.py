@@ -39,7 +39,7 @@ class DiagnosticsClient:
         """Run a check. Raise CheckFailed if it times out or the worker exits."""
         loop = asyncio.get_running_loop()
         async with self._lock:
-            alarm = loop.call_later(self.timeout, self._kill)
+            watchdog = loop.call_later(self.timeout, self._kill)
             try:
                 response = await loop.run_in_executor(self._thread, self._send, request)
             except (OSError, EOFError, pickle.UnpicklingError, struct.error) as error:
@@ -47,7 +47,7 @@ class DiagnosticsClient:
                     "the worker process exited or was killed after a timeout"
                 ) from error
             finally:
-                alarm.cancel()
+                watchdog.cancel()
         if isinstance(response, CheckResult):
             return response
         raise CheckFailed(f"{type(response).__name__}: {response}")

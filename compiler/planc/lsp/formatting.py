@@ -29,8 +29,8 @@ def changes(document: Document, within: tuple[int, int] | None = None) -> Iterat
     """
     if not is_valid(document):
         return
-    wanted = join_chunks([each.chunk.layout for each in document.positioned])
-    for positioned, new in zip(document.positioned, wanted, strict=True):
+    formatted = join_chunks([each.chunk.layout for each in document.positioned])
+    for positioned, new in zip(document.positioned, formatted, strict=True):
         old = positioned.chunk.text
         if old == new or (within and (positioned.end < within[0] or positioned.start > within[1])):
             continue
@@ -55,10 +55,10 @@ def while_typing(document: Document, offset: int, typed: str) -> Iterator[Change
         )
         first, end = chunk.start if chunk else line, len(text)
     for start, until, new in changes(document, (min(first + 1, offset), max(first, offset - 1))):
-        for old, wanted in zip(_lines(text[start:until]), _lines(new), strict=False):
-            same = "".join(old.split()) == "".join(wanted.split())
-            if old != wanted and same and first <= start and start + len(old) <= end:
-                yield start, start + len(old), wanted
+        for old, formatted in zip(_lines(text[start:until]), _lines(new), strict=False):
+            same = "".join(old.split()) == "".join(formatted.split())
+            if old != formatted and same and first <= start and start + len(old) <= end:
+                yield start, start + len(old), formatted
             start += len(old)
 
 
@@ -75,8 +75,8 @@ def is_valid(document: Document) -> bool:
 def _minimal_edit(start: int, old: str, new: str) -> Change:
     """Return an edit that omits the unchanged lines at both ends."""
     before, after = _lines(old), _lines(new)
-    head = _common(before, after)
-    tail = _common(before[head:][::-1], after[head:][::-1])
+    head = _common_prefix_length(before, after)
+    tail = _common_prefix_length(before[head:][::-1], after[head:][::-1])
     first = sum(map(len, before[:head]))
     last = sum(map(len, before[len(before) - tail :]))
     return start + first, start + len(old) - last, new[first : len(new) - last]
@@ -97,7 +97,7 @@ def _lines(text: str) -> list[str]:
     return _LINE.findall(text)
 
 
-def _common(a: list[str], b: list[str]) -> int:
+def _common_prefix_length(a: list[str], b: list[str]) -> int:
     """Return the length of the common prefix."""
     count = 0
     for one, other in zip(a, b, strict=False):

@@ -104,10 +104,10 @@ def _describe_value(value: m.Expression) -> str:
 
 
 def _member(project: Project, resolved: ResolvedSymbol) -> str:
-    place = project.defined_at(resolved)
-    if place is None:
+    definition = project.defined_at(resolved)
+    if definition is None:
         return ""
-    document, start, _ = place
+    document, start, _ = definition
     line = document.source.line(document.source.line_and_column(start)[0]).strip()
     return f"{resolved.kind} of `{resolved.owner}` ({document.path})\n\n{fenced(line)}"
 
@@ -189,7 +189,7 @@ def _measure(statement: list[Token], token: Token) -> str:
     if not any(each.kind == "EXPECT" for each in statement) or token not in statement:
         return ""
     texts, at = [each.text for each in statement], statement.index(token)
-    if token.text in (*_OF_METRICS, "metric") and "metric" in texts[at : at + 3]:
+    if token.text in (*_METRIC_STATISTICS, "metric") and "metric" in texts[at : at + 3]:
         return describe_measure("metric")
     for name in sorted(MEASURES, key=len, reverse=True):
         name_words = name.split()
@@ -199,7 +199,7 @@ def _measure(statement: list[Token], token: Token) -> str:
     return describe_expectations() if texts[2:4] == ["log", "line"] and at < 5 else ""
 
 
-_OF_METRICS = ("increase", "rate", "max", "min", "mean")
+_METRIC_STATISTICS = ("increase", "rate", "max", "min", "mean")
 
 
 def _fault(statement: list[Token], token: Token) -> str:
@@ -242,6 +242,10 @@ def _quantity(text: str) -> str:
         value = float(digits.replace("_", "")) * found.factor
     except ValueError:
         return ""
-    same = scalar(value, found.type)
-    more = f" = {value:.9g} s" if found.type == "duration" and same == text else f" = {same}"
+    normalized = scalar(value, found.type)
+    more = (
+        f" = {value:.9g} s"
+        if found.type == "duration" and normalized == text
+        else f" = {normalized}"
+    )
     return f"`{text}`{more}: {describe_unit(unit)}"

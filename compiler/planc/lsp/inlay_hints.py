@@ -17,7 +17,7 @@ from planc.show.timeline_builder import Bar
 
 Hint = tuple[int, str, str]
 """The offset, label and tooltip of a hint."""
-_MEANING = {
+_TOOLTIPS = {
     "": "time since the start of the scenario",
     "≤": "latest time since the start of the scenario: an earlier wait can end sooner",
     "+": "time since the start of the scenario, excluding steps of unknown duration",
@@ -31,18 +31,18 @@ def hints(project: Project, document: Document, start: int, end: int) -> Iterato
         if positioned.end < start or positioned.start > end:
             continue
         values = values or Values(project, document)
-        for offset, text, why in _of_scenario(values, positioned):
+        for offset, text, tooltip in _scenario_hints(values, positioned):
             if start <= positioned.start + offset <= end:
-                yield positioned.start + offset, text, why
+                yield positioned.start + offset, text, tooltip
 
 
-def _of_scenario(values: Values, positioned: PositionedChunk) -> Iterator[Hint]:
+def _scenario_hints(values: Values, positioned: PositionedChunk) -> Iterator[Hint]:
     found = values.scenario(positioned)
     if found is None:
         return
     scenario, timeline = found
     source = positioned.chunk.source
-    signs = _uncertainty_markers(scenario)
+    markers = _uncertainty_markers(scenario)
     lines: dict[int, list[Bar]] = {}
     for bar in timeline.bars:
         if 0 < bar.line <= len(source.line_starts) and _is_timed(bar, scenario):
@@ -50,10 +50,10 @@ def _of_scenario(values: Values, positioned: PositionedChunk) -> Iterator[Hint]:
     for line, bars in sorted(lines.items()):
         first = min(bar.start for bar in bars)
         last = max(bar.end for bar in bars if bar.certain) if any(b.certain for b in bars) else 0.0
-        sign = _marker_at(signs, line)
-        text = f"{sign}{seconds(first)}" + (f"–{seconds(last)}" if last > first else "")
+        marker = _marker_at(markers, line)
+        text = f"{marker}{seconds(first)}" + (f"–{seconds(last)}" if last > first else "")
         code = _code_end(positioned, line)
-        yield source.line_starts[line - 1] + code, text, _MEANING[sign]
+        yield source.line_starts[line - 1] + code, text, _TOOLTIPS[marker]
 
 
 def _is_timed(bar: Bar, scenario: m.Scenario) -> bool:
@@ -91,6 +91,6 @@ def _has_unknown_duration(statement: m.Statement) -> bool:
     return False
 
 
-def _marker_at(signs: list[tuple[int, str]], line: int) -> str:
-    before = [sign for end, sign in signs if end < line]
+def _marker_at(markers: list[tuple[int, str]], line: int) -> str:
+    before = [marker for end, marker in markers if end < line]
     return "+" if "+" in before else "≤" if before else ""

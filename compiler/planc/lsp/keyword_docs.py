@@ -18,23 +18,23 @@ from planc.vocabulary import (
 )
 from planc_grammar.reference import Entry, read_pages
 
-_FIRST = re.compile(r'(?:^|\||:)\s*"(\w+)"')
-_ANY = re.compile(r'"([a-z]\w*)"')
+_LEADING_KEYWORD = re.compile(r'(?:^|\||:)\s*"(\w+)"')
+_ANY_KEYWORD = re.compile(r'"([a-z]\w*)"')
 
 
 @cache
 def _entries() -> dict[str, list[Entry]]:
     """Index the reference entries by keyword, preferring entries whose rule starts with it."""
-    firsts: dict[str, list[Entry]] = {}
+    leading: dict[str, list[Entry]] = {}
     others: dict[str, list[Entry]] = {}
     for page in read_pages():
         for entry in page.entries:
             for rule in entry.rules:
-                for word in _FIRST.findall(rule):
-                    firsts.setdefault(word, []).append(entry)
-                for word in _ANY.findall(rule):
+                for word in _LEADING_KEYWORD.findall(rule):
+                    leading.setdefault(word, []).append(entry)
+                for word in _ANY_KEYWORD.findall(rule):
                     others.setdefault(word, []).append(entry)
-    return {word: firsts.get(word) or others[word] for word in {**others, **firsts}}
+    return {word: leading.get(word) or others[word] for word in {**others, **leading}}
 
 
 def describe_keyword(word: str, statement: str = "", block: str = "") -> str:
@@ -67,12 +67,12 @@ def describe_fault(kind: str) -> str:
     backends = [
         name for name, backend in BACKENDS.items() if fault.capability in backend.capabilities
     ]
-    where = (
+    support = (
         "it needs a hook in the service" if fault.capability == "hooks" else
         f"supported on {', '.join(backends)}" if backends else "no built-in backend supports it"
     )  # fmt: skip
     suffix = "" if fault.lasts else "; it is instantaneous and needs no healing"
-    return f"{fenced(fault.form)}\n\nFault ({fault.category}): {where}{suffix}."
+    return f"{fenced(fault.form)}\n\nFault ({fault.category}): {support}{suffix}."
 
 
 def describe_function(name: str) -> str:
@@ -82,12 +82,12 @@ def describe_function(name: str) -> str:
     more = " ..." if function.variadic else ""
     by = " [by FIELD]" if function.by else ""
     listed = ", ".join(function.parameters)
-    when = (
+    note = (
         "\n\nThis function reads the state of the running nodes."
         if function.needs == "world"
         else ""
     )
-    return fenced(f"{name}({listed}{more}{by}) -> {function.returns}") + when
+    return fenced(f"{name}({listed}{more}{by}) -> {function.returns}") + note
 
 
 def describe_property(name: str) -> str:

@@ -27,18 +27,18 @@ def lint(
 ) -> list[Diagnostic]:
     """Return the lint findings. Files with errors are skipped, because rules assume valid input."""
     project = analyzer.project
-    wrong = {each.span.path for each in project.problems.all() if each.severity is Severity.ERROR}
+    invalid = {each.span.path for each in project.problems.all() if each.severity is Severity.ERROR}
 
     def file(path: str) -> File:
         return File(path, project.load(path).tree, sources[path], project.root)
 
     subjects, files = [], []
     for path, plan in plans.items():
-        reach = {each.path for each in project.load(path).reach()}
-        if path not in wrong:
+        reachable = {each.path for each in project.load(path).reach()}
+        if path not in invalid:
             files.append(file(path))
-        if plan is not None and not wrong & reach:
-            subjects.append(Subject(plan, {each: file(each) for each in reach}))
+        if plan is not None and not invalid & reachable:
+            subjects.append(Subject(plan, {each: file(each) for each in reachable}))
     try:
         return list(run_rules(subjects, files, selection(project.root)))
     except Exception:
@@ -53,8 +53,8 @@ def selection(root: Path) -> Selection:
     except ConfigError:
         return Selection()
     known = all_rules()
-    select, ignore = (tuple(name for name in settings.get(word, ()) if name in known)
-                      for word in ("select", "ignore"))  # fmt: skip
+    select, ignore = (tuple(name for name in settings.get(key, ()) if name in known)
+                      for key in ("select", "ignore"))  # fmt: skip
     return Selection(select, ignore)
 
 

@@ -17,7 +17,7 @@ from planc.syntax.token_recorder import Token
 from planc.vocabulary import FUNCTIONS
 from planc_vocabulary.tls_file_names import FILES
 
-_SETS = n.AnyOf | n.EachOf | n.AllOf | n.ZoneOf
+_NODE_SETS = n.AnyOf | n.EachOf | n.AllOf | n.ZoneOf
 
 
 def fields_of(
@@ -38,17 +38,17 @@ def fields_of(
         yield from operations_of(project, document, name)
     local = _visible(positioned, cursor, name)
     if local is not None:
-        yield from _of_local(local)
+        yield from _local_members(local)
         return
     in_service = any(isinstance(item, n.Service) for item in positioned.chunk.items)
     if in_service and name in ("node", "port", "param", "tls"):
-        yield from _of_service(positioned, name)
+        yield from _service_members(positioned, name)
         return
-    yield from _of_declared(project, document, name)
+    yield from _declared_members(project, document, name)
 
 
-def _fields(names: tuple[str, ...], what: str) -> Iterator[NameInfo]:
-    yield from ((name, "field", f"of {what}") for name in names)
+def _fields(names: tuple[str, ...], owner: str) -> Iterator[NameInfo]:
+    yield from ((name, "field", f"of {owner}") for name in names)
 
 
 def _name_before(tokens: list[Token]) -> str | None:
@@ -74,10 +74,10 @@ def _visible(positioned: PositionedChunk, cursor: Cursor, name: str) -> LocalNam
     return found[-1] if found else None
 
 
-def _of_local(local: LocalName) -> Iterator[NameInfo]:
+def _local_members(local: LocalName) -> Iterator[NameInfo]:
     value = getattr(local.node, "value", None)
     if local.kind == "cluster":
-        yield from _of_cluster(local.node)
+        yield from _cluster_members(local.node)
     elif isinstance(value, n.HttpCall):
         yield from _fields(HTTP_RESULT, "a response")
     elif isinstance(value, n.ExecCall):
@@ -86,12 +86,12 @@ def _of_local(local: LocalName) -> Iterator[NameInfo]:
         yield from _fields(NODE_FIELDS, "a node")
 
 
-def _of_cluster(cluster: n.Cluster) -> Iterator[NameInfo]:
+def _cluster_members(cluster: n.Cluster) -> Iterator[NameInfo]:
     yield from ((name, "node", f"node of {cluster.name.id}") for name in node_names(cluster))
     yield from _fields(NODE_FIELDS, "its nodes")
 
 
-def _of_service(positioned: PositionedChunk, word: str) -> Iterator[NameInfo]:
+def _service_members(positioned: PositionedChunk, word: str) -> Iterator[NameInfo]:
     if word == "node":
         yield from _fields(NODE_WORDS, "the node")
         return
@@ -103,7 +103,7 @@ def _of_service(positioned: PositionedChunk, word: str) -> Iterator[NameInfo]:
             yield name, "field", word
 
 
-def _of_declared(project: Project, document: Document, name: str) -> Iterator[NameInfo]:
+def _declared_members(project: Project, document: Document, name: str) -> Iterator[NameInfo]:
     for path, alias in project.used(document).items():
         if alias == name:
             for inner, found in project.document(path).symbols.items():
@@ -112,7 +112,7 @@ def _of_declared(project: Project, document: Document, name: str) -> Iterator[Na
     symbol = project.lookup(document, name)
     node = symbol[1].declaration.node if symbol else None
     if isinstance(node, n.Cluster):
-        yield from _of_cluster(node)
+        yield from _cluster_members(node)
     elif isinstance(node, n.Mock):
         yield from _fields(MOCK_FIELDS, "a mock")
     elif _may_be_nodes(node, name):
@@ -122,4 +122,4 @@ def _of_declared(project: Project, document: Document, name: str) -> Iterator[Na
 def _may_be_nodes(node: n.Node | None, name: str) -> bool:
     if node is None:
         return bool(name) and name[-1].isdigit()
-    return isinstance(node, n.Let) and isinstance(node.value, _SETS | n.Call)
+    return isinstance(node, n.Let) and isinstance(node.value, _NODE_SETS | n.Call)

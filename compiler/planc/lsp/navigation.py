@@ -35,8 +35,8 @@ def definition(project: Project, path: str, offset: int) -> list[Location]:
     """Return the definition of the name at an offset, or the file for a path after `use`."""
     found = symbol_at(project, path, offset)
     if found is not None:
-        place = project.defined_at(found[1])
-        return [Location(place[0].path, place[1], place[2], True)] if place else []
+        location = project.defined_at(found[1])
+        return [Location(location[0].path, location[1], location[2], True)] if location else []
     site = project.site(path, offset)
     if site is not None:
         return list(_node(project, site))
@@ -83,12 +83,12 @@ def highlights(project: Project, path: str, offset: int) -> list[tuple[int, int,
     site = project.site(path, offset)
     if site is None:
         return []
-    document, wanted = site.document, found[1] if found else None
+    document, symbol = site.document, found[1] if found else None
     return [
         (positioned.start + each.start, positioned.start + each.end, each.defines)
         for positioned, each in document.occurrences()
         if each.name == site.occurrence.name
-        and project.resolve_symbol(document, positioned, each.target) == wanted
+        and project.resolve_symbol(document, positioned, each.target) == symbol
     ]
 
 

@@ -40,15 +40,15 @@ class Outline:
                 case n.Header(title=title, kind=kind):
                     yield self._symbol(positioned, node, title, Kind.File, kind)
                 case n.Scenario(title=title):
-                    inside = [*self._inside(positioned, node)]
-                    yield self._symbol(positioned, node, title, Kind.Method, "scenario", inside)
+                    children = [*self._inside(positioned, node)]
+                    yield self._symbol(positioned, node, title, Kind.Method, "scenario", children)
                 case n.Let(name=name):
                     yield self._symbol(positioned, node, name, Kind.Constant, "let")
                 case _ if type(node) in _KINDS:
                     name = cast(n.Name, node.name)  # type: ignore[attr-defined]
                     word = type(node).__name__.lower().removesuffix("declaration")
-                    inside = [*self._inside(positioned, node)]
-                    yield self._symbol(positioned, node, name, _KINDS[type(node)], word, inside)
+                    children = [*self._inside(positioned, node)]
+                    yield self._symbol(positioned, node, name, _KINDS[type(node)], word, children)
 
     def _inside(self, positioned: PositionedChunk, node: n.Node) -> Iterator[lsp.DocumentSymbol]:
         for line in getattr(node, "body", ()):
@@ -78,12 +78,12 @@ class Outline:
         detail: str,
         children: list[lsp.DocumentSymbol] | None = None,
     ) -> lsp.DocumentSymbol:
-        at = positioned.start
+        offset = positioned.start
         return lsp.DocumentSymbol(
             _title(positioned, name) or detail,
             kind,
-            self.positions.range(at + node.span.start, at + node.span.end),
-            self.positions.range(at + name.span.start, at + name.span.end),
+            self.positions.range(offset + node.span.start, offset + node.span.end),
+            self.positions.range(offset + name.span.start, offset + name.span.end),
             detail=detail,
             children=children or None,
         )
@@ -97,7 +97,7 @@ def _title(positioned: PositionedChunk, name: n.Name | n.Text) -> str:
 
 def project_symbols(project: Project, query: str) -> Iterator[tuple[Document, int, int, str, str]]:
     """Yield the declarations and scenarios whose names contain `query` as a subsequence."""
-    wanted = query.lower()
+    needle = query.lower()
     for path in project.paths():
         document = project.document(path)
         for positioned in document.positioned:
@@ -106,7 +106,7 @@ def project_symbols(project: Project, query: str) -> Iterator[tuple[Document, in
                 if not isinstance(name, n.Name | n.Text) or isinstance(node, n.Header):
                     continue
                 text = _title(positioned, name)
-                if _is_subsequence(text.lower(), wanted):
+                if _is_subsequence(text.lower(), needle):
                     start, end = (
                         positioned.start + name.span.start,
                         positioned.start + name.span.end,
@@ -114,9 +114,9 @@ def project_symbols(project: Project, query: str) -> Iterator[tuple[Document, in
                     yield document, start, end, text, type(node).__name__.lower()
 
 
-def _is_subsequence(text: str, wanted: str) -> bool:
+def _is_subsequence(text: str, needle: str) -> bool:
     position = 0
-    for letter in wanted:
+    for letter in needle:
         position = text.find(letter, position) + 1
         if position == 0:
             return False

@@ -31,11 +31,11 @@ class Encoding:
         """Return the number of characters before a column, clamped to the line length."""
         if line.isascii() or self.name == "utf-32":
             return min(units, len(line))
-        passed = 0
+        consumed = 0
         for index, character in enumerate(line):
-            if passed >= units:
+            if consumed >= units:
                 return index
-            passed += self.units(character)
+            consumed += self.units(character)
         return len(line)
 
 

@@ -154,12 +154,12 @@ class Project:
     def reach(self, path: str) -> list[Document]:
         """Return a file and its transitive libraries."""
         found: dict[str, Document] = {}
-        waiting = [path]
-        while waiting:
-            current = waiting.pop()
+        pending = [path]
+        while pending:
+            current = pending.pop()
             if current not in found:
                 found[current] = self.document(current)
-                waiting += self.used(found[current])
+                pending += self.used(found[current])
         return list(found.values())
 
     # --- names ----------------------------------------------------------------------------------
@@ -171,9 +171,11 @@ class Project:
         alias, dot, inner = name.partition(".")
         if not dot and name in document.symbols:
             return document, document.symbols[name]
-        for path, called in self.used(document).items():
+        for path, library_alias in self.used(document).items():
             library = self.document(path)
-            wanted = inner if dot and called == alias else name if not called else None
+            wanted = (
+                inner if dot and library_alias == alias else name if not library_alias else None
+            )
             if wanted and wanted in library.symbols:
                 return library, library.symbols[wanted]
         return None

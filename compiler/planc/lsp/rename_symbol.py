@@ -44,8 +44,10 @@ def prepare(project: Project, path: str, offset: int) -> Site:
         raise RenameError("there is no name here that can be renamed")
     site, resolved = found
     if resolved.kind not in _RENAMABLE_KINDS:
-        what = _REJECTION_REASONS.get(resolved.kind, f"a {resolved.kind} is not declared in a plan")
-        raise RenameError(what)
+        reason = _REJECTION_REASONS.get(
+            resolved.kind, f"a {resolved.kind} is not declared in a plan"
+        )
+        raise RenameError(reason)
     if project.defined_at(resolved) is None:
         raise RenameError(f"`{resolved.name}` is not declared")
     if resolved.kind == "operation":
@@ -95,8 +97,8 @@ def _check_unparsed(project: Project, resolved: ResolvedSymbol) -> None:
     for document in project.documents_in_scope(resolved):
         for positioned in document.positioned:
             for each in positioned.chunk.broken:
-                stretch = positioned.chunk.text[each.span.start : each.span.end]
-                if word.search(stretch):
+                unparsed = positioned.chunk.text[each.span.start : each.span.end]
+                if word.search(unparsed):
                     line = document.source.line_and_column(positioned.start + each.span.start)[0]
                     raise RenameError(
                         f"`{document.path}` has a syntax error in line {line}: fix it first"
@@ -109,13 +111,13 @@ def _verify_rename(
     """Apply the rename in memory, and reject it if any name would resolve differently."""
     documents = project.documents_in_scope(resolved)
     before = {document.path: _resolve_all(project, document) for document in documents}
-    trial = Project(project.root)
-    trial.texts = dict(project.texts)
+    renamed = Project(project.root)
+    renamed.texts = dict(project.texts)
     for path, sites in files.items():
-        trial.texts[path] = apply_rename(project.document(path).source.text, sites, to)
+        renamed.texts[path] = apply_rename(project.document(path).source.text, sites, to)
     for path, old in before.items():
-        document = trial.document(path)
-        new = _resolve_all(trial, document)
+        document = renamed.document(path)
+        new = _resolve_all(renamed, document)
         original = _without_offset(resolved, project.document(resolved.path))
         assert original is not None
         wanted = [_after_rename(each, original, to) for each in old]
@@ -124,9 +126,9 @@ def _verify_rename(
             project.document(path)
         ):
             raise RenameError(f"`{to}` is not valid in every position in `{path}`")
-        for index, (was, now) in enumerate(zip(wanted, found, strict=True)):
-            if was != now:
-                raise RenameError(_clash(trial, document, index))
+        for index, (expected, actual) in enumerate(zip(wanted, found, strict=True)):
+            if expected != actual:
+                raise RenameError(_conflict_message(renamed, document, index))
 
 
 def _check_unique(project: Project, resolved: ResolvedSymbol, to: str) -> None:
@@ -140,7 +142,7 @@ def _check_unique(project: Project, resolved: ResolvedSymbol, to: str) -> None:
             raise RenameError(f"in `{document.path}`, `{to}` is already the name of a {kind}")
 
 
-def _clash(trial: Project, document: Document, index: int) -> str:
+def _conflict_message(renamed: Project, document: Document, index: int) -> str:
     positioned, occurrence = list(document.occurrences())[index]
     line = document.source.line_and_column(positioned.start + occurrence.start)[0]
     name = occurrence.name

@@ -30,24 +30,24 @@ class TokenCache:
         """Return the delta from the result `former`, or all tokens if that is not the last
         result.
         """
-        name, known = self._sent.get(uri, ("", []))
-        whole = self.all(uri, data)
-        if name != former or whole.result_id is None:
-            return whole
-        edits = [] if known == data else [_edit(known, data)]
-        return lsp.SemanticTokensDelta(edits, result_id=whole.result_id)
+        name, previous = self._sent.get(uri, ("", []))
+        full = self.all(uri, data)
+        if name != former or full.result_id is None:
+            return full
+        edits = [] if previous == data else [_edit(previous, data)]
+        return lsp.SemanticTokensDelta(edits, result_id=full.result_id)
 
     def forget(self, uri: str) -> None:
         self._sent.pop(uri, None)
 
 
 def _edit(old: list[int], new: list[int]) -> lsp.SemanticTokensEdit:
-    head = _common(old, new)
-    tail = _common(old[head:][::-1], new[head:][::-1])
+    head = _common_prefix_length(old, new)
+    tail = _common_prefix_length(old[head:][::-1], new[head:][::-1])
     return lsp.SemanticTokensEdit(head, len(old) - head - tail, new[head : len(new) - tail])
 
 
-def _common(a: list[int], b: list[int]) -> int:
+def _common_prefix_length(a: list[int], b: list[int]) -> int:
     """Return the length of the common prefix."""
     pairs = enumerate(zip(a, b, strict=False))
     return next((i for i, (x, y) in pairs if x != y), min(len(a), len(b)))

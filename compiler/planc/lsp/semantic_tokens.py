@@ -20,7 +20,7 @@ TYPES = (
 )  # fmt: skip
 MODIFIERS = ("declaration", "readonly", "defaultLibrary")
 
-_OF_KINDS = {
+_TOKEN_TYPES = {
     "let": ("variable", 2), "service": ("class", 0), "cluster": ("struct", 0),
     "client": ("interface", 0), "workload": ("event", 0), "fault": ("function", 0),
     "mock": ("class", 0), "machine": ("class", 0), "schedule": ("class", 0),
@@ -56,7 +56,9 @@ def tokens(project: Project, document: Document, start: int, end: int) -> Iterat
         ]
         for each in names:
             resolved = project.resolve_symbol(document, positioned, each.target)
-            kind, modifiers = _OF_KINDS.get(resolved.kind if resolved else "node", ("variable", 0))
+            kind, modifiers = _TOKEN_TYPES.get(
+                resolved.kind if resolved else "node", ("variable", 0)
+            )
             found.append((each.start, each.end, _INDEX[kind], modifiers | each.defines))
         last = -1
         for first, until, kind_index, modifiers in sorted(found):
@@ -69,19 +71,19 @@ def tokens(project: Project, document: Document, start: int, end: int) -> Iterat
 def encode_tokens(positions: PositionMap, found: Iterator[SemanticToken]) -> list[int]:
     """Encode tokens in the LSP format, in which each is relative to the previous one."""
     data: list[int] = []
-    before_line = before_column = 0
+    previous_line = previous_column = 0
     source, encoding = positions.source, positions.encoding
     starts, text = source.line_starts, source.text
     for start, end, kind, modifiers in found:
         line = bisect_right(starts, start) - 1
         column = encoding.units(text[starts[line] : start])
-        same = line == before_line
+        same = line == previous_line
         data += (
-            line - before_line,
-            column - before_column if same else column,
+            line - previous_line,
+            column - previous_column if same else column,
             encoding.units(text[start:end]),
             kind,
             modifiers,
         )
-        before_line, before_column = line, column
+        previous_line, previous_column = line, column
     return data

@@ -279,8 +279,8 @@ def prepare_rename(server: Server, params: lsp.PrepareRenameParams) -> lsp.Range
     project, path, offset = server.at(params.text_document.uri, params.position)
     try:
         site = prepare(project, path, offset)
-    except RenameError as refused:
-        raise JsonRpcInvalidParams(str(refused)) from refused
+    except RenameError as error:
+        raise JsonRpcInvalidParams(str(error)) from error
     return server.session.positions(project, path).range(site.start, site.end)
 
 
@@ -289,8 +289,8 @@ def on_rename(server: Server, params: lsp.RenameParams) -> lsp.WorkspaceEdit:
     project, path, offset = server.at(params.text_document.uri, params.position)
     try:
         found = rename(project, path, offset, params.new_name)
-    except RenameError as refused:
-        raise JsonRpcInvalidParams(str(refused)) from refused
+    except RenameError as error:
+        raise JsonRpcInvalidParams(str(error)) from error
     changes = {}
     for file, sites in found.items():
         positions = server.session.positions(project, file)

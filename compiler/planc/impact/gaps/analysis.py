@@ -23,7 +23,7 @@ _LANGUAGES = {
     ".go": ("Go", f"go build -cover, then {MEASURE_COMMAND} --on local"),
 }
 _PLAN_ERRORS = "some plans have errors, so their coverage is omitted; run `planc check`"
-_NAMED = 3
+_MAX_LISTED = 3
 
 
 @dataclass(frozen=True)
@@ -94,7 +94,7 @@ def _scenario_notes(
                if (plan.source, each.title) in own]  # fmt: skip
     if missing:
         yield (
-            f"{len(missing)} of {len(own)} scenarios were not measured ({_some(missing)}), so "
+            f"{len(missing)} of {len(own)} scenarios were not measured ({_abbreviate(missing)}), so "
             f"code that only they run is listed too: {MEASURE_COMMAND}"
         )
 
@@ -104,14 +104,14 @@ def _file_notes(
 ) -> Iterator[str]:
     if coverage.stale:
         yield (
-            f"edited since the measurement: {_some(sorted(coverage.stale))}; measure again: "
+            f"edited since the measurement: {_abbreviate(sorted(coverage.stale))}; measure again: "
             f"{MEASURE_COMMAND}"
         )
-    for suffix, (language, how) in _LANGUAGES.items():
+    for suffix, (language, command) in _LANGUAGES.items():
         if files := [path for path in unmeasured if path.endswith(suffix)]:
             yield (
                 f"no {language} code was measured, so these files are omitted: "
-                f"{_some(files)}; to measure them: {how}"
+                f"{_abbreviate(files)}; to measure them: {command}"
             )
     if tree.git is None:
         yield "the project is not in a git repository, so gaps are ranked by size only"
@@ -119,6 +119,6 @@ def _file_notes(
         yield "the clone is shallow, so some commits are not counted: git fetch --unshallow"
 
 
-def _some(names: Sequence[str]) -> str:
-    more = f" and {len(names) - _NAMED} more" if len(names) > _NAMED else ""
-    return ", ".join(names[:_NAMED]) + more
+def _abbreviate(names: Sequence[str]) -> str:
+    more = f" and {len(names) - _MAX_LISTED} more" if len(names) > _MAX_LISTED else ""
+    return ", ".join(names[:_MAX_LISTED]) + more

@@ -37,40 +37,40 @@ class ProjectCoverage:
 
     def lines(self) -> list[bool]:
         """Return whether each line ran, for all files that are not stale."""
-        found: dict[tuple[str, int], bool] = {}
+        result: dict[tuple[str, int], bool] = {}
         for path in self.files.keys() - self.stale:
             for coverage in self.files[path]:
                 for line, ran in coverage.lines.items():
-                    found[path, line] = ran or found.get((path, line), False)
-        return list(found.values())
+                    result[path, line] = ran or result.get((path, line), False)
+        return list(result.values())
 
 
 def read_coverage(tree: WorkTree, reports: Path, keys: Iterable[str]) -> ProjectCoverage:
     """Return the coverage of the last runs of some plans. Raise UsageError if it cannot be read."""
-    found, existing, version = ProjectCoverage(), set(tree.paths), cache(tree.version)
+    result, existing, version = ProjectCoverage(), set(tree.paths), cache(tree.version)
     folders = [reports / key for key in keys]
     for folder in folders:
         blobs = read_source_versions(folder)
-        entered = cache(partial(_entered, folder))
+        called = cache(partial(_called_functions, folder))
         for name, lines in read_line_coverage([folder / "coverage.xml"]).files.items():
             path = _project_path(tree, existing, name, blobs.get(name))
             if path is None:
                 continue
-            now = tree.data(path) or b""
-            source = version(path, blobs[name]) if name in blobs else now
-            if source != now:
-                found.stale.add(path)
-            coverage = FileCoverage(lines, source, partial(_was_called, entered, name))
-            found.files.setdefault(path, []).append(coverage)
+            current = tree.data(path) or b""
+            source = version(path, blobs[name]) if name in blobs else current
+            if source != current:
+                result.stale.add(path)
+            coverage = FileCoverage(lines, source, partial(_was_called, called, name))
+            result.files.setdefault(path, []).append(coverage)
     measured = [each for folder in folders for each in go_coverage.folders_in(folder)]
     written = min((each.stat().st_mtime for each in measured), default=0.0)
     for name, lines in go_coverage.lines_of_go(tree, measured).items():
         if (path := tree.name(name)) in existing:
-            found.files[path] = [FileCoverage(lines, tree.data(path))]
+            result.files[path] = [FileCoverage(lines, tree.data(path))]
             # Go does not record the source version from which a program was built.
             if Path(name).stat().st_mtime > written:
-                found.stale.add(path)
-    return found
+                result.stale.add(path)
+    return result
 
 
 def unmeasured_scenarios(
@@ -108,17 +108,17 @@ def _project_path(
     return None
 
 
-def _entered(folder: Path) -> dict[str, set[int]]:
+def _called_functions(folder: Path) -> dict[str, set[int]]:
     """Return the first lines of the called functions, which coverage.py stores as negative arc
     ends.
     """
-    found: dict[str, set[int]] = {}
+    result: dict[str, set[int]] = {}
     for data in read_coverage_data(folder.glob("scenarios/*")):
         for name in data.measured_files() if data and data.has_arcs() else ():
             arcs = (data.arcs(name) if data else None) or ()
-            found.setdefault(name, set()).update(-end for arc in arcs for end in arc if end < 0)
-    return found
+            result.setdefault(name, set()).update(-end for arc in arcs for end in arc if end < 0)
+    return result
 
 
-def _was_called(entered: Callable[[], Mapping[str, set[int]]], name: str, line: int) -> bool:
-    return line in entered().get(name, (line,))
+def _was_called(called: Callable[[], Mapping[str, set[int]]], name: str, line: int) -> bool:
+    return line in called().get(name, (line,))

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from planc.diff.referenced_code_discovery import parse_python
 
 _GO_FUNCTION = re.compile(r"func\s+(?:\(\s*(?:\w+\s+)?\*?([\w.]+)[^)]*\)\s*)?(\w+)")
-_GO_NO_CODE = re.compile(
+_GO_STRING_OR_COMMENT = re.compile(
     r'`[^`]*`|"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])*\'|//[^\n]*|/\*.*?\*/', re.DOTALL
 )
 _Function = ast.FunctionDef | ast.AsyncFunctionDef
@@ -36,28 +36,30 @@ def find_functions(path: str, source: str | bytes) -> list[Function]:
     parse.
     """
     if path.endswith(".go"):
-        return list(_of_go(source if isinstance(source, str) else source.decode(errors="replace")))
+        return list(
+            _go_functions(source if isinstance(source, str) else source.decode(errors="replace"))
+        )
     tree = parse_python(source)
     lines = (source.encode() if isinstance(source, str) else source).splitlines()
     try:
-        return list(_of_python(tree, "", lines)) if tree else []
+        return list(_python_functions(tree, "", lines)) if tree else []
     except RecursionError:
         return []
 
 
-def _of_python(node: ast.AST, within: str, lines: list[bytes]) -> Iterator[Function]:
+def _python_functions(node: ast.AST, prefix: str, lines: list[bytes]) -> Iterator[Function]:
     for each in ast.iter_child_nodes(node):
-        if isinstance(each, _Function) and not _only_declares(each):
+        if isinstance(each, _Function) and not _is_stub(each):
             body = each.body[0]
             shared = lines[body.lineno - 1][: body.col_offset].strip()
             begins = min(part.lineno for part in (each, *each.decorator_list)) if shared else 0
             last = each.end_lineno or each.lineno
-            yield Function(within + each.name, body.lineno, last, ast.dump(each), begins)
-        inner = f"{within}{each.name}." if isinstance(each, _Function | ast.ClassDef) else within
-        yield from _of_python(each, inner, lines)
+            yield Function(prefix + each.name, body.lineno, last, ast.dump(each), begins)
+        inner = f"{prefix}{each.name}." if isinstance(each, _Function | ast.ClassDef) else prefix
+        yield from _python_functions(each, inner, lines)
 
 
-def _only_declares(function: _Function) -> bool:
+def _is_stub(function: _Function) -> bool:
     """Return whether a function has no code, like a protocol member, an overload or an abstract
     method.
     """
@@ -71,9 +73,9 @@ def is_docstring(statement: ast.stmt) -> bool:
     return isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
 
 
-def _of_go(text: str) -> Iterator[Function]:
+def _go_functions(text: str) -> Iterator[Function]:
     """Yield the functions of gofmt-formatted code, which start and end in the first column."""
-    code = _GO_NO_CODE.sub(lambda found: "\n" * found[0].count("\n") + " ", text)
+    code = _GO_STRING_OR_COMMENT.sub(lambda found: "\n" * found[0].count("\n") + " ", text)
     name, first = "", 0
     for number, line in enumerate(code.split("\n"), 1):
         if found := _GO_FUNCTION.match(line):

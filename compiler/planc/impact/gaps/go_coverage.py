@@ -37,10 +37,10 @@ def lines_of_go(tree: WorkTree, folders: Sequence[Path]) -> dict[str, dict[int, 
             Path(scratch, str(number)).symlink_to(folder)
         inputs = ",".join(map(str, range(len(folders))))
         command = ["go", "tool", "covdata", "textfmt", f"-i={inputs}", "-o=profile"]
-        done = subprocess.run(command, cwd=scratch, capture_output=True, text=True)
-        if done.returncode:
+        process = subprocess.run(command, cwd=scratch, capture_output=True, text=True)
+        if process.returncode:
             raise UsageError(
-                f"Go cannot read the coverage data: {done.stderr.strip()}",
+                f"Go cannot read the coverage data: {process.stderr.strip()}",
                 "build all programs with the same -covermode, then: planc run --coverage",
             )
         return parse_profile(Path(scratch, "profile").read_text(encoding="utf-8"), _modules(tree))

@@ -60,8 +60,8 @@ def _functions(
     path: str, data: bytes, coverages: Sequence[FileCoverage], commits: int
 ) -> Iterator[Gap]:
     """Yield the functions whose current version never ran, without their nested functions."""
-    now = find_functions(path, data)
-    versions = {data: now}
+    current = find_functions(path, data)
+    versions = {data: current}
     ran: set[tuple[str, str, int]] = set()
     sizes: dict[tuple[str, str, int], int] = {}
     for coverage in coverages:
@@ -76,11 +76,11 @@ def _functions(
                 not each.begins or coverage.was_called(each.begins)
             ):
                 ran.add(key)
-    listed = 0
-    for key, each in _keyed(now):
+    reported_until = 0
+    for key, each in _keyed(current):
         size = sizes.get(key, each.last - each.first + 1)
-        if key not in ran and size and each.last > listed:
-            listed = each.last
+        if key not in ran and size and each.last > reported_until:
+            reported_until = each.last
             yield Gap(path, each.first, each.name, size, commits, edited=key not in sizes)
 
 
@@ -88,9 +88,9 @@ def _keyed(found: Iterable[Function]) -> Iterator[tuple[tuple[str, str, int], Fu
     """Yield each function with a key that is independent of its position. Duplicates are
     numbered.
     """
-    twins: dict[tuple[str, str], int] = {}
+    occurrences: dict[tuple[str, str], int] = {}
     for each in found:
-        count = twins[each.name, each.text] = twins.get((each.name, each.text), 0) + 1
+        count = occurrences[each.name, each.text] = occurrences.get((each.name, each.text), 0) + 1
         yield (each.name, each.text, count), each
 
 

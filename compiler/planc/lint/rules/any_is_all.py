@@ -39,11 +39,11 @@ def check(plan: Subject) -> Iterator[Finding]:
         for part in m.walk(scenario.body):
             if not isinstance(part, m.Apply) or part.function != "any_of":
                 continue
-            drawn, population = part.arguments
-            of, count = nodes_of(population, plan.declarations), number(drawn)
-            if of is not None and count is not None and 1 < count == len(of):
+            requested, population = part.arguments
+            nodes, count = nodes_of(population, plan.declarations), number(requested)
+            if nodes is not None and count is not None and 1 < count == len(nodes):
                 yield Finding(
                     part.span,
-                    f"this selects all {len(of)} nodes, so the choice is not random",
+                    f"this selects all {len(nodes)} nodes, so the choice is not random",
                     help="select fewer nodes, or write `all of`",
                 )

@@ -58,11 +58,11 @@ def _checks_nodes(part: m.Statement) -> bool:
     """Return whether a statement checks the current state of nodes once."""
     if not isinstance(part, m.Expect) or not isinstance(part.expectation, m.ExpectCondition):
         return False
-    return any(_of_world(each) for each in m.walk(part.expectation.condition))
+    return any(_reads_node_state(each) for each in m.walk(part.expectation.condition))
 
 
-def _of_world(each: object) -> bool:
+def _reads_node_state(each: object) -> bool:
     if isinstance(each, m.Apply):
-        word = FUNCTIONS.get(each.function)
-        return word is not None and word.needs == "world"
+        function = FUNCTIONS.get(each.function)
+        return function is not None and function.needs == "world"
     return isinstance(each, m.Member) and each.value.type == "nodes"

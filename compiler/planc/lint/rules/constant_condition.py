@@ -14,7 +14,7 @@ from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
 from planc.lint.static_values import shape
 
-_COMPARED = ("==", "!=", "<", "<=", ">", ">=")
+_COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
 
 
 @rule(
@@ -37,29 +37,35 @@ def check(plan: Subject) -> Iterator[Finding]:
     for scenario in plan.plan.scenarios:
         for part in m.walk(scenario.body):
             condition = _condition(part)
-            if condition is not None and (why := _constant(condition)):
+            if condition is not None and (message := _constant_reason(condition)):
                 yield Finding(
                     condition.span,
-                    why,
+                    message,
                     help="compare a value that comes from the system or the run",
                 )
 
 
 def _condition(part: object) -> m.Expression | None:
     match part:
-        case m.ExpectCondition(condition=found) | m.Eventually(condition=found):
-            return found.has if isinstance(found, m.CallOutcome) else found
-        case m.Always(condition=found) | m.Never(condition=found) | m.Stays(condition=found):
-            return found
-        case m.WaitUntil(condition=found) | m.When(condition=found) | m.Run(until=found):
-            return found.has if isinstance(found, m.CallOutcome) else found
+        case m.ExpectCondition(condition=condition) | m.Eventually(condition=condition):
+            return condition.has if isinstance(condition, m.CallOutcome) else condition
+        case (
+            m.Always(condition=condition)
+            | m.Never(condition=condition)
+            | m.Stays(condition=condition)
+        ):
+            return condition
+        case (
+            m.WaitUntil(condition=condition) | m.When(condition=condition) | m.Run(until=condition)
+        ):
+            return condition.has if isinstance(condition, m.CallOutcome) else condition
     return None
 
 
-def _constant(condition: m.Expression) -> str:
+def _constant_reason(condition: m.Expression) -> str:
     if constant_folding.known(condition):
         return f"the condition is always {str(constant_folding.value_of(condition)).lower()}"
-    if isinstance(condition, m.Operator) and condition.op in _COMPARED:
+    if isinstance(condition, m.Operator) and condition.op in _COMPARISONS:
         left, right = map(shape, condition.operands)
         if left == right:
             return "both sides are the same"

@@ -45,7 +45,7 @@ def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
         for _, expectation, _ in timeline.expectations(m.ExpectMeasure):
             measure = expectation.measure
-            if measure.name != "latency" or not _is_of_the_tail(measure.stat):
+            if measure.name != "latency" or not _is_tail_statistic(measure.stat):
                 continue
             if _is_lower_bound(expectation.form):
                 continue
@@ -66,7 +66,7 @@ def check(plan: Subject) -> Iterator[Finding]:
                 )
 
 
-def _is_of_the_tail(stat: str | None) -> bool:
+def _is_tail_statistic(stat: str | None) -> bool:
     """Return whether a statistic reflects stalls. The median and the mean barely do."""
     return stat is not None and stat not in ("mean", "p50")
 

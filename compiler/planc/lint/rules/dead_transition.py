@@ -61,18 +61,18 @@ from planc.syntax import nodes as n
 def check(file: File) -> Iterator[Finding]:
     for node in file.tree.declarations:
         if isinstance(node, n.Machine):
-            yield from _dead(node)
+            yield from _dead_transitions(node)
 
 
-def _dead(machine: n.Machine) -> Iterator[Finding]:
-    lines = [each for each in machine.body if isinstance(each, n.Transition)]
+def _dead_transitions(machine: n.Machine) -> Iterator[Finding]:
+    transitions = [each for each in machine.body if isinstance(each, n.Transition)]
     initial = [each.arguments[0] for each in machine.body
                if isinstance(each, n.Setting) and each.word == "initial"]  # fmt: skip
     start = initial[0].id if initial and isinstance(initial[0], n.Name) else None
     if start is None:
         return
-    reached = _reached(start, lines)
-    for name in (source for line in lines for source in line.sources):
+    reached = _reachable_states(start, transitions)
+    for name in (source for transition in transitions for source in transition.sources):
         if name.id not in reached:
             yield Finding(
                 name.span,
@@ -82,11 +82,15 @@ def _dead(machine: n.Machine) -> Iterator[Finding]:
             )
 
 
-def _reached(start: str, lines: list[n.Transition]) -> set[str]:
+def _reachable_states(start: str, transitions: list[n.Transition]) -> set[str]:
     """Return every state that is reachable from `start`."""
-    found = {start}
+    reachable = {start}
     while True:
-        more = {line.target.id for line in lines if found & {each.id for each in line.sources}}
-        if more <= found:
-            return found
-        found |= more
+        successors = {
+            transition.target.id
+            for transition in transitions
+            if reachable & {each.id for each in transition.sources}
+        }
+        if successors <= reachable:
+            return reachable
+        reachable |= successors

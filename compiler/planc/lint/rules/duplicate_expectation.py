@@ -16,7 +16,7 @@ from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
 from planc.lint.static_values import number, shape
 
-_DOWN, _UP = ("<", "<="), (">", ">=")
+_UPPER_BOUNDS, _LOWER_BOUNDS = ("<", "<="), (">", ">=")
 
 
 @rule(
@@ -46,10 +46,10 @@ def check(plan: Subject) -> Iterator[Finding]:
         for each in final:
             if id(each) not in after:
                 continue
-            means = shape(each.expectation)
-            if means in seen:
-                yield _finding(each, seen[means], "is a duplicate")
-            seen.setdefault(means, each)
+            key = shape(each.expectation)
+            if key in seen:
+                yield _finding(each, seen[key], "is a duplicate")
+            seen.setdefault(key, each)
         yield from _implied(list(seen.values()))
 
 
@@ -58,8 +58,8 @@ def _implied(expectations: list[m.Expect]) -> Iterator[Finding]:
     limits: dict[Any, list[tuple[float, m.Expect]]] = {}
     for each in expectations:
         limit = each.expectation
-        if isinstance(limit, m.ExpectMeasure) and limit.form in (*_DOWN, *_UP):
-            value, sign = number(limit.value), 1 if limit.form in _DOWN else -1
+        if isinstance(limit, m.ExpectMeasure) and limit.form in (*_UPPER_BOUNDS, *_LOWER_BOUNDS):
+            value, sign = number(limit.value), 1 if limit.form in _UPPER_BOUNDS else -1
             if value is not None:
                 limits.setdefault((shape(limit.measure), sign), []).append((sign * value, each))
     for group in limits.values():
@@ -69,10 +69,10 @@ def _implied(expectations: list[m.Expect]) -> Iterator[Finding]:
                 yield _finding(each, tightest, "is implied by a tighter one")
 
 
-def _finding(each: m.Expect, other: m.Expect, how: str) -> Finding:
+def _finding(each: m.Expect, other: m.Expect, problem: str) -> Finding:
     return Finding(
         each.span,
-        f"the expectation {how}",
+        f"the expectation {problem}",
         help="remove it, or change it to check something else",
         related=(Related(other.span, "the other expectation"),),
     )

@@ -52,16 +52,16 @@ def check(plan: Subject) -> Iterator[Finding]:
                 yield from _repeated(rows, "the value")
 
 
-def _repeated(rows: list[tuple[m.Expression, ...]], what: str) -> Iterator[Finding]:
+def _repeated(rows: list[tuple[m.Expression, ...]], noun: str) -> Iterator[Finding]:
     seen: dict[Any, m.Expression] = {}
     for row in rows:
-        means = shape(row)
-        if means in seen and row:
+        key = shape(row)
+        if key in seen and row:
             yield Finding(
                 row[0].span.to(row[-1].span),
-                f"{what} is a duplicate, so the same test runs twice",
+                f"{noun} is a duplicate, so the same test runs twice",
                 help="remove it, or change the cell that should differ",
-                related=(Related(seen[means].span, "the first occurrence"),),
+                related=(Related(seen[key].span, "the first occurrence"),),
             )
         if row:
-            seen.setdefault(means, row[0])
+            seen.setdefault(key, row[0])

@@ -53,18 +53,18 @@ from planc.lint.static_values import shape
 def check(plan: Subject) -> Iterator[Finding]:
     seen: dict[Any, m.Scenario] = {}
     for scenario in plan.plan.scenarios:
-        means = _meaning(scenario)
-        if means in seen:
+        key = _comparison_key(scenario)
+        if key in seen:
             yield Finding(
                 scenario.title.span,
-                f'the scenario has the same steps and expectations as "{seen[means].name}"',
+                f'the scenario has the same steps and expectations as "{seen[key].name}"',
                 help="change one of them, or remove it",
-                related=(Related(seen[means].title.span, "the other scenario"),),
+                related=(Related(seen[key].title.span, "the other scenario"),),
             )
-        seen.setdefault(means, scenario)
+        seen.setdefault(key, scenario)
 
 
-def _meaning(scenario: m.Scenario) -> Any:
+def _comparison_key(scenario: m.Scenario) -> Any:
     own = tuple(each.changed(key="", name="") for each in scenario.own_clusters)
-    where = (scenario.only_on, tuple(name for name, _ in scenario.skip_on))
-    return shape((scenario.loops, scenario.cases, own, scenario.clusters, where, scenario.body))
+    backends = (scenario.only_on, tuple(name for name, _ in scenario.skip_on))
+    return shape((scenario.loops, scenario.cases, own, scenario.clusters, backends, scenario.body))

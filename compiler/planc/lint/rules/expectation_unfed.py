@@ -23,7 +23,7 @@ _PERSISTENT = ("write", "add", "append", "cas", "delete", "txn", "increment", "d
 """The verbs whose effect a final read shows. Dequeued messages are gone, so they need
 `at-least-once`.
 """
-_NEEDS: dict[str, tuple[tuple[str, ...], ...]] = {
+_REQUIRED_VERBS: dict[str, tuple[tuple[str, ...], ...]] = {
     "no-lost-writes": (_PERSISTENT,),
     "counter-total": (("increment", "add", "decrement"),),
     "mutually-exclusive": (("acquire",),),
@@ -60,12 +60,12 @@ _NEEDS: dict[str, tuple[tuple[str, ...], ...]] = {
 )
 def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
-        done, verbs = _operations(timeline), _verbs(timeline)
+        by_workload, verbs = _operations(timeline), _verbs(timeline)
         for statement, expectation, _ in timeline.expectations(m.ExpectHistory):
-            yield from _history(timeline, statement, expectation, verbs, done)
+            yield from _check_history(timeline, statement, expectation, verbs, by_workload)
         for part in m.walk(timeline.scenario):
             if isinstance(part, m.Measure):
-                yield from _measure(timeline, part, done)
+                yield from _check_measure(timeline, part, by_workload)
 
 
 def _operations(timeline: StaticTimeline) -> dict[str, set[str]]:
@@ -92,13 +92,13 @@ def _verbs(timeline: StaticTimeline) -> dict[str, set[str]]:
     }
 
 
-def _among(done: dict[str, set[str]], workload: m.Reference | None) -> set[str]:
+def _names_for(by_workload: dict[str, set[str]], workload: m.Reference | None) -> set[str]:
     if workload is not None:
-        return done.get(workload.key, set())
-    return {name for names in done.values() for name in names}
+        return by_workload.get(workload.key, set())
+    return {name for names in by_workload.values() for name in names}
 
 
-def _history(
+def _check_history(
     timeline: StaticTimeline,
     statement: m.Expect,
     expectation: m.ExpectHistory,
@@ -108,10 +108,15 @@ def _history(
     if (not_run := _not_run(timeline, expectation.workload)) is not None:
         yield Finding(statement.span, not_run, help="run it, or refer to a workload that runs")
         return
-    names = _among(verbs, expectation.workload)
-    own = ", ".join(sorted(_among(called, expectation.workload)))
-    for needed in _NEEDS.get(expectation.property, ()):
-        if names and not expectation.negated and not names & set(needed) and _plain(names):
+    names = _names_for(verbs, expectation.workload)
+    own = ", ".join(sorted(_names_for(called, expectation.workload)))
+    for needed in _REQUIRED_VERBS.get(expectation.property, ()):
+        if (
+            names
+            and not expectation.negated
+            and not names & set(needed)
+            and _are_known_verbs(names)
+        ):
             yield Finding(
                 statement.span,
                 "no operation of this scenario can violate this expectation, which needs one of "
@@ -128,18 +133,20 @@ def _fix_hint(expectation: m.ExpectHistory, names: set[str]) -> str:
     return "add such an operation to the mix, or remove the expectation"
 
 
-def _plain(names: set[str]) -> bool:
+def _are_known_verbs(names: set[str]) -> bool:
     """Return whether all verbs are known to the checkers."""
     return names <= VERBS.keys()
 
 
-def _measure(
-    timeline: StaticTimeline, part: m.Measure, done: dict[str, set[str]]
+def _check_measure(
+    timeline: StaticTimeline, part: m.Measure, by_workload: dict[str, set[str]]
 ) -> Iterator[Finding]:
     if (not_run := _not_run(timeline, part.workload)) is not None:
         yield Finding(part.span, not_run, help="run it, or refer to a workload that runs")
     elif (
-        part.of is not None and part.of not in _among(done, part.workload) and _all_known(timeline)
+        part.of is not None
+        and part.of not in _names_for(by_workload, part.workload)
+        and _all_known(timeline)
     ):
         yield Finding(
             part.span,

@@ -47,9 +47,9 @@ from planc.lint.timeline import READ_AT_THE_END
 )
 def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
-        wanted = timeline.expectations((m.ExpectHistory, m.ExpectMeasure))  # type: ignore[arg-type]
-        if wanted and all(
-            getattr(each, "property", "") in READ_AT_THE_END for _, each, _ in wanted
+        expectations = timeline.expectations((m.ExpectHistory, m.ExpectMeasure))  # type: ignore[arg-type]
+        if expectations and all(
+            getattr(each, "property", "") in READ_AT_THE_END for _, each, _ in expectations
         ):
             continue
         for timed_fault in timeline.faults:

@@ -19,7 +19,7 @@ from planc.lint.rule_inputs import Subject
 from planc.lint.timeline import READ_AT_THE_END, StaticTimeline, TimedCheck, TimedFault
 from planc_vocabulary.measures import MEASURES
 
-_OF_NODES = [row.name for row in MEASURES.values() if row.of_nodes]
+_NODE_MEASURES = [row.name for row in MEASURES.values() if row.of_nodes]
 
 
 @rule(
@@ -74,7 +74,9 @@ def _observes(timeline: StaticTimeline, timed_check: TimedCheck, timed_fault: Ti
         case m.ExpectMeasure(measure=measure):
             if measure.window is not None and measure.window.form == "before faults":
                 return False
-            return measure.name in _OF_NODES or _has_load(timeline, timed_fault, measure.workload)
+            return measure.name in _NODE_MEASURES or _has_load(
+                timeline, timed_fault, measure.workload
+            )
     return True
 
 

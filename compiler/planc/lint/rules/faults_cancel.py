@@ -16,9 +16,9 @@ from planc.lint.static_values import nodes_of, number
 from planc.lint.timeline import StaticTimeline, TimedFault
 
 _DOWN = ("crash", "stop")
-_OFFSETS = ("skew", "jump", "drift")
+_CLOCK_FAULTS = ("skew", "jump", "drift")
 _HEALED_BY = {"start": ("crash", "stop"), "resume": ("pause",)}
-_OF_RUNNING = (
+_NEED_RUNNING_NODE = (
     "pause", "slow", "drop", "duplicate", "reorder", "corrupt", "limit", "flap", "isolate",
     "slow_disk", "fail_fsync", "throttle_cpu", "limit_memory", "exhaust_files", "fail_names",
 )  # fmt: skip
@@ -53,10 +53,10 @@ def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
         timed = [each for each in timeline.timed_faults if each.start is not None and each.certain]
         for one, other in _overlapping(timed):
-            if why := _cancel(timeline, one, other):
+            if message := _cancellation_reason(timeline, one, other):
                 yield Finding(
                     other.place.span,
-                    why,
+                    message,
                     related=(Related(one.place.span, "the other fault"),),
                     help="move one of them, or give it a different target",
                 )
@@ -72,7 +72,7 @@ def _overlapping(faults: list[TimedFault]) -> Iterator[tuple[TimedFault, TimedFa
         active.append(fault)
 
 
-def _cancel(timeline: StaticTimeline, one: TimedFault, other: TimedFault) -> str:
+def _cancellation_reason(timeline: StaticTimeline, one: TimedFault, other: TimedFault) -> str:
     """Return how two faults, ordered by start time, weaken each other, or "" if they do not."""
     targets = [_nodes(timeline, each) for each in (one, other)]
     if one.end is None or other.start is None or other.start >= one.end:
@@ -82,11 +82,11 @@ def _cancel(timeline: StaticTimeline, one: TimedFault, other: TimedFault) -> str
     first, second = one.injection.name, other.injection.name
     if first in _HEALED_BY.get(second, ()) and one.length is not None:
         return f"`{second}` ends a fault that should last {one.end - (one.start or 0.0):g}s"
-    if first == second and first in _OFFSETS and targets[0] == targets[1]:
+    if first == second and first in _CLOCK_FAULTS and targets[0] == targets[1]:
         amounts = number(one.injection.amount), number(other.injection.amount)
         if None not in amounts and sum(each or 0.0 for each in amounts) == 0 and amounts[0]:
             return f"the two `{first}` faults on the same nodes add up to zero"
-    down = first in _DOWN and second in _OF_RUNNING and targets[1] <= targets[0]
+    down = first in _DOWN and second in _NEED_RUNNING_NODE and targets[1] <= targets[0]
     if down and other.end is not None and other.end <= one.end:
         return "the fault has no effect, because its node is down while it is active"
     return ""

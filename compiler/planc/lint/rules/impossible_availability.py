@@ -16,8 +16,8 @@ from planc.lint.rule_inputs import Subject
 from planc.lint.static_values import cluster_of, min_selected, number
 from planc.lint.timeline import StaticTimeline, TimedFault
 
-_SERVED = ("availability", "availability over time")
-_DEAD = ("crash", "stop", "pause")
+_AVAILABILITY_MEASURES = ("availability", "availability over time")
+_OUTAGE_FAULTS = ("crash", "stop", "pause")
 
 
 @rule(
@@ -43,26 +43,28 @@ _DEAD = ("crash", "stop", "pause")
 def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
         for statement, expectation, _ in timeline.expectations(m.ExpectMeasure):
-            wanted = _required_share(expectation)
-            for load in timeline.loads if wanted is not None else ():
-                fatal = [
+            required = _required_share(expectation)
+            for load in timeline.loads if required is not None else ():
+                total_outages = [
                     each
                     for each in timeline.faults
                     if each.block is load.block and _takes_down_all(timeline, each)
                 ]
-                outage = sum(_seconds(each) for each in fatal)
-                alone = len({each.workload.key for each in timeline.loads}) == 1
-                if not load.length or not alone or len(fatal) != 1:
+                outage = sum(_seconds(each) for each in total_outages)
+                single_workload = len({each.workload.key for each in timeline.loads}) == 1
+                if not load.length or not single_workload or len(total_outages) != 1:
                     continue
-                most = 1 - outage / load.length
-                if wanted is not None and most < wanted:
+                achievable = 1 - outage / load.length
+                if required is not None and achievable < required:
                     yield Finding(
                         statement.span,
                         f"all nodes are down for {outage:g}s of {load.length:g}s, so at most "
-                        f"{most:.0%} can be served",
+                        f"{achievable:.0%} can be served",
                         help="measure it `outside faults`, lower the target, or keep some "
                         "nodes running",
-                        related=(Related(fatal[0].place.span, "this takes down every node"),),
+                        related=(
+                            Related(total_outages[0].place.span, "this takes down every node"),
+                        ),
                     )
                     break
 
@@ -72,7 +74,7 @@ def _required_share(expectation: m.ExpectMeasure) -> float | None:
     limit, window = number(expectation.value), expectation.measure.window
     if limit is None or (window is not None and window.form != "during faults"):
         return None
-    if expectation.measure.name in _SERVED and expectation.form in (">", ">=", "=="):
+    if expectation.measure.name in _AVAILABILITY_MEASURES and expectation.form in (">", ">=", "=="):
         return limit
     if expectation.measure.name == "error rate" and expectation.form in ("<", "<=", "=="):
         return 1 - limit
@@ -81,7 +83,7 @@ def _required_share(expectation: m.ExpectMeasure) -> float | None:
 
 def _takes_down_all(timeline: StaticTimeline, timed_fault: TimedFault) -> bool:
     if (
-        timed_fault.injection.name not in _DEAD
+        timed_fault.injection.name not in _OUTAGE_FAULTS
         or not timed_fault.certain
         or timed_fault.injection.every
     ):

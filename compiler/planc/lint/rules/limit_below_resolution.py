@@ -54,8 +54,8 @@ def check(plan: Subject) -> Iterator[Finding]:
             limit = number(expectation.value)
             if limit is None or limit <= 0 or expectation.form not in _LESS:
                 continue
-            if why := _measure(timeline, expectation.measure, limit):
-                yield Finding(statement.span, why, help="use a limit that can be measured")
+            if message := _unmeasurable_reason(timeline, expectation.measure, limit):
+                yield Finding(statement.span, message, help="use a limit that can be measured")
         for timed_check in timeline.checks:
             part = timed_check.part
             within = part.within if isinstance(part, m.Eventually | m.WaitUntil) else None
@@ -70,7 +70,7 @@ def check(plan: Subject) -> Iterator[Finding]:
                 )
 
 
-def _measure(timeline: StaticTimeline, measure: m.Measure, limit: float) -> str:
+def _unmeasurable_reason(timeline: StaticTimeline, measure: m.Measure, limit: float) -> str:
     """Return why a limit is too small to measure, or "" if it is not."""
     real = [name for name in _backends(timeline) if name != "sim"]
     if MEASURES[measure.name].sub_second and limit < SMALLEST_LATENCY and real:
@@ -85,15 +85,15 @@ def _measure(timeline: StaticTimeline, measure: m.Measure, limit: float) -> str:
         )
     rates = [load.rate for load in timeline.loads]
     if measure.name == "recovery" and rates and None not in rates:
-        between = 1 / max(sum(rate or 0.0 for rate in rates), 1e-9)
-        if limit < between:
+        interval = 1 / max(sum(rate or 0.0 for rate in rates), 1e-9)
+        if limit < interval:
             return (
-                f"an operation is due every {between:g} s, so a faster recovery cannot be observed"
+                f"an operation is due every {interval:g} s, so a faster recovery cannot be observed"
             )
     return ""
 
 
 def _backends(timeline: StaticTimeline) -> list[str]:
     skipped = {name for name, _ in timeline.scenario.skip_on}
-    wanted = timeline.scenario.only_on or tuple(BACKENDS)
-    return [name for name in wanted if name not in skipped] or ["sim"]
+    selected = timeline.scenario.only_on or tuple(BACKENDS)
+    return [name for name in selected if name not in skipped] or ["sim"]

@@ -37,18 +37,18 @@ def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
         for _, expectation, _ in timeline.expectations(m.ExpectMeasure):
             measure = expectation.measure
-            needed = _needed(measure.stat)
-            found = _operations(timeline, measure) if needed else None
-            if needed and found is not None and found < needed:
+            needed = _min_samples(measure.stat)
+            samples = _operations(timeline, measure) if needed else None
+            if needed and samples is not None and samples < needed:
                 yield Finding(
                     measure.span,
-                    f"`{measure.stat}` needs {needed:,} operations, but only about {found:,.0f} "
-                    f"{'are' if found >= 2 else 'is'} measured here",
+                    f"`{measure.stat}` needs {needed:,} operations, but only about {samples:,.0f} "
+                    f"{'are' if samples >= 2 else 'is'} measured here",
                     help="run longer or faster, or check a lower percentile",
                 )
 
 
-def _needed(stat: str | None) -> int | None:
+def _min_samples(stat: str | None) -> int | None:
     """Return the number of operations that a percentile needs."""
     if stat is None or not stat.startswith("p"):
         return None

@@ -22,7 +22,7 @@ from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import File
 from planc.syntax import nodes as n
 
-_FORMS = {
+_TOKEN_FORMATS = {
     "an AWS access key": r"\b(?:AKIA|ASIA)[0-9A-Z]{16}\b",
     "a GitHub token": r"\bgh[pousr]_[A-Za-z0-9]{36,}\b|\bgithub_pat_[A-Za-z0-9_]{50,}\b",
     "a GitLab token": r"\bglpat-[A-Za-z0-9_-]{20,}\b",
@@ -32,9 +32,11 @@ _FORMS = {
     "a private key": r"-----BEGIN [A-Z ]*PRIVATE KEY-----",
     "a JSON web token": r"\beyJ[A-Za-z0-9_-]{10,}\.eyJ[A-Za-z0-9_-]{10,}\.[A-Za-z0-9_-]{10,}",
 }
-_PATTERNS = {name: re.compile(form) for name, form in _FORMS.items()}
-_NAMES = re.compile(r"passw(or)?d|secret|token|api_?key|private_?key|credential", re.IGNORECASE)
-SHORTEST, LEAST_BITS = 12, 3.0
+_PATTERNS = {name: re.compile(form) for name, form in _TOKEN_FORMATS.items()}
+_SECRET_NAMES = re.compile(
+    r"passw(or)?d|secret|token|api_?key|private_?key|credential", re.IGNORECASE
+)
+MIN_LENGTH, MIN_ENTROPY_BITS = 12, 3.0
 """The minimum length and entropy per character of a random-looking value."""
 
 
@@ -60,19 +62,23 @@ SHORTEST, LEAST_BITS = 12, 3.0
 )
 def check(file: File) -> Iterator[Finding]:
     seen: set[int] = set()
-    for text, where in _places(file):
+    for text, context in _candidate_strings(file):
         value = _value(text)
-        if value is not None and text.span.start not in seen and (what := _secret(value, where)):
+        if (
+            value is not None
+            and text.span.start not in seen
+            and (description := _describe_secret(value, context))
+        ):
             seen.add(text.span.start)
             yield Finding(
                 text.span,
-                f"this looks like {what}",
+                f"this looks like {description}",
                 help='load it at run time with `python "module:name"()` or in a Python '
                 "client, and treat this one as leaked",
             )
 
 
-def _places(file: File) -> Iterator[tuple[n.Text, str]]:
+def _candidate_strings(file: File) -> Iterator[tuple[n.Text, str]]:
     """Yield every string. Strings in positions that usually hold secrets come first, with a
     description.
     """
@@ -100,7 +106,11 @@ def _named(pair: tuple[n.Expr, ...]) -> Iterator[tuple[n.Text, str]]:
     if len(pair) != 2 or not isinstance(pair[1], n.Text):
         return
     name = pair[0].id if isinstance(pair[0], n.Name) else _value(pair[0]) or ""
-    if name.lower() in ("authorization", "proxy-authorization", "x-api-key") or _NAMES.search(name):
+    if name.lower() in (
+        "authorization",
+        "proxy-authorization",
+        "x-api-key",
+    ) or _SECRET_NAMES.search(name):
         yield pair[1], f"a secret, given the name `{name}`"
 
 
@@ -110,17 +120,17 @@ def _value(text: n.Node) -> str | None:
     return "".join(part for part in text.parts if isinstance(part, str))
 
 
-def _secret(value: str, where: str) -> str:
+def _describe_secret(value: str, context: str) -> str:
     for name, pattern in _PATTERNS.items():
         if pattern.search(value):
             return name
     bare = value.rpartition(" ")[2]
-    return where if where and _looks_random(bare) else ""
+    return context if context and _looks_random(bare) else ""
 
 
 def _looks_random(value: str) -> bool:
-    if len(value) < SHORTEST or not (re.search(r"\d", value) and re.search(r"[A-Za-z]", value)):
+    if len(value) < MIN_LENGTH or not (re.search(r"\d", value) and re.search(r"[A-Za-z]", value)):
         return False
     counts = Counter(value).values()
     bits = -sum(count / len(value) * math.log2(count / len(value)) for count in counts)
-    return bits >= LEAST_BITS and not re.search(r"[\s{}<>]", value)
+    return bits >= MIN_ENTROPY_BITS and not re.search(r"[\s{}<>]", value)

@@ -49,8 +49,14 @@ def check(plan: Subject) -> Iterator[Finding]:
         for load in timeline.loads:
             ramp, length = load.workload.rate, load.block.length
             over = number(ramp.over) if ramp else None
-            given = isinstance(load.block.part, m.Run) and load.block.part.rate is not None
-            if ramp and over is not None and length is not None and over > length and not given:
+            overridden = isinstance(load.block.part, m.Run) and load.block.part.rate is not None
+            if (
+                ramp
+                and over is not None
+                and length is not None
+                and over > length
+                and not overridden
+            ):
                 yield Finding(
                     ramp.span,
                     f"the rate rises for {over:g}s, but the run ends after {length:g}s",

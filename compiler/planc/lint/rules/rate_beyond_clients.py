@@ -61,27 +61,27 @@ def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
         for load in timeline.loads:
             cluster = timeline.known.get(load.workload.cluster.key)
-            most = _most(load, cluster) if isinstance(cluster, m.Cluster) else None
-            if most is not None and load.rate is not None and load.rate > most:
-                where = load.block.part.rate if isinstance(load.block.part, m.Run) else None
-                part = where or load.workload.rate or load.workload
+            max_rate = _max_rate(load, cluster) if isinstance(cluster, m.Cluster) else None
+            if max_rate is not None and load.rate is not None and load.rate > max_rate:
+                run_rate = load.block.part.rate if isinstance(load.block.part, m.Run) else None
+                part = run_rate or load.workload.rate or load.workload
                 yield Finding(
                     part.span,
                     f"{_clients(load):g} clients cannot sustain {load.rate:g}/s if each operation "
-                    f"waits for another node: these links allow at most {most:g}/s",
+                    f"waits for another node: these links allow at most {max_rate:g}/s",
                     help="give the workload more clients",
                 )
 
 
 def _clients(load: Load) -> float | None:
-    given = load.workload.clients
-    return 1 if given is None else number(given)
+    configured = load.workload.clients
+    return 1 if configured is None else number(configured)
 
 
-def _most(load: Load, cluster: m.Cluster) -> float | None:
+def _max_rate(load: Load, cluster: m.Cluster) -> float | None:
     """Return the highest rate that the clients can offer, at one operation per round trip."""
     clients = _clients(load)
     if clients is None or cluster.links is None or len(cluster.node_names) == 1:
         return None
-    trip = 2 * (cluster.links.delay - cluster.links.jitter)
-    return clients / trip if trip > 0 else None
+    round_trip = 2 * (cluster.links.delay - cluster.links.jitter)
+    return clients / round_trip if round_trip > 0 else None

@@ -19,7 +19,7 @@ from planc.lint.rule_inputs import Subject
 from planc.lint.timeline import Load, StaticTimeline
 from planc_vocabulary.operation_semantics import Meaning, parse_meaning
 
-_PURE = ("read", "contains")
+_READ_ONLY_VERBS = ("read", "contains")
 _READ_PROPERTIES = frozenset({
     "linearizable", "sequential", "serializable", "strict-serializable", "session-serializable",
     "read-your-writes", "monotonic-reads", "writes-follow-reads", "replicas-equal",
@@ -82,11 +82,11 @@ def _checked_groups(timeline: StaticTimeline, expectation: m.ExpectHistory) -> l
     for load in timeline.loads:
         keys = load.workload.keys
         sharing.setdefault((keys and keys.name) or load.workload.name, []).append(load)
-    of = expectation.workload
+    workload = expectation.workload
     return [
         group
         for group in sharing.values()
-        if of is None or any(load.workload.key == of.key for load in group)
+        if workload is None or any(load.workload.key == workload.key for load in group)
     ]
 
 
@@ -94,14 +94,14 @@ def _reads_nothing_written(loads: list[Load]) -> bool:
     """Return whether a group of workloads only reads, or only writes, its shared keys."""
     verbs = set()
     for load in loads:
-        done = {name for name, share in load.mix.items() if share > 0}
+        operations = {name for name, share in load.mix.items() if share > 0}
         if load.client is None or load.client.over == "python":
             return False
         meanings = _meanings(load)
-        if len(meanings) < len(done) or any(each.key is None for each in meanings):
+        if len(meanings) < len(operations) or any(each.key is None for each in meanings):
             return False
         verbs |= {each.verb for each in meanings}
-    return verbs <= set(_PURE) or verbs.isdisjoint((*_PURE, "cas"))
+    return verbs <= set(_READ_ONLY_VERBS) or verbs.isdisjoint((*_READ_ONLY_VERBS, "cas"))
 
 
 def _meanings(load: Load) -> list[Meaning]:
@@ -111,7 +111,7 @@ def _meanings(load: Load) -> list[Meaning]:
 
 
 def _reads(loads: list[Load]) -> bool:
-    return any(each.verb in _PURE for load in loads for each in _meanings(load))
+    return any(each.verb in _READ_ONLY_VERBS for load in loads for each in _meanings(load))
 
 
 def _finding(statement: m.Expect, loads: list[Load]) -> Finding:

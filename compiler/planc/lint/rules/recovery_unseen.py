@@ -48,11 +48,11 @@ def check(plan: Subject) -> Iterator[Finding]:
             if window is not None and window.form == "between":
                 continue  # Only the faults between the marks count, and those may be earlier ones.
             for timed_fault in timeline.faults:
-                left = _left(timeline, timed_fault)
-                if limit is not None and left is not None and left < limit:
+                remaining = _remaining_load_time(timeline, timed_fault)
+                if limit is not None and remaining is not None and remaining < limit:
                     yield Finding(
                         statement.span,
-                        f"the workload ends {left:g}s after a fault begins, so a recovery of "
+                        f"the workload ends {remaining:g}s after a fault begins, so a recovery of "
                         f"{limit:g}s cannot be observed",
                         help="make the run longer, or inject the fault earlier",
                         related=(Related(timed_fault.place.span, "this fault"),),
@@ -60,7 +60,7 @@ def check(plan: Subject) -> Iterator[Finding]:
                     break
 
 
-def _left(timeline: StaticTimeline, timed_fault: TimedFault) -> float | None:
+def _remaining_load_time(timeline: StaticTimeline, timed_fault: TimedFault) -> float | None:
     """Return how long the workload continues after a fault begins, or None if that is unknown."""
     if timed_fault.start is None or not timed_fault.certain or not timed_fault.block.loads:
         return None

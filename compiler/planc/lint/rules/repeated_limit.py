@@ -86,23 +86,23 @@ def check(plan: Subject) -> Iterator[Finding]:
                 continue
             key = (measure.name, measure.stat, measure.of, expectation.form, shape(value))
             groups.setdefault(key, []).append((timeline.scenario.name, measure, value))
-    for found in groups.values():
-        if len({name for name, _, _ in found}) >= MIN_SCENARIOS:
-            yield _finding(plan.file, found)
+    for occurrences in groups.values():
+        if len({name for name, _, _ in occurrences}) >= MIN_SCENARIOS:
+            yield _finding(plan.file, occurrences)
 
 
-def _finding(file: File, found: list[tuple[str, m.Measure, m.Constant]]) -> Finding:
-    _, measure, value = found[0]
+def _finding(file: File, occurrences: list[tuple[str, m.Measure, m.Constant]]) -> Finding:
+    _, measure, value = occurrences[0]
     name = _new_name(file, measure)
-    others = tuple(Related(each.span, "the same limit") for _, _, each in found[1:4])
+    others = tuple(Related(each.span, "the same limit") for _, _, each in occurrences[1:4])
     return Finding(
         value.span,
         f"`{file.text(value.span)}` is the limit of `{measure.stat or ''}"
-        f"{' ' if measure.stat else ''}{measure.name}` in {len(found)} places",
+        f"{' ' if measure.stat else ''}{measure.name}` in {len(occurrences)} places",
         help=f"give it a name: let {name} = {file.text(value.span)}",
         related=others,
         fix=(_let(file, name, file.text(value.span)),
-             *(Edit(each.span, name) for _, _, each in found)),
+             *(Edit(each.span, name) for _, _, each in occurrences)),
     )  # fmt: skip
 
 

@@ -57,45 +57,45 @@ def check(plan: Subject) -> Iterator[Finding]:
     without_clusters = _declared(plan, clusters=False)
     for node in plan.file.tree.declarations:
         if isinstance(node, n.Scenario | n.FaultDeclaration):
-            yield from _within(node, declared, without_clusters)
+            yield from _check_scope(node, declared, without_clusters)
 
 
 def _declared(plan: Subject, *, clusters: bool = True) -> dict[str, Span]:
     """Return the names that are visible without an alias, with their locations."""
-    unnamed = {plan.plan.path}
+    unaliased = {plan.plan.path}
     pending = [plan.file]
     while pending:
         for node in pending.pop().tree.declarations:
             if isinstance(node, n.Use) and node.alias is None:
                 name = "".join(each for each in node.path.parts if isinstance(each, str))
                 for path, file in plan.files.items():
-                    if path.endswith(name.lstrip("./")) and path not in unnamed:
-                        unnamed.add(path)
+                    if path.endswith(name.lstrip("./")) and path not in unaliased:
+                        unaliased.add(path)
                         pending.append(file)
     return {
         node.name.id: node.name.span
-        for path in sorted(unnamed)
+        for path in sorted(unaliased)
         for node in plan.files[path].tree.declarations
         if isinstance(node, _DECLARES) and (clusters or not isinstance(node, n.Cluster))
     }
 
 
-def _within(
+def _check_scope(
     node: n.Scenario | n.FaultDeclaration,
     declared: dict[str, Span],
     without_clusters: dict[str, Span],
 ) -> Iterator[Finding]:
     outer: dict[str, Span] = {}
     own = [each.name for each in node.body if isinstance(each, n.Cluster)]
-    for name in [*_heads(node), *own]:
-        yield from _bound(name, without_clusters if name in own else declared, {})
+    for name in [*_parameter_names(node), *own]:
+        yield from _check_binding(name, without_clusters if name in own else declared, {})
         outer.setdefault(name.id, name.span)
     for part in parts(node.body):
         if isinstance(part, n.Let | n.For):
-            yield from _bound(part.name, declared, outer)
+            yield from _check_binding(part.name, declared, outer)
 
 
-def _heads(node: n.Scenario | n.FaultDeclaration) -> list[n.Name]:
+def _parameter_names(node: n.Scenario | n.FaultDeclaration) -> list[n.Name]:
     """Return the names that are in scope throughout a scenario or fault."""
     if isinstance(node, n.FaultDeclaration):
         return list(node.parameters)
@@ -103,18 +103,20 @@ def _heads(node: n.Scenario | n.FaultDeclaration) -> list[n.Name]:
     return [*(loop.name for loop in node.loops), *columns]
 
 
-def _bound(name: n.Name, declared: dict[str, Span], outer: dict[str, Span]) -> Iterator[Finding]:
-    what = ""
+def _check_binding(
+    name: n.Name, declared: dict[str, Span], outer: dict[str, Span]
+) -> Iterator[Finding]:
+    shadowed = ""
     if name.id in outer:
-        what, where = "an outer name", outer[name.id]
+        shadowed, location = "an outer name", outer[name.id]
     elif name.id in declared:
-        what, where = "a declaration", declared[name.id]
+        shadowed, location = "a declaration", declared[name.id]
     elif _NODE.fullmatch(name.id):
-        what, where = "the node of that name", name.span
-    if what:
+        shadowed, location = "the node of that name", name.span
+    if shadowed:
         yield Finding(
             name.span,
-            f"`{name.id}` shadows {what}",
+            f"`{name.id}` shadows {shadowed}",
             help="choose a different name",
-            related=(Related(where, "the shadowed name"),) if where != name.span else (),
+            related=(Related(location, "the shadowed name"),) if location != name.span else (),
         )

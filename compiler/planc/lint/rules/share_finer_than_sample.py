@@ -18,7 +18,7 @@ from planc.lint.rule_inputs import Subject
 from planc.lint.static_values import number
 from planc.lint.timeline import StaticTimeline
 
-_PAUSE = 0.5
+_MIN_OUTAGE = 0.5
 """The shortest outage that counts, in seconds."""
 
 
@@ -41,10 +41,10 @@ _PAUSE = 0.5
 def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
         for statement, expectation, _ in timeline.expectations(m.ExpectMeasure):
-            if why := _time(timeline, expectation):
+            if message := _no_outage_reason(timeline, expectation):
                 help = "run longer, or require 100%"
-                yield Finding(statement.span, why, help=help)
-            allowed = _allowed(expectation)
+                yield Finding(statement.span, message, help=help)
+            allowed = _error_budget(expectation)
             count = _operations(timeline, expectation.measure) if allowed else None
             if allowed and count and allowed * count < 1:
                 yield Finding(
@@ -55,7 +55,7 @@ def check(plan: Subject) -> Iterator[Finding]:
                 )
 
 
-def _time(timeline: StaticTimeline, expectation: m.ExpectMeasure) -> str:
+def _no_outage_reason(timeline: StaticTimeline, expectation: m.ExpectMeasure) -> str:
     """Return why a share of time allows no outage at all, or "" if it allows one."""
     limit, name = number(expectation.value), expectation.measure.name
     if name != "availability over time" or expectation.form not in (">", ">=") or limit is None:
@@ -64,12 +64,14 @@ def _time(timeline: StaticTimeline, expectation: m.ExpectMeasure) -> str:
     if limit >= 1 or not lengths or None in lengths:
         return ""
     total = sum(length or 0.0 for length in lengths)
-    if (1 - limit) * total >= _PAUSE * (1 - 1e-9):
+    if (1 - limit) * total >= _MIN_OUTAGE * (1 - 1e-9):
         return ""
-    return f"only outages of {_PAUSE:g} s or more count, so in {total:g} s this limit allows none"
+    return (
+        f"only outages of {_MIN_OUTAGE:g} s or more count, so in {total:g} s this limit allows none"
+    )
 
 
-def _allowed(expectation: m.ExpectMeasure) -> float | None:
+def _error_budget(expectation: m.ExpectMeasure) -> float | None:
     """Return the share of operations that may fail."""
     limit, measure = number(expectation.value), expectation.measure
     if limit is None:

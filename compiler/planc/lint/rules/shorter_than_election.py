@@ -19,8 +19,8 @@ from planc.lint.static_values import number
 from planc.lint.timeline import StaticTimeline, TimedFault
 
 _OPTION = re.compile(r"--election-timeout[= ](\d+)")
-_OF_LEADER = ("leader", "leaders")
-_SILENCING = ("partition", "partition_one_way", "isolate")
+_LEADER_SELECTORS = ("leader", "leaders")
+_PARTITION_FAULTS = ("partition", "partition_one_way", "isolate")
 """`crash` is excluded, because a restarted leader is a follower however soon it returns."""
 
 
@@ -46,54 +46,56 @@ _SILENCING = ("partition", "partition_one_way", "isolate")
 )
 def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
-        election = _election(timeline)
-        if election is None:
+        timeout = _election_timeout(timeline)
+        if timeout is None:
             continue
         for timed_fault in timeline.faults:
-            if _silences_leader(timed_fault):
-                yield from _fault(timed_fault, election)
+            if _isolates_leader(timed_fault):
+                yield from _fault(timed_fault, timeout)
         for timed_check in timeline.checks:
             part = timed_check.part
             if isinstance(part, m.Eventually | m.WaitUntil):
                 within = number(part.within)
-                if within is not None and within < election and _mentions_leader(part.condition):
-                    yield _finding(part, f"the scenario waits {within:g}s for a leader", election)
+                if within is not None and within < timeout and _mentions_leader(part.condition):
+                    yield _finding(part, f"the scenario waits {within:g}s for a leader", timeout)
 
 
-def _fault(timed_fault: TimedFault, election: float) -> Iterator[Finding]:
+def _fault(timed_fault: TimedFault, timeout: float) -> Iterator[Finding]:
     length = timed_fault.block.length
-    if timed_fault.length is not None and timed_fault.length < election:
+    if timed_fault.length is not None and timed_fault.length < timeout:
         yield _finding(
-            timed_fault.place, f"the leader is unreachable for {timed_fault.length:g}s", election
+            timed_fault.place, f"the leader is unreachable for {timed_fault.length:g}s", timeout
         )
     elif (
         length is not None
         and timed_fault.start is not None
-        and length - timed_fault.start < election
+        and length - timed_fault.start < timeout
     ):
-        left = length - timed_fault.start
-        yield _finding(timed_fault.place, f"the run ends {left:g}s after the fault", election)
+        remaining = length - timed_fault.start
+        yield _finding(timed_fault.place, f"the run ends {remaining:g}s after the fault", timeout)
 
 
-def _finding(part: m.Item, what: str, election: float) -> Finding:
+def _finding(part: m.Item, problem: str, timeout: float) -> Finding:
     return Finding(
         part.span,
-        f"{what}, but followers wait {election:g}s before they start an election",
+        f"{problem}, but followers wait {timeout:g}s before they start an election",
         help="make it last several election timeouts, or lower the timeout in the cluster",
     )
 
 
-def _silences_leader(timed_fault: TimedFault) -> bool:
-    if timed_fault.injection.name not in _SILENCING:
+def _isolates_leader(timed_fault: TimedFault) -> bool:
+    if timed_fault.injection.name not in _PARTITION_FAULTS:
         return False
     return any(_mentions_leader(target) for target in timed_fault.injection.targets)
 
 
 def _mentions_leader(part: m.Condition) -> bool:
-    return any(isinstance(each, m.Apply) and each.function in _OF_LEADER for each in m.walk(part))
+    return any(
+        isinstance(each, m.Apply) and each.function in _LEADER_SELECTORS for each in m.walk(part)
+    )
 
 
-def _election(timeline: StaticTimeline) -> float | None:
+def _election_timeout(timeline: StaticTimeline) -> float | None:
     """Return the election timeout of a scenario's only cluster, in seconds."""
     clusters = timeline.clusters()
     services = timeline.services()
@@ -105,10 +107,10 @@ def _election(timeline: StaticTimeline) -> float | None:
         if "election" in name.lower():
             return number(value) if getattr(value, "type", "") == "duration" else None
     for service in services:
-        words = "".join(str(each.value) for each in m.walk(service.command)
+        command = "".join(str(each.value) for each in m.walk(service.command)
                         if isinstance(each, m.Constant))  # fmt: skip
         parts = [each.parts for each in m.walk(service.command) if isinstance(each, m.Template)]
-        words += " ".join(each for texts in parts for each in texts if isinstance(each, str))
-        if found := _OPTION.search(words):
+        command += " ".join(each for texts in parts for each in texts if isinstance(each, str))
+        if found := _OPTION.search(command):
             return int(found.group(1)) / 1000
     return None

@@ -48,23 +48,25 @@ _CONCURRENT = frozenset({
 def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
         for statement, expectation, _ in timeline.expectations(m.ExpectHistory):
-            if expectation.property in _CONCURRENT and _alone(timeline, expectation):
+            if expectation.property in _CONCURRENT and _has_single_client(timeline, expectation):
                 load = timeline.loads[0]
-                where = load.workload.clients or load.workload
+                setting = load.workload.clients or load.workload
                 yield Finding(
                     statement.span,
                     f"`{expectation.property}` is checked with one client, so no operations "
                     "overlap",
                     help="use several clients: clients 8",
-                    related=(Related(where.span, "one client"),),
+                    related=(Related(setting.span, "one client"),),
                 )
 
 
-def _alone(timeline: StaticTimeline, expectation: m.ExpectHistory) -> bool:
+def _has_single_client(timeline: StaticTimeline, expectation: m.ExpectHistory) -> bool:
     if timeline.calls:
         return False
-    of = expectation.workload
-    loads = [load for load in timeline.loads if of is None or load.workload.key == of.key]
+    workload = expectation.workload
+    loads = [
+        load for load in timeline.loads if workload is None or load.workload.key == workload.key
+    ]
     if len(loads) != 1:
         return False
     clients = loads[0].workload.clients

@@ -21,13 +21,13 @@ from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
 from planc.source import Span
 
-LARGEST = 1024 * 1024
+MAX_MODULE_BYTES = 1024 * 1024
 """The size in bytes of the largest module that is parsed."""
 _RANDOM_FUNCTIONS = frozenset({
     "random", "randint", "randrange", "choice", "choices", "shuffle", "sample", "uniform", "gauss",
     "expovariate", "betavariate", "normalvariate", "getrandbits", "randbytes", "triangular",
 })  # fmt: skip
-_ALWAYS = frozenset({
+_ALWAYS_UNSEEDED = frozenset({
     "uuid.uuid1", "uuid.uuid4", "os.urandom", "secrets.token_hex", "secrets.token_bytes",
     "secrets.token_urlsafe", "secrets.choice", "secrets.randbelow", "secrets.randbits",
     "random.SystemRandom",
@@ -55,12 +55,12 @@ _SEEDED_BY_ARGUMENT = frozenset({
 )
 def check(plan: Subject) -> Iterator[Finding]:
     for reference, span in _references(plan):
-        path = _found(plan, reference, span)
-        for line, what in _unseeded_calls(path) if path is not None else ():
+        path = _find_module(plan, reference, span)
+        for line, function in _unseeded_calls(path) if path is not None else ():
             shown = path.relative_to(plan.root).as_posix() if path is not None else ""
             yield Finding(
                 span,
-                f"`{what}` in {shown}:{line} is not seeded, so a replay will differ",
+                f"`{function}` in {shown}:{line} is not seeded, so a replay will differ",
                 help="use `random.Random(seed)`, and pass the seed in from the plan",
             )
             break
@@ -78,7 +78,7 @@ def _references(plan: Subject) -> Iterator[tuple[str, Span]]:
             yield declared.python, declared.span
 
 
-def _found(plan: Subject, reference: str, span: Span) -> Path | None:
+def _find_module(plan: Subject, reference: str, span: Span) -> Path | None:
     """Return the module's file in the directories that the runtime searches first, or None."""
     parts = reference.partition(":")[0].split(".")
     folders = [PurePosixPath(span.path).parent, PurePosixPath(plan.plan.path).parent]
@@ -96,7 +96,7 @@ def _found(plan: Subject, reference: str, span: Span) -> Path | None:
 def _unseeded_calls(path: Path) -> tuple[tuple[int, str], ...]:
     """Return the line and name of each unseeded random call in a module."""
     try:
-        if path.stat().st_size > LARGEST:
+        if path.stat().st_size > MAX_MODULE_BYTES:
             return ()
         tree = ast.parse(path.read_bytes())
     except (OSError, SyntaxError, ValueError, RecursionError, MemoryError):
@@ -107,9 +107,13 @@ def _unseeded_calls(path: Path) -> tuple[tuple[int, str], ...]:
         for node in ast.walk(tree)
         if isinstance(node, ast.Call)
     ]
-    if any(name in ("random.seed", "numpy.random.seed") and given for _, name, given in calls):
+    if any(
+        name in ("random.seed", "numpy.random.seed") and has_args for _, name, has_args in calls
+    ):
         return ()
-    return tuple(sorted((line, name) for line, name, given in calls if _unseeded(name, given)))
+    return tuple(
+        sorted((line, name) for line, name, has_args in calls if _is_unseeded(name, has_args))
+    )
 
 
 def _imported(tree: ast.Module) -> dict[str, str]:
@@ -137,9 +141,9 @@ def _dotted(node: ast.expr, names: dict[str, str]) -> str:
     return ".".join([names[node.id], *reversed(parts)])
 
 
-def _unseeded(name: str, given: bool) -> bool:
+def _is_unseeded(name: str, has_args: bool) -> bool:
     module, _, function = name.rpartition(".")
     if name in _SEEDED_BY_ARGUMENT:
-        return not given
-    drawn = module in ("random", "numpy.random") and function in _RANDOM_FUNCTIONS
-    return drawn or name in _ALWAYS
+        return not has_args
+    uses_global_rng = module in ("random", "numpy.random") and function in _RANDOM_FUNCTIONS
+    return uses_global_rng or name in _ALWAYS_UNSEEDED

@@ -49,11 +49,11 @@ def check(file: File) -> Iterator[Finding]:
             names += [
                 (column, "the column") for column in table.columns if column.id not in title_names
             ]
-        for name, what in names:
+        for name, noun in names:
             if name.id not in read | later:
                 titled = name.id in titles
                 yield Finding(
                     name.span,
-                    f"{'only the title reads' if titled else 'nothing reads'} {what} `{name.id}`",
+                    f"{'only the title reads' if titled else 'nothing reads'} {noun} `{name.id}`",
                     help="use it in the steps; otherwise all of these tests are the same",
                 )

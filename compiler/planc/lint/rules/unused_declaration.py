@@ -55,11 +55,11 @@ def check(plan: Subject) -> Iterator[Finding]:
         key for scenario in plan.plan.scenarios for key in (*scenario.clusters, *scenario.mocks)
     }
     uses = [used_names([node]) for node in plan.file.tree.declarations]
-    users = Counter(name for names in uses for name in names)
+    use_counts = Counter(name for names in uses for name in names)
     for node, own in zip(plan.file.tree.declarations, uses, strict=True):
         if not isinstance(node, _Named) or f"{plan.plan.path}#{node.name.id}" in implied:
             continue
-        if users[node.name.id] == (node.name.id in own):
+        if use_counts[node.name.id] == (node.name.id in own):
             kind = type(node).__name__.removesuffix("Declaration").lower()
             yield Finding(
                 node.name.span,

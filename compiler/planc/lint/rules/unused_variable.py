@@ -46,5 +46,5 @@ def check(file: File) -> Iterator[Finding]:
                     yield _finding(part.name, "the value")
 
 
-def _finding(name: n.Name, what: str) -> Finding:
-    return Finding(name.span, f"nothing reads {what} `{name.id}`", help="use it, or remove it")
+def _finding(name: n.Name, noun: str) -> Finding:
+    return Finding(name.span, f"nothing reads {noun} `{name.id}`", help="use it, or remove it")

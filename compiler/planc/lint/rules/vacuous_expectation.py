@@ -15,9 +15,9 @@ from planc.lint.rule_inputs import Subject
 from planc.lint.static_values import number
 from planc_vocabulary.measures import MEASURES
 
-_SHARES = [row.name for row in MEASURES.values() if row.type == "percent"]
+_RATIO_MEASURES = [row.name for row in MEASURES.values() if row.type == "percent"]
 _NEVER_NEGATIVE = [row.name for row in MEASURES.values() if not row.signed]
-_NEVER_FALL = ("increase", "rate")
+_COUNTER_STATISTICS = ("increase", "rate")
 """The statistics of a counter, which are never negative."""
 
 
@@ -40,15 +40,15 @@ _NEVER_FALL = ("increase", "rate")
 def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
         for statement, expectation, _ in timeline.expectations(m.ExpectMeasure):
-            if why := _measure(expectation):
-                yield _finding(statement, why)
+            if reason := _vacuous_limit(expectation):
+                yield _finding(statement, reason)
         for timed_check in timeline.checks:
             condition = _condition(timed_check.part)
-            if condition is not None and (why := _count(condition)):
-                yield _finding(timed_check.part, why)
+            if condition is not None and (reason := _vacuous_count(condition)):
+                yield _finding(timed_check.part, reason)
 
 
-def _measure(expectation: m.ExpectMeasure) -> str:
+def _vacuous_limit(expectation: m.ExpectMeasure) -> str:
     name, form = expectation.measure.name, expectation.form
     limit, tolerance = number(expectation.value), number(expectation.amount)
     if form == "within" and tolerance is not None and tolerance >= 1:
@@ -56,35 +56,39 @@ def _measure(expectation: m.ExpectMeasure) -> str:
     if limit is None:
         return ""
     stat = expectation.measure.stat if name == "metric" else None
-    if (name in _NEVER_NEGATIVE or stat in _NEVER_FALL) and form == ">=" and limit <= 0:
+    if (name in _NEVER_NEGATIVE or stat in _COUNTER_STATISTICS) and form == ">=" and limit <= 0:
         return f"{stat or name} is never below 0"
-    if name in _SHARES and form == "<=" and limit >= 1:
+    if name in _RATIO_MEASURES and form == "<=" and limit >= 1:
         return f"{name} is never above 100 %"
     return ""
 
 
 def _condition(part: m.Statement) -> m.Expression | None:
     match part:
-        case m.Always(condition=found) | m.Eventually(condition=found) | m.Stays(condition=found):
-            return found.has if isinstance(found, m.CallOutcome) else found
-        case m.Expect(expectation=m.ExpectCondition(condition=found)):
-            return found.has if isinstance(found, m.CallOutcome) else found
+        case (
+            m.Always(condition=condition)
+            | m.Eventually(condition=condition)
+            | m.Stays(condition=condition)
+        ):
+            return condition.has if isinstance(condition, m.CallOutcome) else condition
+        case m.Expect(expectation=m.ExpectCondition(condition=condition)):
+            return condition.has if isinstance(condition, m.CallOutcome) else condition
     return None
 
 
-def _count(condition: m.Expression) -> str:
+def _vacuous_count(condition: m.Expression) -> str:
     """Return why a comparison of a count is always true, or "" if it is not."""
     match condition:
-        case m.Operator(op=op, operands=(m.Apply(function="count" | "len" as word), right)):
+        case m.Operator(op=op, operands=(m.Apply(function="count" | "len" as function), right)):
             limit = number(right)
             if limit is not None and ((op == ">=" and limit <= 0) or (op == ">" and limit < 0)):
-                return f"`{word}` is never below 0"
+                return f"`{function}` is never below 0"
     return ""
 
 
-def _finding(part: m.Item, why: str) -> Finding:
+def _finding(part: m.Item, reason: str) -> Finding:
     return Finding(
         part.span,
-        f"this expectation cannot fail: {why}",
+        f"this expectation cannot fail: {reason}",
         help="use a limit that the system can violate",
     )

@@ -213,12 +213,12 @@ class DeclarationBinder(StatementBinder):
 
 def _workloads_in(body: Any) -> Iterable[Owner]:
     """Yield the workloads that a scenario runs, at any depth."""
-    waiting = [body]
-    while waiting:
-        current = waiting.pop(0)
+    pending = [body]
+    while pending:
+        current = pending.pop(0)
         if isinstance(current, n.Run):
             yield from (Declared(each.id) for each in current.workloads)
         if isinstance(current, n.Node):
-            waiting += [getattr(current, word, ()) for word in ("body", "otherwise")]
+            pending += [getattr(current, field, ()) for field in ("body", "otherwise")]
         elif isinstance(current, tuple):
-            waiting.extend(current)
+            pending.extend(current)
