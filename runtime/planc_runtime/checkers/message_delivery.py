@@ -62,26 +62,34 @@ def exactly_once(history: History, *, options: Mapping[str, Any], budget: Budget
 
 
 def _check(
-    history: History, wanted: str, find_anomalies: Callable[[Channel], Sequence[Anomaly]]
+    history: History, property_name: str, find_anomalies: Callable[[Channel], Sequence[Anomaly]]
 ) -> Verdict:
     found = channels(history)
     acknowledged = sum(1 for channel in found for _ in channel.acknowledged())
     anomalies = [anomaly for channel in found for anomaly in find_anomalies(channel)]
     if not acknowledged and not anomalies:
-        return inconclusive(wanted, "no message was acknowledged, so no delivery could be checked")
+        return inconclusive(
+            property_name, "no message was acknowledged, so no delivery could be checked"
+        )
     data: dict[str, Any] = _anomaly_counts(found) | {"acknowledged": acknowledged}
     if anomalies:
         # A single read of the whole collection can contain a message twice.
-        described = (f"{what}: {describe(o)}" for what, operations in anomalies for o in operations)
+        described = (
+            f"{description}: {describe(o)}"
+            for description, operations in anomalies
+            for o in operations
+        )
         lines = list(dict.fromkeys(described))
         proof = [operation for _, operations in anomalies for operation in operations]
         measured = f"{_format_counts(data)} of {plural(acknowledged, 'acknowledged message')}"
         culprits = {o.index for _, operations in anomalies for o in _culprits(operations)}
         mark = _MARKS.get(tuple(name for name in _ANOMALY_KINDS if data[name]), "wrong")
-        return violated(wanted, measured, proof, lines, culprits=culprits, mark=mark, **data)
+        return violated(property_name, measured, proof, lines, culprits=culprits, mark=mark, **data)
     if undecided := [channel for channel in found if channel.undecided()]:
-        return inconclusive(wanted, _why_undecided(undecided), **data)
-    return passed(wanted, f"{plural(acknowledged, 'acknowledged message')} delivered", **data)
+        return inconclusive(property_name, _why_undecided(undecided), **data)
+    return passed(
+        property_name, f"{plural(acknowledged, 'acknowledged message')} delivered", **data
+    )
 
 
 def _why_undecided(found: Sequence[Channel]) -> str:
@@ -162,29 +170,31 @@ def ordered_per_sender(history: History, *, options: Mapping[str, Any], budget: 
     unknown outcome may take effect late, so its message may arrive late. For a log that is read as
     a whole, each final read is a separate consumer.
     """
-    wanted = "ordered-per-sender"
+    property_name = "ordered-per-sender"
     compared = 0
     for channel in channels(history):
-        place = _send_positions(channel)
+        send_positions = _send_positions(channel)
         for consumer in _consumers(channel):
             latest: dict[int, tuple[int, Operation, Operation]] = {}
             for message, take in consumer:
-                if message not in place:
+                if message not in send_positions:
                     continue
-                position, put = place[message]
+                position, put = send_positions[message]
                 before = latest.get(put.process)
                 if before is not None and position < before[0]:
                     if put.outcome is Outcome.UNKNOWN:
                         continue
-                    return _out_of_order(wanted, put, take, before)
+                    return _out_of_order(property_name, put, take, before)
                 compared += before is not None
                 latest[put.process] = (position, put, take)
     if not compared:
         return inconclusive(
-            wanted,
+            property_name,
             "no consumer received two messages from one sender: use fewer clients, or run longer",
         )
-    return passed(wanted, f"{plural(compared, 'pair')} of messages arrived in the order of sending")
+    return passed(
+        property_name, f"{plural(compared, 'pair')} of messages arrived in the order of sending"
+    )
 
 
 def _send_positions(channel: Channel) -> dict[Any, tuple[int, Operation]]:
@@ -215,9 +225,9 @@ def _consumers(channel: Channel) -> Iterator[list[tuple[Any, Operation]]]:
 
 
 def _out_of_order(
-    wanted: str, put: Operation, take: Operation, before: tuple[int, Operation, Operation]
+    property_name: str, put: Operation, take: Operation, before: tuple[int, Operation, Operation]
 ) -> Verdict:
     _, later_put, earlier_take = before
     measured = f"client {put.process} sent {put.args[-1]} before {later_put.args[-1]}, "
     measured += "but they were delivered in the opposite order"
-    return violated(wanted, measured, [put, later_put, earlier_take, take])
+    return violated(property_name, measured, [put, later_put, earlier_take, take])

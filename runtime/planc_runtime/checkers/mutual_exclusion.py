@@ -47,19 +47,21 @@ def mutually_exclusive(history: History, *, options: Mapping[str, Any], budget: 
     unknown outcome holds nothing. An owner that has invoked release no longer relies on the lock,
     whatever the response.
     """
-    wanted, count, contended = "mutually-exclusive", 0, False
+    property_name, count, contended = "mutually-exclusive", 0, False
     for name, operations in _by_lock(history).items():
         holdings = sorted(_holdings(operations, options.get("ttl")), key=lambda held: held.start)
         count += len(holdings)
         contended = contended or len({held.owner for held in holdings}) > 1
-        both = _overlap(holdings)
-        if both is not None:
-            return _held_twice(wanted, name, *both)
+        overlap = _overlap(holdings)
+        if overlap is not None:
+            return _held_twice(property_name, name, *overlap)
     if not contended:
         return inconclusive(
-            wanted, "no two owners ever acquired the same lock, so nothing was tested"
+            property_name, "no two owners ever acquired the same lock, so nothing was tested"
         )
-    return passed(wanted, f"{plural(count, 'critical section')} never overlapped", holdings=count)
+    return passed(
+        property_name, f"{plural(count, 'critical section')} never overlapped", holdings=count
+    )
 
 
 def _by_lock(history: History) -> dict[Hashable, list[Operation]]:
@@ -87,8 +89,8 @@ def _holdings(operations: Sequence[Operation], ttl: Any) -> Iterator[Holding]:
         later = [r for r in releases[owner] if _ended(r) > invocation(acquire)]
         release = min(later, key=invocation, default=None)
         end = NEVER if release is None else max(start, invocation(release))
-        lasts = _expiry(acquire, renewals[owner], ttl, end)
-        yield Holding(owner, acquire, start, min(end, (lasts, -1)), release)
+        expires_at = _expiry(acquire, renewals[owner], ttl, end)
+        yield Holding(owner, acquire, start, min(end, (expires_at, -1)), release)
 
 
 def _ended(release: Operation) -> Moment:
@@ -110,13 +112,13 @@ def _expiry(acquire: Operation, renewals: Sequence[Operation], ttl: Any, release
     """Return the earliest expiry of a lease, counting the renewals that completed before it
     expired.
     """
-    lasts = acquire.invoked + _ttl(acquire, ttl)
+    expires_at = acquire.invoked + _ttl(acquire, ttl)
     for renewal in sorted(renewals, key=invocation):
         if invocation(acquire) < invocation(renewal) and completion(renewal) < released:
-            if completion(renewal)[0] > lasts:
+            if completion(renewal)[0] > expires_at:
                 break
-            lasts = max(lasts, renewal.invoked + _ttl(renewal, ttl))
-    return lasts
+            expires_at = max(expires_at, renewal.invoked + _ttl(renewal, ttl))
+    return expires_at
 
 
 def _ttl(operation: Operation, default: Any) -> float:
@@ -144,7 +146,7 @@ def _overlap(holdings: Sequence[Holding]) -> tuple[Holding, Holding] | None:
     return None
 
 
-def _held_twice(wanted: str, name: Hashable, one: Holding, other: Holding) -> Verdict:
+def _held_twice(property_name: str, name: Hashable, one: Holding, other: Holding) -> Verdict:
     # The second owner's release is irrelevant to the time at which it acquired the lock.
     proof = [each for each in (one.acquire, other.acquire, one.release) if each is not None]
     until = "onwards" if one.end[0] == inf else f"until {one.end[0]:.3f} s"
@@ -152,7 +154,7 @@ def _held_twice(wanted: str, name: Hashable, one: Holding, other: Holding) -> Ve
         f"{_owner_name(other)} acquired {value_text(name)} at {other.start[0]:.3f} s, "
         f"which {_owner_name(one)} held from {one.start[0]:.3f} s {until}"
     )
-    return violated(wanted, measured, proof, culprits={other.acquire.index})
+    return violated(property_name, measured, proof, culprits={other.acquire.index})
 
 
 def _owner_name(held: Holding) -> str:

@@ -12,7 +12,7 @@ from planc_vocabulary.operation_verbs import canonical_verb
 
 _LONGEST_VALUE = 60
 _LONGEST_LIST = 4
-_NAMED = 5
+_MAX_LISTED = 5
 _QUERY_VERBS = frozenset({"read", "final_read", "read_all", "contains", "dequeue", "pop", "watch"})
 """Verbs for which None is a meaningful result."""
 
@@ -40,8 +40,8 @@ def value_text(value: Any) -> str:
 def list_some(elements: Iterable[Any]) -> str:
     """List the first few elements and count the rest."""
     names = sorted(map(value_text, elements), key=lambda name: (len(name), name))
-    more = f" and {len(names) - _NAMED:,} more" if len(names) > _NAMED else ""
-    return ", ".join(names[:_NAMED]) + more
+    more = f" and {len(names) - _MAX_LISTED:,} more" if len(names) > _MAX_LISTED else ""
+    return ", ".join(names[:_MAX_LISTED]) + more
 
 
 def format_value(value: Any) -> str:
@@ -74,11 +74,11 @@ def action(operation: Operation) -> str:
     An operation with a client-specific name keeps that name: `book(x, 7)`.
     """
     own = operation.own or operation
-    meant = normalize_operation(own)
-    if meant.f == "txn" and (steps := _steps(meant)):
+    normalized = normalize_operation(own)
+    if normalized.f == "txn" and (steps := _steps(normalized)):
         return "; ".join(steps)
-    named = canonical_verb(own.f) == meant.f
-    args = [value_text(argument) for argument in (meant if named else own).args]
+    named = canonical_verb(own.f) == normalized.f
+    args = [value_text(argument) for argument in (normalized if named else own).args]
     answer = value_text(operation.value)
     match own.f if named or own.f == "final_read" else None, args:
         case (("read" | "final_read" | "get"), [key]):
@@ -89,7 +89,7 @@ def action(operation: Operation) -> str:
             return f"cas {key} {old} -> {new}"
         case _:
             call = f"{own.f}({', '.join(args)})"
-            answered = meant.f in _QUERY_VERBS and operation.outcome is Outcome.OK
+            answered = normalized.f in _QUERY_VERBS and operation.outcome is Outcome.OK
             return f"{call} = {answer}" if answered or operation.value is not None else call
 
 
@@ -131,35 +131,40 @@ def describe(operation: Operation) -> str:
     """Describe an operation in one line: its client, action, times and node, and its outcome if not
     ok.
     """
-    what = f"client {operation.process} {action(operation)}"
+    description = f"client {operation.process} {action(operation)}"
     if not operation.workload and operation.f == "final_read":
-        what = _final_read(operation)
-    return _with_circumstances(what, operation)
+        description = _final_read(operation)
+    return _with_timing_and_outcome(description, operation)
 
 
 def describe_missing(read: Operation, lacking: Iterable[Any], size: int) -> str:
     """Describe a read of a collection by its missing elements if the whole result is too long."""
     if len(format_value(read.value)) <= _LONGEST_VALUE:
         return describe(read)
-    who = "the final read" if read.f == "final_read" else f"client {read.process}"
+    reader = "the final read" if read.f == "final_read" else f"client {read.process}"
     of = value_text(read.key) if read.args else "the collection"
-    what = f"{who} found {of} without {list_some(lacking)} (it had {plural(size, 'element')})"
-    return _with_circumstances(what, read)
+    description = (
+        f"{reader} found {of} without {list_some(lacking)} (it had {plural(size, 'element')})"
+    )
+    return _with_timing_and_outcome(description, read)
 
 
-def _with_circumstances(what: str, operation: Operation) -> str:
-    began, where = seconds(operation.invoked), f" on {operation.node}" if operation.node else ""
+def _with_timing_and_outcome(description: str, operation: Operation) -> str:
+    invoked_at, where = (
+        seconds(operation.invoked),
+        f" on {operation.node}" if operation.node else "",
+    )
     if operation.outcome is Outcome.OK and operation.completed is not None:
-        when = f"from {began} to {seconds(operation.completed)} s"
+        when = f"from {invoked_at} to {seconds(operation.completed)} s"
         status = f" ({operation.own.error})" if operation.own and operation.own.error else ""
-        return f"{what}{status} {when}{where}"
+        return f"{description}{status} {when}{where}"
     ending = {
         Outcome.UNKNOWN: "its outcome is unknown",
         Outcome.FAIL: "it definitely failed",
         Outcome.OK: "ok",
     }[operation.outcome]
     reason = f" ({operation.error})" if operation.error else ""
-    return f"{what}, invoked at {began} s{where}: {ending}{reason}"
+    return f"{description}, invoked at {invoked_at} s{where}: {ending}{reason}"
 
 
 def _final_read(operation: Operation) -> str:

@@ -23,7 +23,7 @@ def replicas_equal(history: History, *, options: Mapping[str, Any], budget: Budg
     was read on two nodes, or if a node did not respond for some key.
     """
     wanted = "replicas-equal"
-    keys, silent = _last_reads(history)
+    keys, unresponsive = _last_reads(history)
     nodes = {node for found in keys.values() for node in found}
     for name, found in keys.items():
         first, *others = found.values()
@@ -31,36 +31,40 @@ def replicas_equal(history: History, *, options: Mapping[str, Any], budget: Budg
             if _held(read, options) != _held(first, options):
                 both = {first.index, read.index}
                 return violated(
-                    wanted, _differ(name, first, read), [first, read], culprits=both, mark="differs"
+                    wanted,
+                    _describe_difference(name, first, read),
+                    [first, read],
+                    culprits=both,
+                    mark="differs",
                 )
     compared = sum(len(found) > 1 for found in keys.values())
     if not compared:
         return inconclusive(wanted, "no key was read on two nodes")
-    if silent:
-        fix = f"`start` or `heal` {', '.join(sorted(set(silent)))} first, or read the log"
-        reads = plural(len(silent), "read")
+    if unresponsive:
+        fix = f"`start` or `heal` {', '.join(sorted(set(unresponsive)))} first, or read the log"
+        reads = plural(len(unresponsive), "read")
         return inconclusive(wanted, f"{reads} of single nodes got no response; {fix}")
     if all(read.value is None for found in keys.values() for read in found.values()):
         return inconclusive(wanted, "no node held any value, so nothing was compared")
-    alike = "is" if compared == 1 else "are"
-    measured = f"{plural(compared, 'key')} {alike} the same on {plural(len(nodes), 'node')}"
+    verb = "is" if compared == 1 else "are"
+    measured = f"{plural(compared, 'key')} {verb} the same on {plural(len(nodes), 'node')}"
     return passed(wanted, measured, keys=compared, nodes=len(nodes))
 
 
-def _differ(name: Hashable, one: Operation, other: Operation) -> str:
+def _describe_difference(name: Hashable, one: Operation, other: Operation) -> str:
     """Describe a difference. For collections, name only the elements that one replica lacks."""
-    held, also = canonical(one.value), canonical(other.value)
+    held, other_value = canonical(one.value), canonical(other.value)
     key = value_text(name)
-    if not isinstance(held, tuple) or not isinstance(also, tuple):
+    if not isinstance(held, tuple) or not isinstance(other_value, tuple):
         here, there = value_text(one.value), value_text(other.value)
         return f"{key} is {here} on {one.node}, but {there} on {other.node}"
     where = f"{key} differs on {one.node} and {other.node}"
-    missing = ((other, set(held) - set(also)), (one, set(also) - set(held)))
+    missing = ((other, set(held) - set(other_value)), (one, set(other_value) - set(held)))
     lacks = [f"{read.node} lacks {list_some(elements)}" for read, elements in missing if elements]
     if lacks:
         return f"{where}: {', '.join(lacks)}"
-    pairs = enumerate(zip(held, also, strict=False), 1)
-    place = next((at for at, (a, b) in pairs if a != b), min(len(held), len(also)) + 1)
+    pairs = enumerate(zip(held, other_value, strict=False), 1)
+    place = next((at for at, (a, b) in pairs if a != b), min(len(held), len(other_value)) + 1)
     return f"{where} from position {place} on"
 
 
@@ -78,8 +82,8 @@ def _last_reads(
             keys.setdefault(key, {})[read.node] = read
         else:
             unanswered.add((key, read.node))
-    silent = [node for key, node in unanswered if node not in keys.get(key, {})]
-    return keys, silent
+    unresponsive = [node for key, node in unanswered if node not in keys.get(key, {})]
+    return keys, unresponsive
 
 
 def _held(read: Operation, options: Mapping[str, Any]) -> Hashable:

@@ -53,8 +53,8 @@ def sequential(history: History, *, options: Mapping[str, Any], budget: Budget) 
     if not any(step.call.certain for step in calls):
         return inconclusive(_WANTED, "no operation succeeded, so there is nothing to order")
     try:
-        if len(objects) > 1 and (alone := _unorderable_object(calls, budget)):
-            return _violated(alone, budget)
+        if len(objects) > 1 and (object_steps := _unorderable_object(calls, budget)):
+            return _violated(object_steps, budget)
         if orderable(calls, budget):
             if untested := vacuity_reason(history, options):
                 return inconclusive(_WANTED, untested, **{UNTESTED: True})
@@ -91,21 +91,23 @@ class _Node:
 def orderable(steps: Sequence[Step], budget: Budget) -> bool:
     """Search for a valid order, trying real-time order first. Raises OutOfBudget."""
     queues: dict[int, list[Step]] = defaultdict(list)
-    first: dict[Hashable, Any] = {}
+    initial_states: dict[Hashable, Any] = {}
     for step in steps:
         if step.call.synthetic:
-            first[step.name] = step.model.step(first.get(step.name, step.model.initial), step.call)
+            initial_states[step.name] = step.model.step(
+                initial_states.get(step.name, step.model.initial), step.call
+            )
         else:
             queues[step.operation.process].append(step)
-    lines = list(queues.values())
+    process_queues = list(queues.values())
     visited: set[Hashable] = set()
 
     def node(places: tuple[int, ...], states: dict[Hashable, Any]) -> _Node:
-        return _Node(places, states, _choices(lines, places, states))
+        return _Node(places, states, _choices(process_queues, places, states))
 
-    stack = [node((0,) * len(lines), first)]
+    stack = [node((0,) * len(process_queues), initial_states)]
     while stack:
-        if _complete(lines, stack[-1].places):
+        if _complete(process_queues, stack[-1].places):
             return True
         choice = next(stack[-1].choices, None)
         if choice is None:
@@ -136,22 +138,22 @@ def _unorderable_object(steps: Sequence[Step], budget: Budget) -> list[Step]:
     return []
 
 
-def _complete(lines: Sequence[Sequence[Step]], places: tuple[int, ...]) -> bool:
+def _complete(process_queues: Sequence[Sequence[Step]], places: tuple[int, ...]) -> bool:
     """Return whether only indeterminate calls remain."""
     return all(
-        not any(step.call.certain for step in line[place:])
-        for line, place in zip(lines, places, strict=True)
+        not any(step.call.certain for step in queue[place:])
+        for queue, place in zip(process_queues, places, strict=True)
     )
 
 
 def _choices(
-    lines: Sequence[Sequence[Step]], places: tuple[int, ...], states: dict[Hashable, Any]
+    process_queues: Sequence[Sequence[Step]], places: tuple[int, ...], states: dict[Hashable, Any]
 ) -> Iterator[tuple[tuple[int, ...], dict[Hashable, Any]]]:
     """Yield the successor states. A read-only call that the state allows is the only successor."""
     heads = [
-        (line[place], number)
-        for number, (line, place) in enumerate(zip(lines, places, strict=True))
-        if place < len(line)
+        (queue[place], number)
+        for number, (queue, place) in enumerate(zip(process_queues, places, strict=True))
+        if place < len(queue)
     ]
     heads.sort(key=lambda head: head[0].call.start)
     valid = []

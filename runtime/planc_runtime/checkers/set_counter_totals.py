@@ -25,7 +25,7 @@ _ADDS = frozenset({"add", "append"})
 _Anomaly = tuple[str, Operation]
 """A description of an element's anomaly, and the operation that shows it."""
 _MISSING = " is missing"
-_NAMED = 5
+_MAX_LISTED = 5
 """The maximum number of objects that a message names."""
 
 
@@ -49,47 +49,53 @@ def set_total(history: History, *, options: Mapping[str, Any], budget: Budget) -
     for operation in history:
         if operation.args and (operation.f in _ADDS or operation.f == "remove"):
             objects[_object(operation, 1)].append(operation)
-    wrong: dict[Hashable, _Anomaly] = {}
+    anomalies: dict[Hashable, _Anomaly] = {}
     witnesses: list[Operation] = []
     for final in finals:
         if found := _wrong_elements(final, objects.get(_object(final, 0), ()), known):
             # Report each anomaly once across reads. Long elements can have equal truncated
             # descriptions.
             times: Counter[str] = Counter()
-            for what, operation in found:
-                times[what] += 1
-                wrong.setdefault((_object(final, 0), what, times[what]), (what, operation))
+            for description, operation in found:
+                times[description] += 1
+                anomalies.setdefault(
+                    (_object(final, 0), description, times[description]), (description, operation)
+                )
             witnesses.append(final)
-    if wrong:
-        return _set_violation(wanted, list(wrong.values()), witnesses)
+    if anomalies:
+        return _set_violation(wanted, list(anomalies.values()), witnesses)
     unread = [name for name, changes in objects.items() if not _read_whole(name, changes, finals)]
     if unread:
         reason = f"{plural(len(unread), 'set')} of {len(objects)} could not be read at the end"
-        return inconclusive(wanted, f"{reason}: {_named(unread, 'the set')}")
+        return inconclusive(wanted, f"{reason}: {_format_names(unread, 'the set')}")
     count = sum(len(elements(canonical(final.value))) for final in finals)
     holds = f"{plural(count, 'element')} {'is' if count == 1 else 'are'} present"
     return passed(wanted, f"{holds}; none is missing or unexpected")
 
 
-def _set_violation(wanted: str, wrong: Sequence[_Anomaly], finals: Iterable[Operation]) -> Verdict:
-    missing = sum(what.endswith(_MISSING) for what, _ in wrong)
-    kind = "missing" if missing == len(wrong) else "wrong"
-    are = "is" if len(wrong) == 1 else "are"
-    measured = f"{plural(len(wrong), 'element')} of the set {are} {kind}"
-    if 0 < missing < len(wrong):
+def _set_violation(
+    wanted: str, anomalies: Sequence[_Anomaly], finals: Iterable[Operation]
+) -> Verdict:
+    missing = sum(description.endswith(_MISSING) for description, _ in anomalies)
+    kind = "missing" if missing == len(anomalies) else "wrong"
+    are = "is" if len(anomalies) == 1 else "are"
+    measured = f"{plural(len(anomalies), 'element')} of the set {are} {kind}"
+    if 0 < missing < len(anomalies):
         measured += f", {missing:,} of them missing"
-    lines = [f"{what}: {describe(operation)}" for what, operation in wrong]
-    culprits = {o.index for _, o in wrong}
+    lines = [f"{description}: {describe(operation)}" for description, operation in anomalies]
+    culprits = {o.index for _, o in anomalies}
     mark = "lost" if kind == "missing" else "wrong"
-    proof = [*(o for _, o in wrong), *finals]
+    proof = [*(o for _, o in anomalies), *finals]
     return violated(wanted, measured, proof, lines, culprits=culprits, mark=mark)
 
 
 def _read_whole(name: Hashable, changes: Iterable[Operation], finals: Iterable[Operation]) -> bool:
     """Return whether a final read follows all acknowledged adds."""
-    sure = [o for o in changes if o.f in _ADDS and o.outcome is Outcome.OK]
+    acknowledged = [o for o in changes if o.f in _ADDS and o.outcome is Outcome.OK]
     reads = [final for final in finals if _object(final, 0) == name]
-    return not sure or any(all(precedes(add, read) for add in sure) for read in reads)
+    return not acknowledged or any(
+        all(precedes(add, read) for add in acknowledged) for read in reads
+    )
 
 
 def _last_reads(history: History) -> list[Operation]:
@@ -115,16 +121,16 @@ def _wrong_elements(
         pair = by_element.setdefault(canonical(operation.args[-1]), ([], []))
         pair[operation.f == "remove"].append(operation)
     present = elements(canonical(final.value))
-    wrong = []
+    anomalies = []
     for element, (adds, removes) in by_element.items():
         check = _absent if element not in present else _present
-        wrong += check(element, adds, removes, final)
+        anomalies += check(element, adds, removes, final)
     if any(operation.f == "add" for operation in operations):
         twice = sorted(map(value_text, repeated(canonical(final.value))))
-        wrong += [(f"{element} was found more than once", final) for element in twice]
-    strange = sorted(value_text(element) for element in present - by_element.keys() - known)
-    wrong += [(f"{element} was never added", final) for element in strange]
-    return wrong
+        anomalies += [(f"{element} was found more than once", final) for element in twice]
+    unexpected = sorted(value_text(element) for element in present - by_element.keys() - known)
+    anomalies += [(f"{element} was never added", final) for element in unexpected]
+    return anomalies
 
 
 def _absent(
@@ -189,7 +195,7 @@ def counter_total(history: History, *, options: Mapping[str, Any], budget: Budge
     unread = _unread_at_the_end(history, changes)
     if unread:
         reason = f"{plural(len(unread), 'counter')} of {len(changes)} could not be read at the end"
-        return inconclusive(wanted, f"{reason}: {_named(unread, 'the counter')}")
+        return inconclusive(wanted, f"{reason}: {_format_names(unread, 'the counter')}")
     verb = "is" if len(reads) == 1 else "are"
     return passed(wanted, f"{plural(len(reads), 'read')} {verb} within the possible range")
 
@@ -236,9 +242,9 @@ def _unread_at_the_end(
     ]
 
 
-def _named(names: Sequence[Hashable], only: str) -> str:
-    shown = ", ".join(only if name is None else value_text(name) for name in names[:_NAMED])
-    return shown if len(names) <= _NAMED else f"{shown}, ..."
+def _format_names(names: Sequence[Hashable], only: str) -> str:
+    shown = ", ".join(only if name is None else value_text(name) for name in names[:_MAX_LISTED])
+    return shown if len(names) <= _MAX_LISTED else f"{shown}, ..."
 
 
 def _miscounted(

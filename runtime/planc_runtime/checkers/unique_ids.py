@@ -25,18 +25,18 @@ def unique_ids(history: History, *, options: Mapping[str, Any], budget: Budget) 
     that returns a value other than a Boolean and is neither a read nor a write.
     """
     wanted = "unique-ids"
-    made: dict[Hashable, Operation] = {}
+    issued: dict[Hashable, Operation] = {}
     for operation in history:
         if operation.outcome is not Outcome.OK or not _is_id(operation, options.get("of")):
             continue
-        twin = made.setdefault(canonical(operation.value), operation)
-        if twin is not operation:
+        first_use = issued.setdefault(canonical(operation.value), operation)
+        if first_use is not operation:
             measured = f"{value_text(operation.value)} was issued twice"
-            return violated(wanted, measured, [twin, operation], mark="again")
-    if len(made) < 2:
-        few = "only one id was" if made else "no id was"
+            return violated(wanted, measured, [first_use, operation], mark="again")
+    if len(issued) < 2:
+        few = "only one id was" if issued else "no id was"
         return inconclusive(wanted, f"{few} issued, so there is nothing to compare")
-    return passed(wanted, f"all {plural(len(made), 'id')} are unique", ids=len(made))
+    return passed(wanted, f"all {plural(len(issued), 'id')} are unique", ids=len(issued))
 
 
 def _is_id(operation: Operation, of: Any) -> bool:

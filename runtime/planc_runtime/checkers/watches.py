@@ -69,17 +69,17 @@ def _check(wanted: str, history: History, *, complete: bool) -> Verdict:
             written[canonical(operation.key), value].append(operation)
     watchers = _events_by_watcher(history)
     reference: dict[Hashable, list[Event]] = {}
-    alone = _written_once(written) if complete else {}
+    unique_writes = _written_once(written) if complete else {}
     count = longest = 0
     for events in watchers:
         count += len(events)
         longest = max(longest, len(events))
-        anomaly = _revisions_back(events)
+        anomaly = _decreasing_revision(events)
         for key, of_key in _by_key(events).items():
             anomaly = anomaly or _invalid_event(of_key, written) or _out_of_order(of_key, written)
             anomaly = anomaly or _disagree(reference.setdefault(key, of_key), of_key, written)
             if complete:
-                anomaly = anomaly or _missed(key, of_key, written, alone.get(key, ()))
+                anomaly = anomaly or _missed(key, of_key, written, unique_writes.get(key, ()))
         if anomaly is not None:
             reason, proof = anomaly
             delivery = [o.index for o in proof if o.f in _WATCHES]
@@ -88,8 +88,8 @@ def _check(wanted: str, history: History, *, complete: bool) -> Verdict:
         return inconclusive(wanted, "no watcher received an event")
     if longest < 2:
         return inconclusive(wanted, "no watcher received two events, so no order could be checked")
-    if complete and (behind := _undelivered_write(history, alone)):
-        return inconclusive(wanted, behind)
+    if complete and (undelivered := _undelivered_write(history, unique_writes)):
+        return inconclusive(wanted, undelivered)
     counted = f"{plural(count, 'event')} received by {plural(len(watchers), 'watcher')}"
     return passed(wanted, f"{counted} match the writes", events=count)
 
@@ -128,7 +128,7 @@ def _by_key(events: Sequence[Event]) -> dict[Hashable, list[Event]]:
     return found
 
 
-def _revisions_back(events: Sequence[Event]) -> Anomaly | None:
+def _decreasing_revision(events: Sequence[Event]) -> Anomaly | None:
     """Find a decreasing revision. Equal ones are valid, because one revision may change several
     keys.
     """
@@ -159,9 +159,13 @@ def _invalid_event(events: Sequence[Event], written: _Written) -> Anomaly | None
             return f"{named} was delivered, but no client wrote it", [*writes, event.delivery]
         if all(precedes(event.delivery, write) for write in possible):
             return f"{named} was delivered before it was written", [event.delivery, *possible]
-        twin = seen.setdefault(event.value, event)
-        if len(writes) == 1 and twin is not event:
-            return f"{named} was delivered twice", [possible[0], twin.delivery, event.delivery]
+        first_delivery = seen.setdefault(event.value, event)
+        if len(writes) == 1 and first_delivery is not event:
+            return f"{named} was delivered twice", [
+                possible[0],
+                first_delivery.delivery,
+                event.delivery,
+            ]
     return None
 
 
@@ -212,7 +216,7 @@ def _missed(
     key: Hashable,
     events: Sequence[Event],
     written: _Written,
-    alone: Sequence[tuple[Hashable, Operation]],
+    unique_writes: Sequence[tuple[Hashable, Operation]],
 ) -> Anomaly | None:
     delivery = [(w, e) for e in events if (w := _write_of(e, written)) is not None]
     if len(delivery) < 2:
@@ -220,7 +224,7 @@ def _missed(
     first = min(delivery, key=lambda pair: completion(pair[0]))
     last = max(delivery, key=lambda pair: invocation(pair[0]))
     values = {event.value for event in events}
-    for value, write in alone:
+    for value, write in unique_writes:
         if value not in values and precedes(first[0], write) and precedes(write, last[0]):
             watcher = f"the watcher on client {first[1].delivery.process}"
             reason = f"{value_text(key)} = {value_text(value)} was never delivered to {watcher}"
@@ -229,7 +233,7 @@ def _missed(
 
 
 def _undelivered_write(
-    history: History, alone: Mapping[Hashable, Sequence[tuple[Hashable, Operation]]]
+    history: History, unique_writes: Mapping[Hashable, Sequence[tuple[Hashable, Operation]]]
 ) -> str:
     """Describe a write that a watcher never received despite polling, or return an empty string.
 
@@ -237,24 +241,24 @@ def _undelivered_write(
     """
     for process, polls in _polls(history).items():
         delivery = {(event.key, event.value) for poll in polls for event in _events(poll)}
-        begun = [invocation(poll) for poll in polls]
+        poll_starts = [invocation(poll) for poll in polls]
         named = {canonical(poll.key) for poll in polls if poll.args}
-        for key, writes in alone.items():
+        for key, writes in unique_writes.items():
             if named and key not in named | {k for k, _ in delivery}:
                 continue
             known = [completion(write) for value, write in writes if (key, value) in delivery]
             since = max(known, default=completion(polls[0]))
             for value, write in writes:
-                again = len(begun) - bisect_right(begun, completion(write))
+                later_polls = len(poll_starts) - bisect_right(poll_starts, completion(write))
                 if (
                     (key, value) not in delivery
                     and invocation(write) > since
-                    and again >= _MAX_POLLS
+                    and later_polls >= _MAX_POLLS
                 ):
-                    what = f"{value_text(key)} = {value_text(value)}"
+                    event_text = f"{value_text(key)} = {value_text(value)}"
                     return (
-                        f"the watcher on client {process} did not receive {what}, although it "
-                        f"polled {again} times after that write: it may lag, or the event may be "
+                        f"the watcher on client {process} did not receive {event_text}, although it "
+                        f"polled {later_polls} times after that write: it may lag, or the event may be "
                         "lost"
                     )
     return ""

@@ -41,8 +41,8 @@ class CommandTransport:
         assert isinstance(request, Command)
         self.sent = False
         fields = await run(request.argv, self)
-        good = fields["exit"] == 0 or fields["exit"] in operation.value_statuses
-        outcome = Outcome.OK if good else Outcome.UNKNOWN
+        succeeded = fields["exit"] == 0 or fields["exit"] in operation.value_statuses
+        outcome = Outcome.OK if succeeded else Outcome.UNKNOWN
         return build_reply(operation, outcome, {**fields, **scope}, fields)
 
     async def drop(self, endpoint: Endpoint) -> None:
@@ -67,7 +67,7 @@ def tls_files(endpoint: Endpoint) -> dict[str, str]:
     """Return the TLS file paths that a command or a driver can use."""
     config = endpoint.tls
     found = {"ca": config.ca, "cert": config.cert, "key": config.key} if config else {}
-    return {word: path for word, path in found.items() if path}
+    return {name: path for name, path in found.items() if path}
 
 
 async def run(

@@ -24,4 +24,4 @@ def suggest_fix(message: str | None) -> str:
         return _LOGIN_FIX
     if "no TLS: " not in message:
         return ""
-    return next((way for part, way in _TLS_FIXES.items() if part in message), "")
+    return next((fix for part, fix in _TLS_FIXES.items() if part in message), "")

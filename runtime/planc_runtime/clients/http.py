@@ -82,13 +82,13 @@ class HttpTransport:
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
         request = self._request(operation, scope)
-        done = self.applied = False
+        applied = self.applied = False
         for hops in itertools.count():
-            self.sent = done
+            self.sent = applied
             try:
                 response = await self._send(endpoint, request)
             except NotSent as error:
-                if done:
+                if applied:
                     raise NoResponse(str(error)) from error
                 raise
             fields = fields_of(response)
@@ -100,14 +100,16 @@ class HttpTransport:
                 or self._is_declared(reply, response.status)
             ):
                 break
-            ahead = redirect_target(
+            redirect = redirect_target(
                 request, response.status, response.headers, endpoint, self._nodes
             )
-            if ahead is None:
+            if redirect is None:
                 break
-            done = self.applied = done or (response.status == SEE_OTHER and is_unsafe(request))
-            endpoint, request = ahead
-        if done and reply.outcome is Outcome.FAIL:
+            applied = self.applied = applied or (
+                response.status == SEE_OTHER and is_unsafe(request)
+            )
+            endpoint, request = redirect
+        if applied and reply.outcome is Outcome.FAIL:
             # The operation took effect before the follow-up request failed.
             reply = replace(reply, outcome=Outcome.UNKNOWN)
         reply.node = endpoint.node

@@ -108,9 +108,9 @@ class PythonTransport:
 
     def _close_later(self, instance: _Instance) -> None:
         """Close an instance in the background."""
-        leaving = asyncio.ensure_future(self._close_instance(instance))
-        self._closing.add(leaving)
-        leaving.add_done_callback(self._closing.discard)
+        close_task = asyncio.ensure_future(self._close_instance(instance))
+        self._closing.add(close_task)
+        close_task.add_done_callback(self._closing.discard)
 
     async def _close_instance(self, instance: _Instance) -> None:
         """Close an instance. An exception is reported but does not affect any outcome."""

@@ -135,21 +135,23 @@ class RedisTransport:
 
     # The following methods support Redis Cluster.
 
-    async def _redirected(self, error: str, asked: Endpoint, down: set[str]) -> Endpoint | None:
+    async def _redirected(
+        self, error: str, queried_node: Endpoint, down: set[str]
+    ) -> Endpoint | None:
         """Return the node to try after an error. `down` collects those that said CLUSTERDOWN."""
         slots, self.sent = self._slots, False
         if error.startswith("CLUSTERDOWN "):
             # A partitioned node returns this error while the other nodes continue to serve.
-            down.add(asked.node)
+            down.add(queried_node.node)
             others = [each for each in slots.nodes if each.node not in down | slots.suspects]
-            slots.suspect(asked)
+            slots.suspect(queried_node)
             return others[0] if others else None
-        if (redirect := slots.redirect(error, asked)) is None:
+        if (redirect := slots.redirect(error, queried_node)) is None:
             return None
         slot, target = redirect
         if error.startswith("MOVED ") and not self._has_no_map:
             if not slots.owners or slots.owners[slot] is not target:
-                await self._read_map(asked)
+                await self._read_map(queried_node)
             if slots.owners:
                 slots.owners[slot] = target
         return None if target.node in down else target

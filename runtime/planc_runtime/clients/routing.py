@@ -138,16 +138,16 @@ class RoutedConnection:
     ) -> Reply:
         """Try one node after another while the failures are definite."""
         last = Reply(Outcome.FAIL, error="no node to ask")
-        tokenless: Reply | None = None
+        login_failure: Reply | None = None
         for tries in range(1, 1_000_000):
             endpoint = self._endpoints[self.at]
-            last, go_on = await self._try_node(endpoint, operation_spec, scope, deadline)
+            last, can_retry = await self._try_node(endpoint, operation_spec, scope, deadline)
             if (last.error or "").startswith("no token:"):
-                tokenless = last
-            elif tokenless and last.outcome is Outcome.FAIL and last.error in _UNREACHED:
+                login_failure = last
+            elif login_failure and last.outcome is Outcome.FAIL and last.error in _UNREACHED:
                 # An unreachable node must not hide the login failure on the other nodes.
-                last = tokenless
-            if not go_on:
+                last = login_failure
+            if not can_retry:
                 return last
             self._next()
             if tries % len(self._endpoints) == 0:
@@ -167,15 +167,18 @@ class RoutedConnection:
             async with asyncio.timeout(max(0.0, deadline - self._clock())):
                 reply = await self._transport.ask(endpoint, operation_spec, scope)
         except TimeoutError:
-            reply, go_on = reply_for_error(self._spec, "timeout", sent=self._transport.sent), False
+            reply, can_retry = (
+                reply_for_error(self._spec, "timeout", sent=self._transport.sent),
+                False,
+            )
             self._next()
         except NotSent as error:
             of_refusal = reply_for_error(self._spec, "connection refused", sent=False)
-            reply, go_on = Reply(of_refusal.outcome, error=error.word), True
+            reply, can_retry = Reply(of_refusal.outcome, error=error.word), True
             self._permanent = error.lasting
         except NoResponse as error:
             of_loss = reply_for_error(self._spec, "connection lost", sent=True)
-            reply, go_on = Reply(of_loss.outcome, error=error.word), False
+            reply, can_retry = Reply(of_loss.outcome, error=error.word), False
             self._next()
         else:
             node = reply.node or endpoint.node
@@ -186,8 +189,8 @@ class RoutedConnection:
         if isinstance(self._transport, ShardedTransport):
             endpoint = self._transport.asked or endpoint
         await self._transport.drop(endpoint)
-        moves_on = go_on and reply.outcome is Outcome.FAIL and len(self._endpoints) > 1
-        return Reply(reply.outcome, error=reply.error, node=endpoint.node), moves_on
+        fails_over = can_retry and reply.outcome is Outcome.FAIL and len(self._endpoints) > 1
+        return Reply(reply.outcome, error=reply.error, node=endpoint.node), fails_over
 
     def _misdirected(self, reply: Reply) -> bool:
         """Return whether the node refused because another one is responsible (RFC 9110, 421)."""

@@ -115,9 +115,9 @@ class SqlTransport:
             return replace(refusal.reply, outcome=Outcome.UNKNOWN) if self._ended else refusal.reply
         if not isinstance(request, TransactionSteps):
             return replies[0]
-        done = zip(steps, replies, strict=True)
+        result = zip(steps, replies, strict=True)
         return Reply(
-            Outcome.OK, [[f, k, reply.value if f == "r" else v] for (f, k, v), reply in done]
+            Outcome.OK, [[f, k, reply.value if f == "r" else v] for (f, k, v), reply in result]
         )
 
     async def prepare(self, endpoint: Endpoint) -> None:
@@ -129,8 +129,8 @@ class SqlTransport:
         transaction.
         """
         await self._connect(endpoint)
-        done = await self._call(endpoint, "run", statement.pieces, statement.values)
-        return SqlError(*done) if isinstance(done, SqlError) else Rows(*done)
+        result = await self._call(endpoint, "run", statement.pieces, statement.values)
+        return SqlError(*result) if isinstance(result, SqlError) else Rows(*result)
 
     async def drop(self, endpoint: Endpoint) -> None:
         self._open.discard(endpoint.node)
@@ -160,12 +160,12 @@ class SqlTransport:
             self._open.add(endpoint.node)
             return
         if error.lasting and first:
-            wrong = f"`connect` of the client, which gives {', '.join(given) or 'nothing'}"
+            setting = f"`connect` of the client, which gives {', '.join(given) or 'nothing'}"
             if error.message.startswith(ISOLATION):
-                wrong = "`isolation` of the client, or `at` of `play`"
+                setting = "`isolation` of the client, or `at` of `play`"
             raise CannotRun(
                 f"client {self._spec.name!r} cannot connect to {endpoint.node}: {error.message}",
-                help=f"fix {wrong}",
+                help=f"fix {setting}",
             )
         refusal = NotSent(error.message)
         refusal.word = f"{'no connection' if error.lasting else refusal.word}: {error.message}"
@@ -201,21 +201,21 @@ class SqlTransport:
 
     async def _run(self, endpoint: Endpoint, jobs: Sequence[Job]) -> list[Reply]:
         """Run the jobs atomically. Raises TransactionAborted."""
-        alone = sum(len(job.statements) for job in jobs) == 1
+        single_statement = sum(len(job.statements) for job in jobs) == 1
         self._atomicity = None
-        if not alone:
-            begun = await self._call(endpoint, "begin")
-            self._require(begun)
-            self._atomicity = Atomicity(*begun)
+        if not single_statement:
+            begin_result = await self._call(endpoint, "begin")
+            self._require(begin_result)
+            self._atomicity = Atomicity(*begin_result)
         replies = []
         for job in jobs:
             reply = await self._job(endpoint, job)
-            if reply.outcome is not Outcome.OK and not alone:
+            if reply.outcome is not Outcome.OK and not single_statement:
                 undone = await self._call(endpoint, "rollback")
                 outcome = Outcome.FAIL if undone else Outcome.UNKNOWN
                 raise TransactionAborted(Reply(outcome, error=reply.error, fields=reply.fields))
             replies.append(reply)
-        if not alone:
+        if not single_statement:
             self.sent = True
             self._require(await self._call(endpoint, "commit"))
         return replies
@@ -231,33 +231,33 @@ class SqlTransport:
             shape = analyze_query(text)
             # A timeout is a certain failure only while closing the connection undoes everything.
             self.sent |= shape.ends or self._atomicity is None or not self._atomicity.undoes(text)
-            done = await self._call(endpoint, "run", statement.pieces, statement.values)
-            refused = isinstance(done, SqlError) and not done.lost
+            result = await self._call(endpoint, "run", statement.pieces, statement.values)
+            refused = isinstance(result, SqlError) and not result.lost
             self._ended |= shape.continues or (shape.ends and not refused)
-            if isinstance(done, SqlError) and done.lasting:
+            if isinstance(result, SqlError) and result.lasting:
                 query = " ".join(text.split())
-                done = done._replace(message=f"{done.message}, in: {query[:_MAX_QUOTED]}")
-            self._require(done)
-            columns, rows, changed = Rows(*done)
+                result = result._replace(message=f"{result.message}, in: {query[:_MAX_QUOTED]}")
+            self._require(result)
+            columns, rows, changed = Rows(*result)
             named = [Row.of(columns, row) for row in rows]
             seen = {"rows": named, "changed": changed}
         return build_reply(job.operation, Outcome.OK, {**seen, **job.names}, seen)
 
-    def _require(self, done: Any) -> None:
+    def _require(self, result: Any) -> None:
         """Raise TransactionAborted for an SQL error, or NoResponse if the connection was lost."""
-        if not isinstance(done, SqlError):
+        if not isinstance(result, SqlError):
             return
-        names = done.names | {"connection lost"} if done.lost else done.names
-        outcome = Outcome.FAIL if done.certain else Outcome.UNKNOWN
+        names = result.names | {"connection lost"} if result.lost else result.names
+        outcome = Outcome.FAIL if result.certain else Outcome.UNKNOWN
         if names & self._spec.unknown_on:
             outcome = Outcome.UNKNOWN
         elif names & self._spec.fail_on:
             outcome = Outcome.FAIL
-        if done.lost:
+        if result.lost:
             self._open.clear()
             if outcome is Outcome.UNKNOWN and "connection lost" not in self._spec.fail_on:
-                raise NoResponse(done.message)
-        fields = {"status": done.code, "text": done.message}
+                raise NoResponse(result.message)
+        fields = {"status": result.code, "text": result.message}
         raise TransactionAborted(
-            Reply(outcome, error=f"{done.code} {done.message}".strip(), fields=fields)
+            Reply(outcome, error=f"{result.code} {result.message}".strip(), fields=fields)
         )

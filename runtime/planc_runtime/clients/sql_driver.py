@@ -106,15 +106,15 @@ class Driver:
         if self._atomicity is None or self._atomicity.tables is None:
             self._atomicity = read_atomicity(self._dialect, self._fetch)
         atomicity = self._atomicity
-        if isinstance(done := self.run(("begin",), ()), SqlError):
-            return done._replace(certain=True)
+        if isinstance(result := self.run(("begin",), ()), SqlError):
+            return result._replace(certain=True)
         self._atomicity, self._transaction = atomicity, []
         return atomicity
 
     def commit(self) -> SqlError | None:
-        done = self.run(("commit",), ())
+        result = self.run(("commit",), ())
         self._transaction = None
-        return done if isinstance(done, SqlError) else None
+        return result if isinstance(result, SqlError) else None
 
     def rollback(self) -> bool:
         """Roll back, and return whether that undid every query of the transaction."""
@@ -161,12 +161,12 @@ class Driver:
     def _isolate(self, level: str) -> SqlError | None:
         message = f"{level!r} is not an isolation level"
         for form in _LEVELS if _LEVEL.fullmatch(level) else ():
-            done = self.run((form.format(level),), ())
-            if not isinstance(done, SqlError):
+            result = self.run((form.format(level),), ())
+            if not isinstance(result, SqlError):
                 return None
-            if done.lost:
-                return done
-            message = done.message
+            if result.lost:
+                return result
+            message = result.message
         return SqlError("", f"{ISOLATION}: {message}", lasting=True)
 
     def _fetch(self, query: str) -> Sequence[Sequence[Any]]:

@@ -82,10 +82,10 @@ def condition_requirements(condition: Any, line: int, log: CallLog, run: Run) ->
     calls = [call for number in sorted(lines) if (call := log.last_at(number)) is not None]
     faults = injected_faults(run)
     items = [*_of_responses(parts, calls), *_of_stored_data(calls, log, run)]
-    asked_after_fault = any(call.time >= faults[0].record.start for call in calls if faults)
+    called_after_fault = any(call.time >= faults[0].record.start for call in calls if faults)
     of_nodes = _reads_node_state(parts)
     settings = ControlSettings("no-recovery")
-    relevant = asked_after_fault or (of_nodes and bool(faults))
+    relevant = called_after_fault or (of_nodes and bool(faults))
     items.append(Requirement(settings, shared=True, relevant=relevant))
     if of_nodes and any(isinstance(part, Call) and part.name == "same" for part in parts):
         items.append(Requirement(ControlSettings("isolated-replicas"), shared=True))
@@ -98,13 +98,13 @@ def _of_responses(parts: list[Expr], calls: list[LoggedCall]) -> Iterator[Requir
     """Require a check that expects success to detect errors, and a check that expects rejection to
     detect false successes.
     """
-    everything = frozenset(call.line for call in calls)
+    all_lines = frozenset(call.line for call in calls)
     mixed = len({call.ok for call in calls}) > 1
     for name, ok in (("error-responses", True), ("false-successes", False)):
         lines = frozenset(call.line for call in calls if call.ok == ok)
         yield Requirement(
             ControlSettings(name, load=False, lines=lines),
-            Subject(lines=everything or frozenset({-1})),
+            Subject(lines=all_lines or frozenset({-1})),
             shared=mixed or any(map(_is_permissive, parts)),
             relevant=bool(lines),
         )

@@ -66,7 +66,7 @@ _OBJECTS = (
     wrong_reads, missing_elements, wrong_counts, two_owners,
     lost_messages, repeated_messages, overtaking_messages,
 )  # fmt: skip
-_EXCHANGED = InjectionMethod(
+_RESPONSE_SWAPPING = InjectionMethod(
     (swapped_responses, accepted_refusals),
     "its model accepts every response that another operation received. Use operations whose "
     "responses depend on earlier operations",
@@ -170,12 +170,14 @@ _METHODS: Mapping[str, InjectionMethod] = {
 def method_of(name: str, history: History, options: Mapping[str, Any]) -> InjectionMethod | None:
     """Return the injection method for a property, or None if the property is not built in."""
     model = options.get("model")
-    if name in ("linearizable", "sequential") and (callable(model) or _stacked(history, model)):
-        return _EXCHANGED
+    if name in ("linearizable", "sequential") and (
+        callable(model) or _is_stack_history(history, model)
+    ):
+        return _RESPONSE_SWAPPING
     return _METHODS.get(name)
 
 
-def _stacked(history: History, model: Any) -> bool:
+def _is_stack_history(history: History, model: Any) -> bool:
     """Return whether the history is checked as a stack, for which there is no specific
     generator.
     """

@@ -12,7 +12,7 @@ from planc_runtime.history import Operation
 
 SMALL = 5_000
 """The history size up to which all objects are grouped at once."""
-_FEW = 4
+_ACTIVE_OBJECTS = 4
 """The number of objects over which anomalies are spread at a time."""
 
 _PAYLOADS = {"cas": 2} | dict.fromkeys(
@@ -37,7 +37,7 @@ def objects(operations: Sequence[Operation], rng: Random) -> Iterator[list[Opera
     if len(operations) <= SMALL:
         yield from shuffled(list(group_by(operations, name_of).values()), rng)
         return
-    chosen = {name_of(operation) for operation in rng.sample(operations, 2 * _FEW)}
+    chosen = {name_of(operation) for operation in rng.sample(operations, 2 * _ACTIVE_OBJECTS)}
     first = [operation for operation in operations if name_of(operation) in chosen]
     yield from shuffled(list(group_by(first, name_of).values()), rng)
     if len(first) < len(operations):
@@ -59,7 +59,7 @@ def shuffled(things: Sequence[T], rng: Random) -> list[T]:
     return rng.sample(things, len(things))
 
 
-def round_robin(sources: Iterable[Iterator[T]], at_once: int = _FEW) -> Iterator[T]:
+def round_robin(sources: Iterable[Iterator[T]], at_once: int = _ACTIVE_OBJECTS) -> Iterator[T]:
     """Interleave sources in round-robin order, with only a few open at a time."""
     waiting = iter(sources)
     opened = list(islice(waiting, at_once))

@@ -15,17 +15,15 @@ def reason_of(history: History, no_position: str) -> str:
 
     An operation that never succeeded takes precedence over the property's default reason.
     """
-    done = {operation.called for operation in history if operation.outcome is Outcome.OK}
-    ended: dict[str, Counter[str]] = {}
+    succeeded = {operation.called for operation in history if operation.outcome is Outcome.OK}
+    errors_by_name: dict[str, Counter[str]] = {}
     for operation in history:
-        if operation.called not in done:
+        if operation.called not in succeeded:
             error = operation.error or operation.outcome.value
-            ended.setdefault(operation.called, Counter())[error] += 1
-    if not ended:
+            errors_by_name.setdefault(operation.called, Counter())[error] += 1
+    if not errors_by_name:
         return no_position
-    name, errors = max(ended.items(), key=lambda each: each[1].total())
-    most, _ = errors.most_common(1)[0]
+    name, errors = max(errors_by_name.items(), key=lambda each: each[1].total())
+    common_error, _ = errors.most_common(1)[0]
     attempts = plural(errors.total(), "attempt")
-    return (
-        f"no `{name}` ever succeeded, in {attempts} ({most}). Make sure that the system accepts it"
-    )
+    return f"no `{name}` ever succeeded, in {attempts} ({common_error}). Make sure that the system accepts it"

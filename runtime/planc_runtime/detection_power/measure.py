@@ -29,19 +29,19 @@ from planc_runtime.results.detection_power import KEY, DetectionCount, Power
 
 MAX_ANOMALIES = 50
 """The maximum number of anomalies that are counted."""
-_STATES = 20_000
+_MAX_STATES = 20_000
 """The search budget for each anomaly."""
 _MIN_WORK = 40_000
 _SHARE_OF_WORK = 0.1
 """Work is counted in checked operations and never in time, so that a verdict on the simulator
 depends only on the seed. The allowance grows in proportion to the history.
 """
-_BEGINNING = 4_000
+_PREFIX_LENGTH = 4_000
 """The length of the prefix of a long history in which anomalies are injected first."""
 _WITHOUT_EVIDENCE = {"linearizable": not_linearizable, "sequential": not_sequential}
-_EACH = 100
+_CHECK_COST = 100
 """The fixed cost of one check, in operations."""
-_STATE = 5
+_STATE_COST = 5
 """The cost of one search state, in operations."""
 
 
@@ -91,8 +91,8 @@ def measure(
     # A custom model expects the client's own operation names.
     form = (lambda part: part) if callable(options.get("model")) else normalize_history
     parts = [history]
-    if method.early and len(history) > 2 * _BEGINNING:
-        first = history.operations[:_BEGINNING]
+    if method.early and len(history) > 2 * _PREFIX_LENGTH:
+        first = history.operations[:_PREFIX_LENGTH]
         parts.insert(0, History(prefix_until(first, invocation(first[-1]))))
     work = max(_MIN_WORK, _SHARE_OF_WORK * len(history))
     power = Power(())
@@ -114,21 +114,21 @@ def _measure(
 ) -> Power:
     detected: Counter[str] = Counter()
     injected: Counter[str] = Counter()
-    collects = gc.isenabled()
+    gc_was_enabled = gc.isenabled()
     # The copies are short-lived, and each collection would traverse the whole history.
     gc.disable()
     try:
         for anomaly in generate_anomalies(generators, recorded):
-            states = budget.part(_STATES)
+            states = budget.part(_MAX_STATES)
             seen = detects(name, anomaly, recorded.options, states)
-            work -= _EACH + len(anomaly.operations) + _STATE * states.spent
+            work -= _CHECK_COST + len(anomaly.operations) + _STATE_COST * states.spent
             detected[anomaly.kind] += seen
             # An anomaly that may be valid counts only if the checker shows it to be invalid.
             injected[anomaly.kind] += seen or anomaly.certain
             if injected.total() >= MAX_ANOMALIES or work <= 0:
                 break
     finally:
-        if collects:
+        if gc_was_enabled:
             gc.enable()
     return Power(
         tuple(DetectionCount(kind, detected[kind], n) for kind, n in injected.items() if n)
@@ -139,12 +139,12 @@ def generate_anomalies(
     generators: Iterable[AnomalyGenerator], recorded: RecordedRun
 ) -> Iterator[InjectedAnomaly]:
     """Yield anomalies from the generators in round-robin order until all are exhausted."""
-    left = [generate(recorded) for generate in generators]
-    while left:
-        for kind in list(left):
+    active = [generate(recorded) for generate in generators]
+    while active:
+        for kind in list(active):
             anomaly = next(kind, None)
             if anomaly is None:
-                left.remove(kind)
+                active.remove(kind)
             else:
                 yield anomaly
 

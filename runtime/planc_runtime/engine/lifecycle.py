@@ -107,14 +107,14 @@ class Lifecycle:
             async with asyncio.timeout(seconds) as time_limit:
                 self.time_limit.timeout = time_limit
                 await declaration.body(self.interpreter, **bound(declaration, parameters))
-        except TimeoutError as late:
+        except TimeoutError as expired:
             if not time_limit.expired():
                 raise
             message = f"the scenario did not end within {seconds:g} s"
-            over: PlancError = OutOfTime(message)
+            timeout_error: PlancError = OutOfTime(message)
             if delay := self.overload.explain_delay(began):
-                over = Inconclusive(f"inconclusive: {message}, {delay}")
-            raise over.with_traceback(late.__traceback__) from late
+                timeout_error = Inconclusive(f"inconclusive: {message}, {delay}")
+            raise timeout_error.with_traceback(expired.__traceback__) from expired
         finally:
             self.time_limit.timeout = None
 

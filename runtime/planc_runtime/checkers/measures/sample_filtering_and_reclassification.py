@@ -82,17 +82,21 @@ def _doubtful(kind: Sequence[Operation], faults: Intervals, any_success: bool) -
     streaks = [(refused, list(run)) for refused, run in groupby(answered, _is_refusal)]
     if not streaks or not streaks[-1][0]:
         return []
-    last = streaks[-1][1]
+    last_streak = streaks[-1][1]
     if len(streaks) == 1:
-        verb = canonical_verb(last[0].f) if last[0].means is None else last[0].means.verb
-        if not any(o.outcome is Outcome.FAIL for o in last):
+        verb = (
+            canonical_verb(last_streak[0].f)
+            if last_streak[0].means is None
+            else last_streak[0].means.verb
+        )
+        if not any(o.outcome is Outcome.FAIL for o in last_streak):
             # A healthy web form redirects after every write, and a sparse store returns 404 for
             # reads.
-            return last if verb == "read" and not any_success else []
-        return last if verb in _UNCONDITIONAL or not any_success else []
+            return last_streak if verb == "read" and not any_success else []
+        return last_streak if verb in _UNCONDITIONAL or not any_success else []
     usual = max((len(run) for refused, run in streaks[:-1] if refused), default=0)
-    began_in_fault = faults.touches(streaks[-2][1][-1].intended, last[0].intended)
-    return last if began_in_fault and len(last) > _MIN_STREAK + 3 * usual else []
+    began_in_fault = faults.touches(streaks[-2][1][-1].intended, last_streak[0].intended)
+    return last_streak if began_in_fault and len(last_streak) > _MIN_STREAK + 3 * usual else []
 
 
 def without_recent(operations: Sequence[Operation], now: float) -> Sequence[Operation]:
@@ -119,13 +123,13 @@ def without_refused_connections(
     response whose latency could be fast or slow.
     """
     faults = timeline.disturbed
-    back = max((o.intended for o in whole if o.served), default=-inf)
+    last_served = max((o.intended for o in whole if o.served), default=-inf)
     return [
         o
         for o in operations
         if o.outcome is not Outcome.FAIL
         or not (o.error or "").startswith("connection refused")
-        or o.intended > back
+        or o.intended > last_served
         or not faults.touches(o.intended, o.completed or o.intended)
     ]
 

@@ -32,7 +32,7 @@ from planc_runtime.interfaces.unit_formatting import show
 
 _WRITES = ("write", "cas", "delete")
 _OBSERVERS = ("read", "final_read", "contains", "read_all", "watch")
-_WORST = 5
+_MAX_EVIDENCE_READS = 5
 
 
 @dataclass(slots=True)
@@ -59,10 +59,15 @@ class _Changes:
 
 
 @per_window("staleness", default_stat="max", worst=inf, counts_refusals=False)
-def _staleness_in_window(given: MeasureInput) -> Measurement:
-    chosen = {o.index for o in given.timeline.select(History(given.operations), given.window)}
-    everything = normalize_history(given.shared).operations
-    return staleness(everything, chosen, given.stat, given.timeline.disturbed.spans)
+def _staleness_in_window(measure_input: MeasureInput) -> Measurement:
+    chosen = {
+        o.index
+        for o in measure_input.timeline.select(
+            History(measure_input.operations), measure_input.window
+        )
+    }
+    everything = normalize_history(measure_input.shared).operations
+    return staleness(everything, chosen, measure_input.stat, measure_input.timeline.disturbed.spans)
 
 
 def staleness(
@@ -79,14 +84,16 @@ def staleness(
     for operation in operations:
         if operation.outcome is not Outcome.FAIL:
             keys[canonical(operation.key)].append(operation)
-    every = [age for found in keys.values() for age in _ages(found)]
-    _open_lasting(every, disturbed)
-    ages = [age for age in every if age.read.index in chosen]
+    all_ages = [age for found in keys.values() for age in _ages(found)]
+    _mark_unbounded_ages(all_ages, disturbed)
+    ages = [age for age in all_ages if age.read.index in chosen]
     needed = least_samples(stat)
     if len(ages) < needed:
         reason = f"{plural(len(ages), 'read')} are too few for {stat} staleness"
         return no_measurement("s", f"{reason}, which needs {needed:,}", len(ages))
-    worst = sorted((age for age in ages if age.low > 0), key=lambda age: -age.low)[:_WORST]
+    worst = sorted((age for age in ages if age.low > 0), key=lambda age: -age.low)[
+        :_MAX_EVIDENCE_READS
+    ]
     evidence = [f"overwritten {show(age.low, 's')} earlier: {describe(age.read)}" for age in worst]
     low, high = statistic([a.low for a in ages], stat), statistic([a.high for a in ages], stat)
     reason = max(ages, key=lambda age: age.high - age.low).reason
@@ -109,11 +116,11 @@ def _ages(operations: Sequence[Operation]) -> Iterator[_Age]:
     ends = {value: [*accumulate((end for _, end in found), max)] for value, found in writes.items()}
     for read in reads:
         value = canonical(read.value)
-        begun = bisect_right(
+        started_count = bisect_right(
             begins.get(value, ()), inf if read.completed is None else read.completed
         )
-        written = ends[value][begun - 1] if begun else -inf
-        low = known.age(written, read) if begun or value is None else 0.0
+        written = ends[value][started_count - 1] if started_count else -inf
+        low = known.age(written, read) if started_count or value is None else 0.0
         age = _Age(read, low, possible.age(written, read), possible.age(-inf, read) > 0)
         if age.high > low and others:
             age.reason = (
@@ -151,7 +158,7 @@ def _writes(
     return {value: sorted(found) for value, found in writes.items()}
 
 
-def _open_lasting(ages: Sequence[_Age], disturbed: Sequence[tuple[float, float]]) -> None:
+def _mark_unbounded_ages(ages: Sequence[_Age], disturbed: Sequence[tuple[float, float]]) -> None:
     """Make the age of a stale value a lower bound if a node still returned it at the end.
 
     A replica that lags is always a little behind at the end. That is no reason for doubt as long as

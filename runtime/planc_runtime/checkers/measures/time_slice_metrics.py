@@ -12,7 +12,7 @@ from planc_runtime.checkers.measures.measurement import Measurement
 from planc_runtime.checkers.measures.registry import IMPLEMENTATIONS, Part
 from planc_runtime.history import Intervals
 
-_EXACT = 1e-9
+_EPSILON = 1e-9
 
 
 def supports_blocks(name: str) -> bool:
@@ -43,7 +43,7 @@ def _blocks(name: str, stat: str | None, part: Part, length: float) -> Iterator[
     completed in the block.
     """
     for start, end in part.spans.spans:
-        for number in range(int((end - start) / length + _EXACT)):
+        for number in range(int((end - start) / length + _EPSILON)):
             first, last = start + number * length, start + (number + 1) * length
             block = part.operations
             if not IMPLEMENTATIONS[name].by_completion:

@@ -57,7 +57,7 @@ def isolated(
     if uncommitted:
         anomalies += future_reads(txns, keys)
     anomalies += remove_aborted_writes(txns, keys, uncommitted=uncommitted)
-    aside = next((key for key in keys if key.changed_by), None)
+    unsupported_key = next((key for key in keys if key.changed_by), None)
     keys = [key for key in keys if not key.changed_by]
     found = Dependencies(txns, keys, updates="lost-update" in level.forbidden)
     forbidden = [a for a in (*anomalies, *found.anomalies) if a.name in level.forbidden]
@@ -68,27 +68,27 @@ def isolated(
             found.add_sessions()
         elif order is Kind.REALTIME:
             found.add_real_time()
-        cycle = _worst(found.graph, level, order)
+        cycle = _most_severe_cycle(found.graph, level, order)
         if cycle is not None:
             return cycle_violation(level, txns, found, order, *cycle)
     if "fractured-read" in level.forbidden and "G-single" not in level.forbidden:
-        torn = find_fractured_read(found)
-        if torn is not None:
-            return cycle_violation(level, txns, found, None, "G-single", torn)
+        fractured_cycle = find_fractured_read(found)
+        if fractured_cycle is not None:
+            return cycle_violation(level, txns, found, None, "G-single", fractured_cycle)
     if "no-version-order" in level.forbidden:
         try:
-            some = find_unorderable(
+            unorderable = find_unorderable(
                 txns, found, level.extra, snapshots=level.snapshots, budget=budget
             )
-        except OutOfBudget as gave_up:
+        except OutOfBudget as error:
             return inconclusive(
-                level.name, f"the version order of some writes is undecided: {gave_up}"
+                level.name, f"the version order of some writes is undecided: {error}"
             )
-        if some is not None:
-            return version_order_violation(level, some, budget)
-    if aside is not None:
-        what = f"{aside.changed_by!r} changes {value_text(aside.name)}"
-        reason = f"{what}: only reads, writes and appends can be checked"
+        if unorderable is not None:
+            return version_order_violation(level, unorderable, budget)
+    if unsupported_key is not None:
+        change = f"{unsupported_key.changed_by!r} changes {value_text(unsupported_key.name)}"
+        reason = f"{change}: only reads, writes and appends can be checked"
         return inconclusive(level.name, reason)
     if not any(key.reads for key in keys):
         return inconclusive(level.name, "no transaction read anything, so nothing was tested")
@@ -113,7 +113,7 @@ def serializable(history: History, *, options: Mapping[str, Any], budget: Budget
     return isolated(history, level=level, options=options, budget=budget)
 
 
-def _at(name: str) -> HistoryCheck:
+def _checker_for(name: str) -> HistoryCheck:
     def check(history: History, /, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
         return isolated(history, level=LEVELS[name], options=options, budget=budget)
 
@@ -121,18 +121,18 @@ def _at(name: str) -> HistoryCheck:
     return check
 
 
-read_uncommitted = _at("read-uncommitted")
-read_committed = _at("read-committed")
-read_atomic = _at("read-atomic")
-snapshot_isolated = _at("snapshot-isolated")
-strong_snapshot_isolated = _at("strong-snapshot-isolated")
-repeatable_read = _at("repeatable-read")
-session_serializable = _at("session-serializable")
-strict_serializable = _at("strict-serializable")
+read_uncommitted = _checker_for("read-uncommitted")
+read_committed = _checker_for("read-committed")
+read_atomic = _checker_for("read-atomic")
+snapshot_isolated = _checker_for("snapshot-isolated")
+strong_snapshot_isolated = _checker_for("strong-snapshot-isolated")
+repeatable_read = _checker_for("repeatable-read")
+session_serializable = _checker_for("session-serializable")
+strict_serializable = _checker_for("strict-serializable")
 
 
-def _worst(graph: Graph, level: Level, order: Kind | None) -> tuple[str, Cycle] | None:
-    nodes = graph.components(without=_beyond(level))
+def _most_severe_cycle(graph: Graph, level: Level, order: Kind | None) -> tuple[str, Cycle] | None:
+    nodes = graph.components(without=_irrelevant_edge_kinds(level))
     if not nodes:
         return None
     found = build_components(graph, nodes)
@@ -147,7 +147,7 @@ def _worst(graph: Graph, level: Level, order: Kind | None) -> tuple[str, Cycle] 
     return None
 
 
-def _beyond(level: Level) -> tuple[Kind, ...]:
+def _irrelevant_edge_kinds(level: Level) -> tuple[Kind, ...]:
     """Return the edge kinds that occur in no cycle that the level forbids."""
     if "G-single" in level.forbidden:
         return ()

@@ -14,9 +14,9 @@ from itertools import islice
 
 from planc_runtime.checkers.transactions.graph import Graph, Kind, components
 
-_TRIES = 300
+_MAX_STARTS = 300
 """The maximum number of starting edges for a cycle."""
-_EFFORT = 1_000_000
+_MAX_EDGE_VISITS = 1_000_000
 """The maximum number of edge visits per kind of cycle."""
 
 
@@ -39,13 +39,13 @@ class Component:
     """The number of transactions in the graph. Nodes with higher numbers are waypoints."""
     nodes: list[int]
     leaving: dict[int, list[Edge]]
-    _effort: int = field(default=_EFFORT)
+    _effort: int = field(default=_MAX_EDGE_VISITS)
 
     def cycle(self, through: Kind, back: Collection[Kind]) -> Cycle | None:
         """Return a short cycle with one edge of kind `through` and all other edges of the kinds
         `back`.
         """
-        self._effort = _EFFORT
+        self._effort = _MAX_EDGE_VISITS
         for nodes in self._inner({through, *back}):
             inside = set(nodes)
             starts = [e for n in nodes for e in self.leaving[n] if e.kind is through]
@@ -53,7 +53,7 @@ class Component:
             # cycle.
             starts.sort(key=lambda edge: min(edge.target, self.size) - edge.source)
             best: Cycle | None = None
-            for first in islice((w for w in starts if w.target in inside), _TRIES):
+            for first in islice((w for w in starts if w.target in inside), _MAX_STARTS):
                 path = self._path(first.target, first.source, back, inside)
                 if path is not None and (best is None or len(path) + 1 < len(best)):
                     best = [first, *path]
@@ -112,14 +112,14 @@ class Component:
         steps: dict[int, list[tuple[int, Edge]]] = {}
         for edge in self._edges():
             for after_rw in (0, 1):
-                onward = _state_after(edge.kind, after_rw, others)
-                if onward is not None:
-                    one, two = place[edge.source] + after_rw, place[edge.target] + onward
+                successor = _state_after(edge.kind, after_rw, others)
+                if successor is not None:
+                    one, two = place[edge.source] + after_rw, place[edge.target] + successor
                     sources.append(one)
                     targets.append(two)
                     steps.setdefault(one, []).append((two, edge))
         for nodes in components(2 * len(place), sources, targets):
-            return _around(nodes, steps)
+            return _shortest_closed_walk(nodes, steps)
         return None
 
     def between_two(self, there: Kind, back: Kind) -> Cycle | None:
@@ -138,18 +138,18 @@ class Component:
             if edge.target < self.size:
                 yield edge
             elif edge.kind is Kind.RW:
-                for onward in self.leaving[edge.target]:
-                    yield Edge(edge.source, onward.target, Kind.RW, edge.key)
+                for successor in self.leaving[edge.target]:
+                    yield Edge(edge.source, successor.target, Kind.RW, edge.key)
 
 
 def build_components(graph: Graph, nodes: Sequence[Collection[int]]) -> list[Component]:
     """Build a Component, with its internal edges, for each set of nodes."""
-    where = {node: number for number, inside in enumerate(nodes) for node in inside}
+    component_of = {node: number for number, inside in enumerate(nodes) for node in inside}
     found = [Component(graph.size, sorted(each), {node: [] for node in each}) for each in nodes]
     columns = zip(graph.sources, graph.targets, graph.kinds, graph.keys, strict=True)
     for source, target, kind, key in columns:
-        number = where.get(source, -1)
-        if number >= 0 and where.get(target, -2) == number:
+        number = component_of.get(source, -1)
+        if number >= 0 and component_of.get(target, -2) == number:
             found[number].leaving[source].append(Edge(source, target, Kind(kind), key))
     return found
 
@@ -187,20 +187,20 @@ def _state_after(kind: Kind, after_rw: int, others: Collection[Kind]) -> int | N
     return 0 if kind in others else None
 
 
-def _around(nodes: Sequence[int], steps: dict[int, list[tuple[int, Edge]]]) -> Cycle:
+def _shortest_closed_walk(nodes: Sequence[int], steps: dict[int, list[tuple[int, Edge]]]) -> Cycle:
     """Return the shortest closed walk found from some start nodes of a component."""
-    inside, effort = set(nodes), _EFFORT
+    inside, effort = set(nodes), _MAX_EDGE_VISITS
     best: Cycle | None = None
-    for start in islice(nodes, _TRIES):
+    for start in islice(nodes, _MAX_STARTS):
         reached: dict[int, tuple[int, Edge]] = {}
         queue = deque([start])
         while queue and start not in reached:
             node = queue.popleft()
-            for onward, edge in steps.get(node, ()):
+            for successor, edge in steps.get(node, ()):
                 effort -= 1
-                if onward in inside and onward not in reached:
-                    reached[onward] = (node, edge)
-                    queue.append(onward)
+                if successor in inside and successor not in reached:
+                    reached[successor] = (node, edge)
+                    queue.append(successor)
         walk: Cycle = []
         node = start
         while not walk or node != start:

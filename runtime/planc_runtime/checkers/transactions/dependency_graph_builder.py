@@ -14,7 +14,7 @@ from planc_runtime.checkers.transactions.read_anomalies import corrupt_reads, fo
 from planc_runtime.checkers.transactions.transaction_parser import Transaction
 from planc_runtime.checkers.transactions.version_inference import Anomaly, Key, successions
 
-_EACH_WITH_EACH = 64
+_MAX_DIRECT_EDGES = 64
 """The maximum number of direct rw edges for one version. Above it, a waypoint is used."""
 
 
@@ -38,7 +38,7 @@ class Dependencies:
         self.keys = keys
         self._txns = txns
         self._committed = [txn.committed for txn in txns]
-        self.happened = self._that_happened() if happened is None else happened
+        self.happened = self._effective_transactions() if happened is None else happened
         self._readers: dict[tuple[int, Hashable], list[int]] = defaultdict(list)
         """The readers by key and value, built lazily."""
         for number, key in enumerate(keys):
@@ -46,7 +46,7 @@ class Dependencies:
             self._lost_updates(key)
             self._add_key(number, key)
 
-    def _that_happened(self) -> Sequence[bool]:
+    def _effective_transactions(self) -> Sequence[bool]:
         """Return which transactions took effect: the committed ones, and those whose writes were
         read.
 
@@ -76,8 +76,8 @@ class Dependencies:
                 sentence = (
                     f"two transactions read {format_version(key, version)} and both overwrote it"
                 )
-                found_lost = Anomaly("lost-update", sentence, (other, number), str(key.name))
-                self.anomalies.append(found_lost)
+                lost_update = Anomaly("lost-update", sentence, (other, number), str(key.name))
+                self.anomalies.append(lost_update)
 
     def _add_key(self, number: int, key: Key) -> None:
         add = self.graph.add
@@ -110,14 +110,14 @@ class Dependencies:
         wrote still get direct edges, because the waypoint would make them depend on themselves.
         """
         direct = readers
-        if len(readers) * len(later) > _EACH_WITH_EACH and len(later) > 1:
-            point, writers = self.graph.waypoint(), set(later)
+        if len(readers) * len(later) > _MAX_DIRECT_EDGES and len(later) > 1:
+            waypoint, writers = self.graph.waypoint(), set(later)
             direct = [reader for reader in readers if reader in writers]
             for reader in readers:
                 if reader not in writers:
-                    self.graph.add(reader, point, Kind.RW, key)
+                    self.graph.add(reader, waypoint, Kind.RW, key)
             for writer in later:
-                self.graph.add(point, writer, Kind.VIA, key)
+                self.graph.add(waypoint, writer, Kind.VIA, key)
         for reader in direct:
             kind = Kind.WW if self._updates and reader in later else Kind.RW
             for writer in later:
@@ -125,11 +125,11 @@ class Dependencies:
 
     def in_time(self) -> Dependencies:
         """Return a copy with session and realtime edges added."""
-        made = copy(self)
-        made.graph = self.graph.copy()
-        made.add_sessions()
-        made.add_real_time()
-        return made
+        clone = copy(self)
+        clone.graph = self.graph.copy()
+        clone.add_sessions()
+        clone.add_real_time()
+        return clone
 
     def add_sessions(self) -> None:
         """Add session edges between the successive transactions of each process.
@@ -168,17 +168,17 @@ class Dependencies:
                   for n, happened in enumerate(self.happened) if happened]  # fmt: skip
         events += [(completion(self._txns[n].operation), 1, n)
                    for n, committed in enumerate(self._committed) if committed]  # fmt: skip
-        line = -1
+        chain_tail = -1
         for _, ended, number in sorted(events):
             if not ended:
-                if line >= 0:
-                    self.graph.add(line, number, Kind.VIA)
+                if chain_tail >= 0:
+                    self.graph.add(chain_tail, number, Kind.VIA)
                 continue
-            point = self.graph.waypoint()
-            if line >= 0:
-                self.graph.add(line, point, Kind.VIA)
-            self.graph.add(number, point, Kind.REALTIME)
-            line = point
+            waypoint = self.graph.waypoint()
+            if chain_tail >= 0:
+                self.graph.add(chain_tail, waypoint, Kind.VIA)
+            self.graph.add(number, waypoint, Kind.REALTIME)
+            chain_tail = waypoint
 
     def _writers(self, key: Key) -> list[tuple[int, Hashable]]:
         """Return (writer, value) for the unique values that took effect, in order of invocation."""
@@ -191,14 +191,16 @@ class Dependencies:
         write.
         """
         writers = self._writers(key)
-        begun = [invocation(self._txns[writer].operation) for writer, _ in writers]
-        soonest = list(accumulate(reversed([writer for writer, _ in writers]), self._ends_sooner))
+        invocations = [invocation(self._txns[writer].operation) for writer, _ in writers]
+        soonest = list(
+            accumulate(reversed([writer for writer, _ in writers]), self._first_completed)
+        )
         for writer, value in writers:
-            position = bisect_right(begun, completion(self._txns[writer].operation))
+            position = bisect_right(invocations, completion(self._txns[writer].operation))
             if position < len(writers):
                 self._replaced(number, key, value, soonest[len(writers) - 1 - position])
 
-    def _ends_sooner(self, one: int, other: int) -> int:
+    def _first_completed(self, one: int, other: int) -> int:
         ends = [completion(self._txns[each].operation) for each in (one, other)]
         return one if ends[0] <= ends[1] else other
 

@@ -70,12 +70,12 @@ class _Always(Sequence[bool]):
 def special_case(cycle: Sequence[Edge]) -> str:
     """Return the common name of a small cycle, such as "write skew", or an empty string."""
     kinds = [edge.kind for edge in cycle]
-    about = {edge.key for edge in cycle}
+    edge_keys = {edge.key for edge in cycle}
     if len(cycle) == 2 and kinds.count(Kind.RW) == 1:
-        if Kind.WW in kinds and len(about) == 1:
+        if Kind.WW in kinds and len(edge_keys) == 1:
             return "lost update"
-        return "fractured read" if Kind.WR in kinds and len(about) == 2 else ""
-    if kinds == [Kind.RW, Kind.RW] and len(about) == 2:
+        return "fractured read" if Kind.WR in kinds and len(edge_keys) == 2 else ""
+    if kinds == [Kind.RW, Kind.RW] and len(edge_keys) == 2:
         return "write skew"
     if len(cycle) == 4 and kinds[::2] in ([Kind.WR] * 2, [Kind.RW] * 2) and kinds[0] != kinds[1]:
         return "long fork" if {Kind.WR, Kind.RW} == set(kinds) else ""
@@ -84,6 +84,6 @@ def special_case(cycle: Sequence[Edge]) -> str:
 
 def also_known_as(cycle: Sequence[Edge]) -> str:
     """Return the common name of a cycle based on its edges alone."""
-    overtaken = sum(edge.kind is Kind.RW for edge in cycle)
-    named = {0: "", 1: "read skew"}.get(overtaken, "") if cycle else ""
+    rw_count = sum(edge.kind is Kind.RW for edge in cycle)
+    named = {0: "", 1: "read skew"}.get(rw_count, "") if cycle else ""
     return special_case(cycle) or named

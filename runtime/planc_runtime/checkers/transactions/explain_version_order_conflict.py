@@ -53,8 +53,10 @@ class OrderExplanation:
         edges.
         """
         steps = list(dict.fromkeys(self._explain(self._why)))
-        who = [f"{label}: {describe(self.txns[n].operation)}" for n, label in self._labels.items()]
-        lines = [*who, *steps]
+        transaction_lines = [
+            f"{label}: {describe(self.txns[n].operation)}" for n, label in self._labels.items()
+        ]
+        lines = [*transaction_lines, *steps]
         return [*lines[:_MAX_LINES], "..."] if len(lines) > _MAX_LINES else lines
 
     def _explain(self, why: Refutation) -> Iterator[str]:
@@ -70,9 +72,9 @@ class OrderExplanation:
             yield from self._explain(then)
 
     def _steps(self, why: CycleRefutation, edges: Sequence[Edge]) -> Iterator[str]:
-        waiting, explained = list(edges), set()
-        while waiting:
-            edge = waiting.pop(0)
+        pending, explained = list(edges), set()
+        while pending:
+            edge = pending.pop(0)
             if edge in explained:
                 continue
             explained.add(edge)
@@ -80,7 +82,7 @@ class OrderExplanation:
             yield f"{ends}: {self._reason(edge)}"
             if edge in self._concluded:
                 support = self._edges(why, self._concluded[edge].support)
-                waiting += contract_path(support, why.about.size)
+                pending += contract_path(support, why.about.size)
 
     def _reason(self, edge: Edge) -> str:
         why = self._concluded.get(edge)

@@ -101,10 +101,10 @@ def by_tarjan(size: int, sources: array[int], targets: array[int]) -> list[list[
     for source, target in zip(sources, targets, strict=True):
         following[source].append(target)
     number, low = [-1] * size, [0] * size
-    on_path = bytearray(size)
+    on_stack = bytearray(size)
     path: list[int] = []
     found: list[list[int]] = []
-    counted = 0
+    next_index = 0
     for root in range(size):
         if number[root] >= 0 or not following[root]:
             continue
@@ -112,32 +112,32 @@ def by_tarjan(size: int, sources: array[int], targets: array[int]) -> list[list[
         while stack:
             node = stack[-1]
             if number[node] < 0:
-                number[node] = low[node] = counted
-                counted += 1
+                number[node] = low[node] = next_index
+                next_index += 1
                 path.append(node)
-                on_path[node] = 1
-            onward = following[node]
-            while onward:
-                target = onward.pop()
+                on_stack[node] = 1
+            successors = following[node]
+            while successors:
+                target = successors.pop()
                 if number[target] < 0:
                     stack.append(target)
                     break
-                if on_path[target] and number[target] < low[node]:
+                if on_stack[target] and number[target] < low[node]:
                     low[node] = number[target]
             else:
                 stack.pop()
                 if stack and low[node] < low[stack[-1]]:
                     low[stack[-1]] = low[node]
                 if low[node] == number[node]:
-                    _close(node, path, on_path, found)
+                    _close(node, path, on_stack, found)
     return found
 
 
-def _close(node: int, path: list[int], on_path: bytearray, found: list[list[int]]) -> None:
+def _close(node: int, path: list[int], on_stack: bytearray, found: list[list[int]]) -> None:
     """Pop the component whose root is `node` off the stack."""
     component: list[int] = []
     while not component or component[-1] != node:
         component.append(path.pop())
-        on_path[component[-1]] = 0
+        on_stack[component[-1]] = 0
     if len(component) > 1:
         found.append(sorted(component))

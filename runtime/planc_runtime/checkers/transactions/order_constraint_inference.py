@@ -70,14 +70,14 @@ class EventGraph:
         cls, known: Component, conflicts: Sequence[WriteConflict], *, snapshots: bool
     ) -> EventGraph:
         """Build the event graph for a component of the dependency graph."""
-        made = cls(known.nodes, known.size, conflicts, snapshots=snapshots)
+        graph = cls(known.nodes, known.size, conflicts, snapshots=snapshots)
         for node in known.nodes:
             if snapshots and node < known.size:
-                made.following[made.start(node)].append(made.end(node))
+                graph.following[graph.start(node)].append(graph.end(node))
             for edge in known.leaving[node]:
-                for source, target in made.between(node, edge.target, edge.kind):
-                    made.following[source].append(target)
-        return made
+                for source, target in graph.between(node, edge.target, edge.kind):
+                    graph.following[source].append(target)
+        return graph
 
     def start(self, node: int) -> int:
         """Return the snapshot event of a transaction."""
@@ -115,11 +115,11 @@ class EventGraph:
             self.following[self.start(reader)].append(self.end(later))
 
     def copy(self) -> EventGraph:
-        made = EventGraph(self.nodes, self.size, self.conflicts, snapshots=self.snapshots)
-        made.following = [list(targets) for targets in self.following]
-        made.conclusions = dict(self.conclusions)
-        made.reasons = self.reasons
-        return made
+        graph = EventGraph(self.nodes, self.size, self.conflicts, snapshots=self.snapshots)
+        graph.following = [list(targets) for targets in self.following]
+        graph.conclusions = dict(self.conclusions)
+        graph.reasons = self.reasons
+        return graph
 
     def saturate(self, budget: Budget) -> list[Step]:
         """Add all inferable steps. Return a cycle if one arises."""
@@ -131,12 +131,12 @@ class EventGraph:
                 return cycle
             # Support is computed before this round's steps are added, so no inference supports
             # itself.
-            news = {step: self._because(*reason) for step, reason in self._concluded()
+            new_steps = {step: self._make_inference(*reason) for step, reason in self._concluded()
                     if step not in self.conclusions}  # fmt: skip
-            if not news:
+            if not new_steps:
                 return []
-            self.conclusions |= news
-            for source, target in news:
+            self.conclusions |= new_steps
+            for source, target in new_steps:
                 self.following[source].append(target)
 
     def _concluded(self) -> Iterator[tuple[Step, tuple[int, int, int, int, Step]]]:
@@ -144,38 +144,51 @@ class EventGraph:
             ends = sum(1 << self.end(writer) for writer in conflict.writers)
             for writer in conflict.writers:
                 for reader in conflict.readers.get(writer, ()):
-                    yield from self._not_between(conflict.key, ends, writer, reader)
+                    yield from self._infer_from_read(conflict.key, ends, writer, reader)
                 if self.snapshots:
-                    yield from self._not_at_once(conflict.key, ends, writer)
+                    yield from self._infer_no_overlap(conflict.key, ends, writer)
 
-    def _not_between(
+    def _infer_from_read(
         self, key: int, ends: int, writer: int, reader: int
     ) -> Iterator[tuple[Step, tuple[int, int, int, int, Step]]]:
         """Yield the inferences from one read. Only the nearest writers on each side are needed."""
-        begun, read = self.start(writer), self.start(reader)
+        snapshot_event, read = self.start(writer), self.start(reader)
         others = ends & ~(1 << self.end(writer) | 1 << self.end(reader))
-        earlier = others & self.before[read] & ~self.before[begun]
-        for other in _numbers(earlier):
+        earlier = others & self.before[read] & ~self.before[snapshot_event]
+        for other in _set_bits(earlier):
             if not earlier & self.after[other]:
-                yield (other, begun), (key, writer, reader, self.node(other), (other, read))
-        later = others & self.after[begun] & ~self.after[read]
-        for other in _numbers(later):
+                yield (
+                    (other, snapshot_event),
+                    (key, writer, reader, self.node(other), (other, read)),
+                )
+        later = others & self.after[snapshot_event] & ~self.after[read]
+        for other in _set_bits(later):
             if not later & self.before[other]:
-                yield (read, other), (key, writer, reader, self.node(other), (begun, other))
+                yield (
+                    (read, other),
+                    (key, writer, reader, self.node(other), (snapshot_event, other)),
+                )
 
-    def _not_at_once(
+    def _infer_no_overlap(
         self, key: int, ends: int, writer: int
     ) -> Iterator[tuple[Step, tuple[int, int, int, int, Step]]]:
         """Yield steps from a writer's commit to the snapshots of writers that cannot precede it."""
-        begun, over = self.start(writer), self.end(writer)
+        snapshot_event, commit_event = self.start(writer), self.end(writer)
         # A transaction's snapshot event is numbered one below its commit event.
-        later = ends & ~(1 << over) & self.after[begun] & ~(self.after[over] << 1)
-        for other in _numbers(later):
+        later = (
+            ends
+            & ~(1 << commit_event)
+            & self.after[snapshot_event]
+            & ~(self.after[commit_event] << 1)
+        )
+        for other in _set_bits(later):
             if not later & self.before[other]:
-                step = (over, other - 1)
-                yield step, (key, writer, writer, self.node(other), (begun, other))
+                step = (commit_event, other - 1)
+                yield step, (key, writer, writer, self.node(other), (snapshot_event, other))
 
-    def _because(self, key: int, writer: int, reader: int, other: int, ends: Step) -> Inference:
+    def _make_inference(
+        self, key: int, writer: int, reader: int, other: int, ends: Step
+    ) -> Inference:
         support = self._path(*ends) if self.reasons else ()
         return Inference(key, writer, reader, other, support)
 
@@ -198,49 +211,49 @@ class EventGraph:
         return []
 
     def _path(self, start: int, end: int) -> list[Step]:
-        came: dict[int, int] = {start: start}
+        predecessor: dict[int, int] = {start: start}
         queue = deque([start])
-        while end not in came:
+        while end not in predecessor:
             moment = queue.popleft()
             for target in self.following[moment]:
-                if target not in came:
-                    came[target] = moment
+                if target not in predecessor:
+                    predecessor[target] = moment
                     queue.append(target)
         path = []
         while end != start:
-            path.append((came[end], end))
-            end = came[end]
+            path.append((predecessor[end], end))
+            end = predecessor[end]
         return path[::-1]
 
 
 def topological(following: Sequence[Sequence[int]]) -> tuple[list[int], set[int]]:
     """Return a topological order, and the events left out of it because they follow a cycle."""
-    waiting = [0] * len(following)
+    in_degree = [0] * len(following)
     for targets in following:
         for target in targets:
-            waiting[target] += 1
-    order = [moment for moment, count in enumerate(waiting) if not count]
+            in_degree[target] += 1
+    order = [moment for moment, count in enumerate(in_degree) if not count]
     for moment in order:
         for target in following[moment]:
-            waiting[target] -= 1
-            if not waiting[target]:
+            in_degree[target] -= 1
+            if not in_degree[target]:
                 order.append(target)
-    return order, {moment for moment, count in enumerate(waiting) if count}
+    return order, {moment for moment, count in enumerate(in_degree) if count}
 
 
 def cycle_in(following: Sequence[Sequence[int]], left: Iterable[int]) -> list[Step]:
     """Return a cycle by following predecessors until an event repeats."""
-    leading = {target: moment for moment in sorted(left) for target in following[moment]}
+    predecessor = {target: moment for moment in sorted(left) for target in following[moment]}
     moment = min(left)
     walked: dict[int, int] = {}
     while moment not in walked:
         walked[moment] = len(walked)
-        moment = leading[moment]
-    round_trip = [each for each, place in walked.items() if place >= walked[moment]][::-1]
-    return list(zip(round_trip, [*round_trip[1:], round_trip[0]], strict=True))
+        moment = predecessor[moment]
+    cycle = [each for each, place in walked.items() if place >= walked[moment]][::-1]
+    return list(zip(cycle, [*cycle[1:], cycle[0]], strict=True))
 
 
-def _numbers(mask: int) -> Iterator[int]:
+def _set_bits(mask: int) -> Iterator[int]:
     while mask:
         lowest = mask & -mask
         yield lowest.bit_length() - 1

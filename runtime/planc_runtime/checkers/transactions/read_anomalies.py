@@ -18,38 +18,40 @@ def remove_aborted_writes(
     txns: Sequence[Transaction], keys: Sequence[Key], *, uncommitted: bool
 ) -> Iterator[Anomaly]:
     """Remove aborted writes from all reads, and yield a G1a anomaly for each such read."""
-    left_out = [
+    excluded = [
         number
         for number, txn in enumerate(txns)
         if txn.aborted or (uncommitted and not txn.committed)
     ]
-    if not left_out:
+    if not excluded:
         return
-    named = {key.name: key for key in keys}
-    gone: dict[Hashable, set[Hashable]] = {}
-    for number in left_out:
+    keys_by_name = {key.name: key for key in keys}
+    removed_values: dict[Hashable, set[Hashable]] = {}
+    for number in excluded:
         for step in txns[number].steps:
-            writers = named[step.key].twice.get(step.value, ())
+            writers = keys_by_name[step.key].twice.get(step.value, ())
             if all(txns[writer].aborted or uncommitted for writer in writers) and step.f != "r":
-                gone.setdefault(step.key, set()).add(step.value)
-    for name, values in gone.items():
-        yield from _without(named[name], values, {*left_out})
+                removed_values.setdefault(step.key, set()).add(step.value)
+    for name, values in removed_values.items():
+        yield from _without(keys_by_name[name], values, {*excluded})
 
 
-def _without(key: Key, gone: Collection[Hashable], left_out: Collection[int]) -> Iterator[Anomaly]:
-    if not any(value in gone for _, seen in key.covering_reads() for value in seen):
+def _without(
+    key: Key, removed_values: Collection[Hashable], excluded: Collection[int]
+) -> Iterator[Anomaly]:
+    if not any(value in removed_values for _, seen in key.covering_reads() for value in seen):
         return
     remaining: list[tuple[int, Any]] = []
     for number, found in key.reads:
         seen = key.listed(found)
-        dirty = next((value for value in seen if value in gone), None)
+        dirty = next((value for value in seen if value in removed_values), None)
         if dirty is None or len({*seen}) < len(seen):
             remaining.append((number, found))
             continue
         sentence = f"{format_version(key, dirty)} was read, but its writer aborted"
         yield Anomaly("G1a", sentence, (key.writers[dirty], number))
         if key.is_list:
-            rest = [value for value in seen if value not in gone]
+            rest = [value for value in seen if value not in removed_values]
             while rest and key.writers.get(rest[-1]) == number:
                 rest.pop()
             remaining.append((number, rest))
@@ -60,11 +62,11 @@ def _without(key: Key, gone: Collection[Hashable], left_out: Collection[int]) ->
 
 def future_reads(txns: Sequence[Transaction], keys: Sequence[Key]) -> Iterator[Anomaly]:
     """Yield reads of a value that the same transaction wrote later, at any position in a list."""
-    named = {key.name: key for key in keys}
+    keys_by_name = {key.name: key for key in keys}
     for number, txn in enumerate(txns):
         seen: dict[Hashable, set[Hashable]] = {}
         for step in txn.steps:
-            key = named[step.key]
+            key = keys_by_name[step.key]
             if step.f == "r":
                 seen.setdefault(step.key, set()).update(key.listed(step.value))
             elif step.value in seen.get(step.key, ()) and key.sole_writer(step.value) == number:
@@ -87,10 +89,10 @@ def corrupt_reads(key: Key) -> Iterator[Anomaly]:
                 sentence = f"{format_version(key, value)} was read, but no transaction wrote it"
                 yield Anomaly("garbage-read", sentence, (number,))
     if key.overwritten:
-        yield from _out_of_turn(key)
+        yield from _out_of_order_appends(key)
 
 
-def _out_of_turn(key: Key) -> Iterator[Anomaly]:
+def _out_of_order_appends(key: Key) -> Iterator[Anomaly]:
     """Yield list elements that appear without their transaction's earlier append before them."""
     place = {value: position for position, value in enumerate(key.chain)}
     name = value_text(key.name)

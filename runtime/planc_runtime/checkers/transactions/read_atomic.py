@@ -22,10 +22,10 @@ from planc_runtime.checkers.transactions.version_inference import unseen
 def find_fractured_read(found: Dependencies) -> Cycle | None:
     """Return a cycle that shows a fractured read, or None."""
     observations = _Observations(found)
-    tangled = {node for nodes in found.graph.components() for node in nodes}
+    nodes_in_cycles = {node for nodes in found.graph.components() for node in nodes}
     graph = found.graph.copy()
     for reader, reads in observations.reads.items():
-        if reader not in tangled and all(found.keys[key].is_list for key, _ in reads):
+        if reader not in nodes_in_cycles and all(found.keys[key].is_list for key, _ in reads):
             # A fractured read of lists always puts the reader in a cycle.
             continue
         seen = observations.seen_by(reader)
@@ -74,12 +74,12 @@ class _Observations:
         seen: dict[int, int] = {}
         for number, version in self.reads[reader]:
             key = self.keys[number]
-            some: Sequence[int]
+            writers: Sequence[int]
             if key.is_list:
-                some = self.appended(number)[: len(key.listed(version))]
+                writers = self.appended(number)[: len(key.listed(version))]
             else:
-                some = (key.sole_writer(key.version(version)),)
-            seen |= dict.fromkeys(some, number)
+                writers = (key.sole_writer(key.version(version)),)
+            seen |= dict.fromkeys(writers, number)
         seen.pop(-1, None)
         seen.pop(reader, None)
         return seen

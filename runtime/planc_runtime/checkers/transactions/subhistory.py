@@ -58,10 +58,10 @@ class Subhistory:
     def moments(self, orders: Sequence[Kind], *, snapshots: bool) -> EventGraph:
         """Return the constraint graph of known edges and undecided write orders."""
         found = self.dependencies(orders)
-        everybody = range(found.graph.size + found.graph.waypoints)
-        open_orders = find_conflicts(self.txns, found.keys, found.happened, snapshots=snapshots)
-        known = build_components(found.graph, [everybody])[0]
-        return EventGraph.of(known, open_orders, snapshots=snapshots)
+        all_nodes = range(found.graph.size + found.graph.waypoints)
+        conflicts = find_conflicts(self.txns, found.keys, found.happened, snapshots=snapshots)
+        known = build_components(found.graph, [all_nodes])[0]
+        return EventGraph.of(known, conflicts, snapshots=snapshots)
 
     def without(self, left_out: set[int]) -> Subhistory:
         chosen = [number for number in range(len(self.txns)) if number not in left_out]
@@ -79,13 +79,15 @@ def _cut(key: Key, place: Mapping[int, int]) -> Key:
         if writer in place:
             part.writers.setdefault(value, place[writer])
     part.last = {place[number]: value for number, value in key.last.items() if number in place}
-    part.reads = [(place[n], _left(part, found)) for n, found in key.reads if n in place]
-    part.follows = [(_left(part, found), place[n]) for found, n in key.follows if n in place]
+    part.reads = [(place[n], _restrict_read(part, found)) for n, found in key.reads if n in place]
+    part.follows = [
+        (_restrict_read(part, found), place[n]) for found, n in key.follows if n in place
+    ]
     part.chain = [value for value in key.chain if value in part.writers]
     return part
 
 
-def _left(key: Key, found: Any) -> Any:
+def _restrict_read(key: Key, found: Any) -> Any:
     if not key.is_list:
         return found
     return [value for value in key.listed(found) if value in key.writers]

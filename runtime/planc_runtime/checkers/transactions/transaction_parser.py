@@ -51,24 +51,24 @@ def transactions(history: History, initial: Any = None) -> list[Transaction]:
 
     `initial` is the initial value of registers. It is replaced by None.
     """
-    first = canonical(initial)
+    initial_value = canonical(initial)
     found = []
     for operation in history:
         try:
             steps = _of_txn(operation) if operation.f == "txn" else _of_plain(operation)
         except (TypeError, ValueError):
             continue
-        if first is not None:
-            steps = [_from_first(step, first) for step in steps]
+        if initial_value is not None:
+            steps = [_normalize_initial(step, initial_value) for step in steps]
         if steps:
             found.append(Transaction(operation, steps))
     return found
 
 
-def _from_first(step: Step, first: Hashable) -> Step:
+def _normalize_initial(step: Step, initial_value: Hashable) -> Step:
     if step.f == "append" or isinstance(step.value, (list, tuple)):
         return step
-    return Step(step.f, step.key, None) if canonical(step.value) == first else step
+    return Step(step.f, step.key, None) if canonical(step.value) == initial_value else step
 
 
 def _of_plain(operation: Operation) -> list[Step]:
@@ -93,21 +93,21 @@ def _of_plain(operation: Operation) -> list[Step]:
 
 
 def _of_txn(operation: Operation) -> list[Step]:
-    asked = operation.args[0] if operation.args else ()
-    answered = operation.value if operation.outcome is Outcome.OK else None
-    if not isinstance(answered, (list, tuple)) or len(answered) != len(asked):
-        answered = None
+    requested = operation.args[0] if operation.args else ()
+    results = operation.value if operation.outcome is Outcome.OK else None
+    if not isinstance(results, (list, tuple)) or len(results) != len(requested):
+        results = None
     steps = []
-    for place, (f, key, value) in enumerate(asked):
+    for place, (f, key, value) in enumerate(requested):
         if f not in _READS:
-            word = "append" if f == "append" else "w" if f in _WRITES else OTHER
-            steps.append(Step(word, canonical(key), f if word is OTHER else canonical(value)))
-        elif answered is not None:
-            steps.append(Step("r", canonical(key), _found(answered[place])))
+            kind = "append" if f == "append" else "w" if f in _WRITES else OTHER
+            steps.append(Step(kind, canonical(key), f if kind is OTHER else canonical(value)))
+        elif results is not None:
+            steps.append(Step("r", canonical(key), _read_result(results[place])))
     return steps
 
 
-def _found(answer: Any) -> Any:
+def _read_result(answer: Any) -> Any:
     """Return the result of a read, which is the third field of [f, key, value] or the whole
     response.
     """

@@ -18,7 +18,7 @@ from planc_runtime.checkers.transactions.order_constraint_inference import (
 )
 from planc_runtime.checkers.transactions.write_conflicts import WriteConflict
 
-_DEEPEST = 300
+_MAX_DEPTH = 300
 """The maximum depth of nested assumptions."""
 
 
@@ -57,7 +57,7 @@ def refute(moments: EventGraph, budget: Budget, depth: int = 0) -> Refutation | 
     if not left:
         moments.turns = {moments.node(moment): turn for turn, moment in enumerate(order)}
         return None
-    if depth > _DEEPEST:
+    if depth > _MAX_DEPTH:
         raise OutOfBudget(f"gave up after {depth} nested assumptions")
     conflict, one, other = next(guessed[step] for step in cycle_in(guess, left) if step in guessed)
     # The failed guess had `one` first, so the opposite order is tried first.
@@ -78,15 +78,13 @@ def _if_first(
     budget: Budget,
     depth: int,
 ) -> Refutation | None:
-    supposed = moments.copy()
+    branch = moments.copy()
     for source, target, kind in conflict.if_first(earlier, later):
         for step in moments.between(source, target, kind):
-            supposed.following[step[0]].append(step[1])
-            supposed.conclusions.setdefault(
-                step, Inference(conflict.key, earlier, source, later, ())
-            )
-    found = refute(supposed, budget, depth)
-    moments.turns = supposed.turns
+            branch.following[step[0]].append(step[1])
+            branch.conclusions.setdefault(step, Inference(conflict.key, earlier, source, later, ()))
+    found = refute(branch, budget, depth)
+    moments.turns = branch.turns
     return found
 
 

@@ -25,10 +25,10 @@ from planc_runtime.checkers.transactions.write_conflicts import (
     find_conflicts,
 )
 
-_KNOWN = (Kind.WW, Kind.WR, Kind.SESSION, Kind.REALTIME)
+_NON_RW_KINDS = (Kind.WW, Kind.WR, Kind.SESSION, Kind.REALTIME)
 _ROUNDS = 12
 """The maximum number of repair rounds."""
-_AROUND = 8
+_INITIAL_RADIUS = 8
 """The number of neighbours on each side of a cycle that are reordered. It doubles each round."""
 
 
@@ -50,12 +50,14 @@ def find_unorderable(
         open_orders and found.graph.components()
     ):
         return None
-    if Kind.REALTIME not in orders and _in_time(txns, found, open_orders, snapshots, budget):
+    if Kind.REALTIME not in orders and _has_realtime_order(
+        txns, found, open_orders, snapshots, budget
+    ):
         return None
-    return _Attempt(txns, found, orders, open_orders, snapshots, budget).unordered()
+    return _CandidateOrder(txns, found, orders, open_orders, snapshots, budget).unordered()
 
 
-def _in_time(
+def _has_realtime_order(
     txns: Sequence[Transaction],
     found: Dependencies,
     open_orders: Sequence[WriteConflict],
@@ -64,20 +66,25 @@ def _in_time(
 ) -> bool:
     """Return whether an order exists that also respects real time, which is much faster to find."""
     timed = found.in_time()
-    tangled = timed.graph.components()
-    if tangled and not snapshots:
+    cyclic_components = timed.graph.components()
+    if cyclic_components and not snapshots:
         return False
-    if any(each.apart(_KNOWN) is not None for each in build_components(timed.graph, tangled)):
+    if any(
+        each.apart(_NON_RW_KINDS) is not None
+        for each in build_components(timed.graph, cyclic_components)
+    ):
         return False
     orders = (Kind.SESSION, Kind.REALTIME)
     part = budget.part(budget.states // 4)
     try:
-        return _Attempt(txns, timed, orders, open_orders, snapshots, part).unordered() is None
+        return (
+            _CandidateOrder(txns, timed, orders, open_orders, snapshots, part).unordered() is None
+        )
     except OutOfBudget:
         return False
 
 
-class _Attempt:
+class _CandidateOrder:
     """A candidate version order for every key, repaired until it explains all reads."""
 
     def __init__(
@@ -99,29 +106,33 @@ class _Attempt:
         """The keys of each transaction, built lazily."""
 
     def unordered(self) -> Subhistory | None:
-        around = _AROUND
+        radius = _INITIAL_RADIUS
         for _ in range(_ROUNDS):
-            groups = self._tangled()
+            groups = self._cyclic_groups()
             if not groups:
                 return None
-            for group in self._stuck(groups):
+            for group in self._reorder_groups(groups):
                 some = [number for number in group if number < len(self.txns)]
-                excerpt = self._around(min(some) - around, max(some) + around)
+                excerpt = self._reorder_range(min(some) - radius, max(some) + radius)
                 if excerpt is not None:
                     return excerpt
-            around *= 2
-        return self._around(0, len(self.txns))
+            radius *= 2
+        return self._reorder_range(0, len(self.txns))
 
-    def _tangled(self) -> list[set[int]]:
+    def _cyclic_groups(self) -> list[set[int]]:
         """Return the groups of transactions in which the candidate order closes a cycle."""
         guess = self.found.graph.copy()
         for each in self.open_orders.values():
             for source, target, kind in each.follows():
                 guess.add(source, target, kind, each.key)
-        tangled = build_components(guess, guess.components())
-        return [{*c.nodes} for c in tangled if not self.snapshots or c.apart(_KNOWN) is not None]
+        cyclic_components = build_components(guess, guess.components())
+        return [
+            {*c.nodes}
+            for c in cyclic_components
+            if not self.snapshots or c.apart(_NON_RW_KINDS) is not None
+        ]
 
-    def _stuck(self, groups: Sequence[set[int]]) -> list[set[int]]:
+    def _reorder_groups(self, groups: Sequence[set[int]]) -> list[set[int]]:
         """Reorder each group. Return the groups that have no valid order while the rest stays
         fixed.
         """
@@ -138,7 +149,7 @@ class _Attempt:
                 stuck.append({*known.nodes})
         return stuck
 
-    def _around(self, first: int, last: int) -> Subhistory | None:
+    def _reorder_range(self, first: int, last: int) -> Subhistory | None:
         """Reorder a range of transactions. Return it if it has no valid order."""
         chosen = range(max(first, 0), min(last + 1, len(self.txns)))
         if not self._touched:

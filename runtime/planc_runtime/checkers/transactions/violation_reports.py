@@ -40,17 +40,17 @@ def direct_violation(
     worst = anomalies[0]
     names = sorted({anomaly.name for anomaly in anomalies})
     operations = [txns[number].operation for number in worst.transactions]
-    cycle = _both_first(operations, worst) if worst.name == "lost-update" else ()
-    also = ALSO_KNOWN_AS.get(worst.name, "")
-    measured = f"{worst.name}{f' ({also})' if also else ''}: {worst.sentence}"
+    cycle = _lost_update_cycle(operations, worst) if worst.name == "lost-update" else ()
+    common_name = ALSO_KNOWN_AS.get(worst.name, "")
+    measured = f"{worst.name}{f' ({common_name})' if common_name else ''}: {worst.sentence}"
     return violated(
         level.name, measured, operations, cycle=cycle,
         culprits=() if cycle else {operations[-1].index},
-        anomaly=worst.name, anomalies=names, also=also, rules_out=violated_levels(worst.name, None),
+        anomaly=worst.name, anomalies=names, also=common_name, rules_out=violated_levels(worst.name, None),
     )  # fmt: skip
 
 
-def _both_first(operations: Sequence[Operation], lost: Anomaly) -> list[Dependency]:
+def _lost_update_cycle(operations: Sequence[Operation], lost: Anomaly) -> list[Dependency]:
     """Express a lost update as a cycle of two rw edges."""
     one, other = operations
     reason = f"it read the version of {lost.about} that the other one overwrote"
@@ -77,14 +77,14 @@ def cycle_violation(
         for edge, reason in zip(cycle, why, strict=True)
     ]
     full = name if order is None else f"{name}-{order.name.lower()}"
-    also = special_case(cycle) or ALSO_KNOWN_AS.get(name, "")
-    titled = f"{full} ({also})" if also and also != name else full
+    common_name = special_case(cycle) or ALSO_KNOWN_AS.get(name, "")
+    titled = f"{full} ({common_name})" if common_name and common_name != name else full
     measured = f"{titled}: {CYCLES[name]} of {plural(len(cycle), 'transaction')}"
     return violated(
         level.name, measured, [txns[number].operation for number in numbers], lines,
-        cycle=list(_arrows(cycle, txns, found.keys, why)),
-        anomaly=full, anomalies=[full], also=also,
-        rules_out=violated_levels("fractured-read" if also == "fractured read" else name, order),
+        cycle=list(_cycle_dependencies(cycle, txns, found.keys, why)),
+        anomaly=full, anomalies=[full], also=common_name,
+        rules_out=violated_levels("fractured-read" if common_name == "fractured read" else name, order),
     )  # fmt: skip
 
 
@@ -104,18 +104,18 @@ def version_order_violation(level: Level, excerpt: Subhistory, budget: Budget) -
     order = orders[-1] if orders else None
     full = "no-version-order" if order is None else f"no-version-order-{order.name.lower()}"
     about = value_text(found.keys[explanation.about].name)
-    also = also_known_as(explanation.cycle)
-    titled = f"{full} ({also})" if also else full
+    common_name = also_known_as(explanation.cycle)
+    titled = f"{full} ({common_name})" if common_name else full
     measured = f"{titled}: no order of the writes to {about} explains what was read"
-    cycle = _arrows(explanation.cycle, excerpt.txns, found.keys, explanation.reasons())
+    cycle = _cycle_dependencies(explanation.cycle, excerpt.txns, found.keys, explanation.reasons())
     return violated(
         level.name, measured, [txn.operation for txn in excerpt.txns], explanation.lines(),
-        cycle=list(cycle), anomaly=full, anomalies=[full], also=also,
+        cycle=list(cycle), anomaly=full, anomalies=[full], also=common_name,
         rules_out=violated_levels("no-version-order", order, level),
     )  # fmt: skip
 
 
-def _arrows(
+def _cycle_dependencies(
     cycle: Sequence[Edge], txns: Sequence[Transaction], keys: Sequence[Key], why: Sequence[str]
 ) -> Iterator[Dependency]:
     for edge, reason in zip(cycle, why, strict=True):

@@ -73,7 +73,7 @@ class CertificateAuthority:
         from cryptography.x509.oid import ExtendedKeyUsageOID
 
         uses = [ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH]
-        mine = self._key.public_key()
+        issuer_key = self._key.public_key()
         builder = (
             x509.CertificateBuilder()
             .subject_name(name)
@@ -85,11 +85,11 @@ class CertificateAuthority:
             .add_extension(x509.BasicConstraints(ca=authority, path_length=None), critical=True)
             .add_extension(_usage(signs=authority), critical=True)
             .add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), False)
-            .add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(mine), False)
+            .add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(issuer_key), False)
         )
         if not authority:
             builder = builder.add_extension(x509.ExtendedKeyUsage(uses), critical=False)
-        if found := [_general(place) for place in dict.fromkeys(places)]:
+        if found := [_general_name(place) for place in dict.fromkeys(places)]:
             builder = builder.add_extension(x509.SubjectAlternativeName(found), critical=False)
         return builder.sign(self._key, None if self._fixed_length else hashes.SHA256())
 
@@ -116,7 +116,7 @@ def _name(common: str) -> x509.Name:
     return x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, common)])
 
 
-def _general(place: str) -> x509.GeneralName:
+def _general_name(place: str) -> x509.GeneralName:
     from cryptography import x509
 
     try:

@@ -112,28 +112,28 @@ class TlsLayer(asyncio.Protocol):
 
     def _read(self) -> None:
         """Decrypt all buffered data and pass it on in one call."""
-        parts, over = [], False
+        parts, at_eof = [], False
         try:
             while data := self._tls.read(_MAX_READ):
                 parts.append(data)
-            over = True
+            at_eof = True
         except ssl.SSLWantReadError:
             pass
         except ssl.SSLZeroReturnError:
-            over = True
+            at_eof = True
         except ssl.SSLError as error:
             self._network.abort()
             refused = not self._answered and not parts and is_handshake_alert(error)
-            why = reason_of(error, self._config)
-            self._inner.connection_lost(HandshakeFailed(why) if refused else OSError(why))
+            reason = reason_of(error, self._config)
+            self._inner.connection_lost(HandshakeFailed(reason) if refused else OSError(reason))
             return
         if parts:
             self._answered = True
             self._inner.data_received(b"".join(parts))
-        if over and not self._answered:
+        if at_eof and not self._answered:
             self._network.abort()
             self._inner.connection_lost(ClosedAfterHandshake())
-        elif over:
+        elif at_eof:
             self._inner.eof_received()
         else:
             self._flush()

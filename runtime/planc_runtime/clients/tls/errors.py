@@ -68,15 +68,15 @@ def is_handshake_alert(error: BaseException | None) -> TypeGuard[ssl.SSLError]:
 
 def reason_of(error: OSError, config: TlsConfig | None) -> str:
     """Describe why a handshake with the given settings failed."""
-    shown = config is not None and config.cert is not None
+    has_certificate = config is not None and config.cert is not None
     if isinstance(error, ssl.SSLCertVerificationError):
         return _verification_failure(error)
     if not isinstance(error, ssl.SSLError):
         return os.strerror(error.errno).lower() if error.errno else str(error)
-    if (word := _alert_name(error)) is not None:
+    if (alert_name := _alert_name(error)) is not None:
         # Before TLS 1.3, there is no specific alert for a missing certificate.
-        wanted = not shown and word in ("BAD_CERTIFICATE", "HANDSHAKE_FAILURE")
-        return _ALERTS["CERTIFICATE_REQUIRED" if wanted else word]
+        wanted = not has_certificate and alert_name in ("BAD_CERTIFICATE", "HANDSHAKE_FAILURE")
+        return _ALERTS["CERTIFICATE_REQUIRED" if wanted else alert_name]
     message = error.reason or str(error)
     return _LOCAL_ERRORS.get(message, message.lower().replace("_", " "))
 
@@ -102,8 +102,8 @@ def failure_text(error: BaseException, config: TlsConfig | None) -> str:
 
 
 def _alert_name(error: ssl.SSLError) -> str | None:
-    _, alert, word = (error.reason or "").partition("_ALERT_")
-    return word if alert and word in _ALERTS else None
+    _, alert, alert_name = (error.reason or "").partition("_ALERT_")
+    return alert_name if alert and alert_name in _ALERTS else None
 
 
 def _verification_failure(error: ssl.SSLCertVerificationError) -> str:

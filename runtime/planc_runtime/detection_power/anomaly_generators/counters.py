@@ -56,15 +56,15 @@ def wrong_counts(recorded: RecordedRun, *, doubles: bool = True) -> Iterator[Inj
             if not done:
                 continue
             amount = abs(_amount(counter.ended[recorded.rng.randrange(done)]))
-            open_ = [o for o in counter.ended[done:] if invocation(o) < completion(read)]
-            sure, amounts = counter.sums[done], list(map(_amount, open_))
-            low = initial + sure + sum(a for a in amounts if a < 0)
-            high = initial + sure + sum(a for a in amounts if a > 0)
+            concurrent = [o for o in counter.ended[done:] if invocation(o) < completion(read)]
+            completed_sum, amounts = counter.sums[done], list(map(_amount, concurrent))
+            low = initial + completed_sum + sum(a for a in amounts if a < 0)
+            high = initial + completed_sum + sum(a for a in amounts if a > 0)
             twice = doubles and bool(place % 2)
             value = _plain(high + amount if twice else low - amount)
             wrong = replace(read, args=_named(read), value=value)
-            context = [_change(counter.ended[:done], sure)]
-            context += [_change([o], a) for o, a in zip(open_, amounts, strict=True)]
+            context = [_change(counter.ended[:done], completed_sum)]
+            context += [_change([o], a) for o, a in zip(concurrent, amounts, strict=True)]
             kind = "amounts counted twice" if twice else "lost amounts"
             if amount:
                 yield InjectedAnomaly(kind, [*context, wrong])

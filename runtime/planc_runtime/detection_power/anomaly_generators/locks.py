@@ -16,7 +16,7 @@ from planc_runtime.detection_power.history_sampling import group_by, objects, ro
 from planc_runtime.history import Operation, Outcome
 
 _HOLDS = frozenset({"acquire", "release", "renew"})
-_TRIED = 8
+_MAX_HOLDERS = 8
 """The number of most recent holders that each acquire is tried against."""
 
 
@@ -29,11 +29,11 @@ def two_owners(recorded: RecordedRun) -> Iterator[InjectedAnomaly]:
         attempts = [o for o in operations if o.f == "acquire" and _was_served(o)]
         for attempt in shuffled(attempts, recorded.rng):
             before = [o for o in granted if precedes(o, attempt) and _owner(o) != _owner(attempt)]
-            for holder in sorted(before, key=completion, reverse=True)[:_TRIED]:
+            for holder in sorted(before, key=completion, reverse=True)[:_MAX_HOLDERS]:
                 context = _holding(holder, of_owner[_owner(holder)])
                 if all(o.f != "release" or invocation(attempt) < invocation(o) for o in context):
-                    got = _at_once(attempt, holder)
-                    yield InjectedAnomaly("second owners", [*context, got], certain=False)
+                    granted_copy = _granted_immediately(attempt, holder)
+                    yield InjectedAnomaly("second owners", [*context, granted_copy], certain=False)
                     break
 
     relevant = [o for o in recorded.operations if o.f in _HOLDS]
@@ -64,7 +64,7 @@ def _holding(acquire: Operation, own: Sequence[Operation]) -> list[Operation]:
     return context
 
 
-def _at_once(attempt: Operation, like: Operation) -> Operation:
+def _granted_immediately(attempt: Operation, like: Operation) -> Operation:
     """Return a copy of an acquire that succeeds at its invocation, with the result of `like`."""
     return replace(
         attempt, outcome=Outcome.OK, value=like.value, error=None,
@@ -92,9 +92,9 @@ def _pairs(
 ) -> Iterator[tuple[Operation, Operation]]:
     """Yield pairs of operations on one object, the earlier first."""
 
-    def of(alike: Sequence[Operation]) -> Iterator[tuple[Operation, Operation]]:
-        for operation in shuffled(alike, recorded.rng) if len(alike) > 1 else ():
-            one, other = sorted((operation, recorded.rng.choice(alike)), key=invocation)
+    def of(same_object: Sequence[Operation]) -> Iterator[tuple[Operation, Operation]]:
+        for operation in shuffled(same_object, recorded.rng) if len(same_object) > 1 else ():
+            one, other = sorted((operation, recorded.rng.choice(same_object)), key=invocation)
             if one is not other:
                 yield one, other
 

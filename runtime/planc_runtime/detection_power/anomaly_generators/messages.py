@@ -55,7 +55,9 @@ def lost_messages(recorded: RecordedRun) -> Iterator[InjectedAnomaly]:
             message = recorded.rng.choice(delivered_messages(take))
             put = traffic.put_of(message)
             if put is not None and precedes(put, take):
-                yield InjectedAnomaly("lost messages", [put, replace(take, value=_like(take, []))])
+                yield InjectedAnomaly(
+                    "lost messages", [put, replace(take, value=_in_result_shape(take, []))]
+                )
 
     return round_robin(map(of, _traffic(recorded)))
 
@@ -70,12 +72,12 @@ def repeated_messages(recorded: RecordedRun) -> Iterator[InjectedAnomaly]:
             if put is None:
                 continue
             if isinstance(take.value, (list, tuple)):
-                again = [replace(take, value=[put.args[-1]] * 2)]
+                duplicates = [replace(take, value=[put.args[-1]] * 2)]
             else:
                 other = recorded.rng.choice(traffic.takes)
-                again = [take, replace(other, value=take.value)] if other is not take else []
-            if again:
-                yield InjectedAnomaly("messages given twice", [put, *again])
+                duplicates = [take, replace(other, value=take.value)] if other is not take else []
+            if duplicates:
+                yield InjectedAnomaly("messages given twice", [put, *duplicates])
 
     return round_robin(map(of, _traffic(recorded)))
 
@@ -96,24 +98,27 @@ def overtaking_messages(recorded: RecordedRun) -> Iterator[InjectedAnomaly]:
                         continue
                     before = latest.get(put.process)
                     if before is not None and before[0].invoked < put.invoked:
-                        yield _overtaken(*before, put, take)
+                        yield _reordered_delivery(*before, put, take)
                     latest[put.process] = (put, take)
 
     return round_robin(map(of, _traffic(recorded)))
 
 
-def _overtaken(
+def _reordered_delivery(
     first: Operation, one: Operation, second: Operation, other: Operation
 ) -> InjectedAnomaly:
     a, b = first.args[-1], second.args[-1]
     if one is other:
         takes = [replace(one, value=[b, a])]
     else:
-        takes = [replace(one, value=_like(one, [b])), replace(other, value=_like(other, [a]))]
+        takes = [
+            replace(one, value=_in_result_shape(one, [b])),
+            replace(other, value=_in_result_shape(other, [a])),
+        ]
     return InjectedAnomaly("messages out of order", [first, second, *takes], certain=False)
 
 
-def _like(take: Operation, messages: list[Any]) -> Any:
+def _in_result_shape(take: Operation, messages: list[Any]) -> Any:
     """Return messages in the form that `take` returns them: as a list or as a single value."""
     if isinstance(take.value, (list, tuple)):
         return messages

@@ -20,9 +20,9 @@ from planc_runtime.history import Operation, Outcome
 from planc_runtime.history.operation import READS
 
 WRITES = frozenset({"write", "cas", "delete"})
-_REACH = 50
+_MAX_LOOKBACK = 50
 """The number of earlier writes that are searched for an older value."""
-_TOGETHER = 8
+_MAX_CONTEXT = 8
 """The maximum number of reads of a lost write, and of writers of one value, in a checked
 history.
 """
@@ -66,7 +66,7 @@ class Register:
         done = [o for o in operations if o.outcome is not Outcome.FAIL and not changed_nothing(o)]
         done.sort(key=invocation)
         self.reads = [o for o in done if o.f in READS and o.outcome is Outcome.OK]
-        self.writes = [Written(o, _left(o)) for o in done if o.f in WRITES]
+        self.writes = [Written(o, _written_value(o)) for o in done if o.f in WRITES]
         self.by_value: dict[Hashable, Writers] = {}
         for write in self.writes:
             self.by_value.setdefault(canonical(write.value), Writers()).add(write)
@@ -80,7 +80,7 @@ class Register:
 
         The value is None if the register was empty before the write.
         """
-        candidates = [*islice(self._acknowledged_before(write.operation), _TOGETHER)]
+        candidates = [*islice(self._acknowledged_before(write.operation), _MAX_CONTEXT)]
         candidates.append(Written(write.operation, None))
         since, until = invocation(write.operation), completion(read)
         for older in candidates:
@@ -105,7 +105,7 @@ class Register:
     def _acknowledged_before(self, operation: Operation) -> Iterator[Written]:
         began = invocation(operation)
         place = bisect_left(self.writes, began, key=lambda write: invocation(write.operation))
-        for write in reversed(self.writes[max(0, place - _REACH) : place]):
+        for write in reversed(self.writes[max(0, place - _MAX_LOOKBACK) : place]):
             if completion(write.operation) < began:
                 yield write
 
@@ -113,11 +113,11 @@ class Register:
         """Yield the writers of some values, with each cas converted to a plain write."""
         for value in {canonical(value): None for value in values}:
             writers = self.by_value.get(value)
-            for write in writers.until(until)[-_TOGETHER:] if writers else ():
+            for write in writers.until(until)[-_MAX_CONTEXT:] if writers else ():
                 yield _plain(write)
 
 
-def _left(write: Operation) -> Any:
+def _written_value(write: Operation) -> Any:
     if write.f == "delete":
         return None
     return write.args[1] if write.f == "write" and len(write.args) > 2 else write.args[-1]
@@ -170,10 +170,10 @@ def _lost(register: Register, read: Operation) -> InjectedAnomaly | None:
     if older is None:
         return None
     value = canonical(lost.value)
-    seen = islice((each for each in register.reads if canonical(each.value) == value), _TOGETHER)
-    misled = {each.index: each for each in (read, *seen)}.values()
+    seen = islice((each for each in register.reads if canonical(each.value) == value), _MAX_CONTEXT)
+    affected_reads = {each.index: each for each in (read, *seen)}.values()
     context = register.writers_of(lost.value, older.value, until=completion(read))
-    wrong = [replace(each, value=older.value) for each in misled]
+    wrong = [replace(each, value=older.value) for each in affected_reads]
     return InjectedAnomaly("lost writes", [*context, *wrong], options=REGISTER)
 
 

@@ -20,16 +20,18 @@ from planc_runtime.history import Operation, Outcome
 
 def repeated_ids(recorded: RecordedRun) -> Iterator[InjectedAnomaly]:
     """Make an operation return the same value as another."""
-    made = [o for o in recorded.operations if o.outcome is Outcome.OK and o.value is not None]
+    with_values = [
+        o for o in recorded.operations if o.outcome is Outcome.OK and o.value is not None
+    ]
 
-    def of(alike: Sequence[Operation]) -> Iterator[InjectedAnomaly]:
-        for operation in shuffled(alike, recorded.rng):
-            other = recorded.rng.choice(alike)
+    def of(same_name: Sequence[Operation]) -> Iterator[InjectedAnomaly]:
+        for operation in shuffled(same_name, recorded.rng):
+            other = recorded.rng.choice(same_name)
             if other is not operation:
-                again = [other, replace(operation, value=other.value)]
-                yield InjectedAnomaly("ids given out twice", again, certain=False)
+                duplicates = [other, replace(operation, value=other.value)]
+                yield InjectedAnomaly("ids given out twice", duplicates, certain=False)
 
-    return round_robin(map(of, group_by(made, lambda o: o.f).values()))
+    return round_robin(map(of, group_by(with_values, lambda o: o.f).values()))
 
 
 def half_transfers(recorded: RecordedRun) -> Iterator[InjectedAnomaly]:
@@ -37,11 +39,15 @@ def half_transfers(recorded: RecordedRun) -> Iterator[InjectedAnomaly]:
     reads = [o for o in recorded.operations if o.outcome is Outcome.OK and _balances(o)]
     for read in shuffled(reads, recorded.rng):
         other = recorded.rng.choice(reads)
-        mine, others = _balances(read), _balances(other)
-        moved = [name for name in mine if name in others and others[name] != mine[name]]
+        balances, other_balances = _balances(read), _balances(other)
+        moved = [
+            name
+            for name in balances
+            if name in other_balances and other_balances[name] != balances[name]
+        ]
         if moved:
             name = recorded.rng.choice(moved)
-            wrong = replace(read, value=_with(read, name, others[name]))
+            wrong = replace(read, value=_with_balance(read, name, other_balances[name]))
             yield InjectedAnomaly("half transfers", [other, wrong], certain=False)
 
 
@@ -56,7 +62,7 @@ def _balances(read: Operation) -> Mapping[Any, Any]:
     return found if isinstance(found, Mapping) else {}
 
 
-def _with(read: Operation, name: Any, balance: Any) -> Any:
+def _with_balance(read: Operation, name: Any, balance: Any) -> Any:
     if read.f == "txn":
         return [[*s[:2], balance] if place == name else s for place, s in enumerate(read.value)]
     if isinstance(read.value, Mapping):

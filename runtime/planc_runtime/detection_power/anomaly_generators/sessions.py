@@ -28,7 +28,9 @@ from planc_runtime.history.operation import READS
 _KIND = "reads that fall behind"
 
 
-def _behind(rule: Callable[[], Rule], recorded: RecordedRun) -> Iterator[InjectedAnomaly]:
+def _stale_session_reads(
+    rule: Callable[[], Rule], recorded: RecordedRun
+) -> Iterator[InjectedAnomaly]:
     registers: dict[Hashable, Register] = {}
     of_key = group_by((o for o in recorded.operations if o.args), lambda o: canonical(o.key))
     for read, demand in shuffled(
@@ -56,10 +58,16 @@ def _demands(sessions: Sessions, rule: Rule) -> list[tuple[Operation, Requiremen
     ]
 
 
-own_writes_unseen: AnomalyGenerator = partial(_behind, partial(OwnAccesses, writes=True))
-reads_undone: AnomalyGenerator = partial(_behind, partial(OwnAccesses, writes=False))
-earlier_writes_unseen: AnomalyGenerator = partial(_behind, partial(SeenSessions, writes=True))
-earlier_reads_unseen: AnomalyGenerator = partial(_behind, partial(SeenSessions, writes=False))
+own_writes_unseen: AnomalyGenerator = partial(
+    _stale_session_reads, partial(OwnAccesses, writes=True)
+)
+reads_undone: AnomalyGenerator = partial(_stale_session_reads, partial(OwnAccesses, writes=False))
+earlier_writes_unseen: AnomalyGenerator = partial(
+    _stale_session_reads, partial(SeenSessions, writes=True)
+)
+earlier_reads_unseen: AnomalyGenerator = partial(
+    _stale_session_reads, partial(SeenSessions, writes=False)
+)
 
 
 def reads_that_go_back(recorded: RecordedRun) -> Iterator[InjectedAnomaly]:
@@ -71,20 +79,24 @@ def reads_that_go_back(recorded: RecordedRun) -> Iterator[InjectedAnomaly]:
 
     def of(operations: Sequence[Operation]) -> Iterator[InjectedAnomaly]:
         register = Register(operations)
-        left = {write.operation.index: write.value for write in register.writes}
+        written_values = {write.operation.index: write.value for write in register.writes}
         known = [o for o in operations if o.outcome is Outcome.OK]
-        known = [o for o in known if o.index in left or o.f in READS]
+        known = [o for o in known if o.index in written_values or o.f in READS]
         clients = group_by(known, lambda operation: operation.process)
         for own in shuffled(list(clients.values()), recorded.rng):
-            seen = [left.get(o.index, o.value) for o in own]
+            seen = [written_values.get(o.index, o.value) for o in own]
             for place in shuffled(range(1, len(own)), recorded.rng):
                 before = _before(seen, place - 1)
                 older = None if before is None else seen[before]
                 if own[place].f in READS and register.never_again(older, seen[place - 1]):
                     context = register.writers_of(older, seen[place - 1], until=NEVER)
-                    had = [own[place - 1]] if before is None else [own[before], own[place - 1]]
+                    earlier_accesses = (
+                        [own[place - 1]] if before is None else [own[before], own[place - 1]]
+                    )
                     wrong = replace(own[place], value=older)
-                    yield InjectedAnomaly(_KIND, [*context, *had, wrong], options=REGISTER)
+                    yield InjectedAnomaly(
+                        _KIND, [*context, *earlier_accesses, wrong], options=REGISTER
+                    )
 
     return round_robin(map(of, objects(recorded.operations, recorded.rng)))
 

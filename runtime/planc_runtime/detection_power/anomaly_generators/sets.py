@@ -54,14 +54,16 @@ def _missing(
         for read in shuffled(reads, recorded.rng):
             held = {_element(read)} if read.f == "contains" else elements(canonical(read.value))
             held = {e for e in held if any(map(recorded.was_exposed, changes.get(e, ())))}
-            for element in recorded.rng.sample(sorted(held, key=repr), min(len(held), _OF_ONE)):
-                if _must_be_there(changes.get(element, ()), read):
+            for element in recorded.rng.sample(
+                sorted(held, key=repr), min(len(held), _MAX_PER_READ)
+            ):
+                if _must_be_present(changes.get(element, ()), read):
                     yield InjectedAnomaly("missing elements", [*changes[element], _without(read)])
 
     return round_robin(map(of, shuffled(list(group_by(relevant, name_of).values()), recorded.rng)))
 
 
-_OF_ONE = 3
+_MAX_PER_READ = 3
 """The maximum number of anomalies per read."""
 
 
@@ -69,7 +71,7 @@ def _element(operation: Operation) -> Any:
     return canonical(operation.args[-1])
 
 
-def _must_be_there(changes: Sequence[Operation], read: Operation) -> bool:
+def _must_be_present(changes: Sequence[Operation], read: Operation) -> bool:
     """Return whether an add was acknowledged before a read and no remove can have followed it."""
     removes = [o for o in changes if o.f == "remove" and o.outcome is not Outcome.FAIL]
     return any(

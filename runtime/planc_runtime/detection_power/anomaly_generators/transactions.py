@@ -18,7 +18,7 @@ from planc_runtime.detection_power.anomaly_types import InjectedAnomaly, Recorde
 from planc_runtime.detection_power.history_sampling import shuffled
 from planc_runtime.history import History, Operation, Outcome
 
-_AROUND = 20
+_NEIGHBOURS = 20
 """The number of neighbouring transactions on each side that are checked with the modified one."""
 _GARBAGE = "a value that was never written"
 
@@ -47,7 +47,7 @@ class _Log:
 
     def around(self, place: int, wrong: Step, at: int) -> list[Operation]:
         """Return a transaction with one step replaced, together with its neighbours."""
-        near = self.all[max(0, place - _AROUND) : place + _AROUND + 1]
+        near = self.all[max(0, place - _NEIGHBOURS) : place + _NEIGHBOURS + 1]
         keys = {step.key for step in self.all[place].steps}
         inside = {id(transaction) for transaction in near}
         copies: dict[int, Operation] = {}
@@ -55,9 +55,9 @@ class _Log:
             steps = transaction.steps
             if transaction is self.all[place]:
                 steps = [*steps[:at], wrong, *steps[at + 1 :]]
-            mine = [self._seen(step, inside) for step in steps if step.key in keys]
-            copies[transaction.operation.index] = _operation(transaction.operation, mine)
-            for step in mine:
+            relevant_steps = [self._seen(step, inside) for step in steps if step.key in keys]
+            copies[transaction.operation.index] = _operation(transaction.operation, relevant_steps)
+            for step in relevant_steps:
                 if step.f == "r" and step.key not in self.lists:
                     self._add_writers(step, copies, inside)
         return [copy for copy in copies.values() if copy.args[0]]
@@ -67,10 +67,10 @@ class _Log:
         if step.f != "r" or step.key not in self.lists or not isinstance(step.value, (list, tuple)):
             return step
         return step._replace(
-            value=[each for each in step.value if self._there(step.key, each, inside)]
+            value=[each for each in step.value if self._has_included_writer(step.key, each, inside)]
         )
 
-    def _there(self, key: Hashable, element: Any, inside: set[int]) -> bool:
+    def _has_included_writer(self, key: Hashable, element: Any, inside: set[int]) -> bool:
         """Return whether an element's writer is among the neighbours, or the element has no
         writer.
         """
@@ -85,9 +85,9 @@ class _Log:
 
 
 def _operation(operation: Operation, steps: Sequence[Step]) -> Operation:
-    asked = [[step.f, step.key, None if step.f == "r" else step.value] for step in steps]
+    requested = [[step.f, step.key, None if step.f == "r" else step.value] for step in steps]
     found = [[*step] for step in steps] if operation.outcome is Outcome.OK else None
-    return replace(operation, f="txn", args=(asked,), value=found)
+    return replace(operation, f="txn", args=(requested,), value=found)
 
 
 def stale_snapshots(recorded: RecordedRun) -> Iterator[InjectedAnomaly]:

@@ -117,7 +117,9 @@ class CallExecutor:
             if is_not_found(client, operation, reply) and not stored(client, operation, values):
                 self.assume_absent(client, operation, reply)
                 return reply
-            message = f"{client.name}.{operation} ended {reply.outcome.value}{_why(reply)}"
+            message = (
+                f"{client.name}.{operation} ended {reply.outcome.value}{_failure_details(reply)}"
+            )
             if (reply.error or "").startswith("connection refused:"):
                 message += f"; the log of {reply.node} says whether it listens there"
             raise StepFailed(message, help=suggest_fix(reply.error))
@@ -187,9 +189,9 @@ class CallExecutor:
         Raises StepFailed if there is no response, or with `must` if the status is an error.
         """
         given = NOTHING if json is None else json
-        written = Http(method, as_url_template(url), headers=headers or {}, json=given, body=body)
+        template = Http(method, as_url_template(url), headers=headers or {}, json=given, body=body)
         scope = self._context.scope()
-        request = build_request(written, scope)
+        request = build_request(template, scope)
         seconds = 5.0 if timeout is None else number(timeout, scope)
         host = await self._host(origin)
         began = self._context.now()
@@ -230,15 +232,15 @@ class CallExecutor:
         scope = self._context.scope()
         if on is None:
             argv = render_argv(text, scope)
-            done = await run_locally(argv)
+            result = await run_locally(argv)
         else:
             node = self._node((await wait_for_nodes(on, self._topology, self._context))[0])
             argv = render_argv(text, scope.with_names(**node.names()))
-            done = await self._commands.run_on_node(node, argv)
-        if must and done["exit"] != 0:
-            message = (done["errors"] or done["output"]).strip() or "it wrote nothing"
-            raise StepFailed(f"{argv[0]} ended with {done['exit']}: {message}")
-        return done
+            result = await self._commands.run_on_node(node, argv)
+        if must and result["exit"] != 0:
+            message = (result["errors"] or result["output"]).strip() or "it wrote nothing"
+            raise StepFailed(f"{argv[0]} ended with {result['exit']}: {message}")
+        return result
 
     async def python(self, reference: str, args: Sequence[Any]) -> Any:
         return await self.as_tester(self._user_code.call(reference, await self._values(args)))
@@ -246,8 +248,8 @@ class CallExecutor:
     async def play(self, schedule: Schedule, client: Client, level: Any, showing: Any) -> Verdict:
         """Play a schedule on the first node that has the client's port."""
         spec = self._client_factory.client_spec(client)
-        where = self._client_factory.endpoints(client, await self._nodes(client, None))[0]
-        played = play(schedule, spec, where, self._context, level=level, showing=showing)
+        destination = self._client_factory.endpoints(client, await self._nodes(client, None))[0]
+        played = play(schedule, spec, destination, self._context, level=level, showing=showing)
         return await self.as_tester(played)
 
     async def as_tester(self, work: Coroutine[Any, Any, T], host: str = TESTER) -> T:
@@ -262,8 +264,8 @@ class CallExecutor:
     def _connected(self, client: Client, nodes: Sequence[ClusterNode], host: str) -> Connection:
         spec = self._client_factory.client_spec(client, host=host)
         rng = self._context.rng("step", client.name)
-        where = self._client_factory.endpoints(client, nodes)
-        return connect(spec, where, clock=self._context.now, rng=rng)
+        destination = self._client_factory.endpoints(client, nodes)
+        return connect(spec, destination, clock=self._context.now, rng=rng)
 
     async def _nodes(self, client: Client, on: Any) -> Sequence[ClusterNode]:
         """Return the nodes named, or those of the first cluster that has the client's port."""
@@ -286,6 +288,6 @@ class CallExecutor:
         return target
 
 
-def _why(reply: Reply) -> str:
-    where = f" on {reply.node}" if reply.node else ""
-    return f": {reply.error}{where}" if reply.error else where
+def _failure_details(reply: Reply) -> str:
+    destination = f" on {reply.node}" if reply.node else ""
+    return f": {reply.error}{destination}" if reply.error else destination

@@ -44,11 +44,11 @@ async def ending_of(steps: CallExecutor, step: Step, faults: ActiveFaults) -> Ca
                 return _of_client(reply)
             case "http":
                 return await _of_request(steps, first, rest[0], step.options)
-        done = await steps.exec(first, step.options["on"], must=False)
-        ending = CallOutcome(done["exit"] == 0, f"ended with {done['exit']}", names=done)
-        if done["exit"] == NOT_FOUND:
-            return replace(ending, unsent="its program was not found")
-        return ending
+        result = await steps.exec(first, step.options["on"], must=False)
+        outcome = CallOutcome(result["exit"] == 0, f"ended with {result['exit']}", names=result)
+        if result["exit"] == NOT_FOUND:
+            return replace(outcome, unsent="its program was not found")
+        return outcome
     except StepFailed as error:
         late = isinstance(error, NoResponse) and error.late
         sent = isinstance(error, NoResponse) and not error.unsent

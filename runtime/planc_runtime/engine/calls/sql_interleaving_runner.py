@@ -54,8 +54,8 @@ async def play(
             if happened == (each.title in wanted):
                 break
         else:
-            became = "happened" if happened else "did not happen"
-            evidence += [f'"{each.title}" {became}:', *map(SessionStep.describe, turns)]
+            status_text = "happened" if happened else "did not happen"
+            evidence += [f'"{each.title}" {status_text}:', *map(SessionStep.describe, turns)]
         shown += [each.title] if happened else []
         steps[each.title] = [_turn_data(turn) for turn in turns]
     return Verdict(
@@ -95,7 +95,7 @@ class _Player:
                     help="`returns` takes rows with a value for each column, as in [[1, 2]], "
                     "or the number of rows that a statement changed",
                 )
-        return all(_fits(turn, value) for turn, value in pairs), turns
+        return all(_matches_expected(turn, value) for turn, value in pairs), turns
 
     async def _take(self, turns: Sequence[SessionStep], block_timeout: float) -> None:
         sessions = Sessions(self._endpoint, self._open, self._spec.timeout)
@@ -127,7 +127,7 @@ def _could_return(turn: SessionStep, wanted: Any) -> bool:
     )
 
 
-def _fits(turn: SessionStep, wanted: Any) -> bool:
+def _matches_expected(turn: SessionStep, wanted: Any) -> bool:
     """Return whether a step succeeded with the result that the anomaly requires."""
     return turn.value is not None and (wanted is None or turn.value == wanted)
 

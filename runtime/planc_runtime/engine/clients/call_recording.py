@@ -65,7 +65,9 @@ async def record_call(
     call: Awaitable[Reply],
 ) -> Reply:
     """Await a call, and record it in the history if the checkers need it."""
-    if not (_concerns_a_load(config, client, name, args) or _is_the_history(config, client, name)):
+    if not (
+        _concerns_a_load(config, client, name, args) or _records_all_calls(config, client, name)
+    ):
         return await call
     if client.over == "redis":
         # Bytes are recorded in the form in which a read returns them, so that they compare equal.
@@ -104,11 +106,11 @@ def complete_operation(
     (oplog.history if history is None else history).end(operation)
 
 
-def _is_the_history(config: ScenarioConfig, client: Client, name: str) -> bool:
-    words = config.declaration.body.__code__.co_names
+def _records_all_calls(config: ScenarioConfig, client: Client, name: str) -> bool:
+    referenced_names = config.declaration.body.__code__.co_names
     operation = client.operations.get(name)
     known = operation is not None and operation.meaning.verb in VERBS
-    return known and "history" in words and "run" not in words
+    return known and "history" in referenced_names and "run" not in referenced_names
 
 
 def _concerns_a_load(
@@ -121,12 +123,12 @@ def _concerns_a_load(
     key = None if place is None else args[place]
     if not isinstance(key, str):
         return False
-    begins, dash, number = key.rpartition("-")
+    prefix, dash, number = key.rpartition("-")
     return (
         bool(dash)
         and number.isdecimal()
         and any(
-            begins == load.key_name
+            prefix == load.key_name
             for load in declared(config.declaration.body.__globals__, Workload)
         )
     )

@@ -128,9 +128,9 @@ class ClientFactory:
                 leads = partial(_leads, node) if "leader" in node.service.roles else None
                 data = str(node.placement.data)
                 secured = client.tls is not None or uses_tls(node, client.port)
-                terms = self.certificates.for_client(client, name) if secured else None
+                tls_config = self.certificates.for_client(client, name) if secured else None
                 found.append(
-                    clients.Endpoint(node.name, node.host, port, node.ip6, leads, data, terms)
+                    clients.Endpoint(node.name, node.host, port, node.ip6, leads, data, tls_config)
                 )
         if not found:
             raise CannotRun(f"no node has the port {client.port!r} of client {client.name!r}")
@@ -237,11 +237,13 @@ def served_by(client: Client, nodes: Sequence[ClusterNode]) -> list[ClusterNode]
     Two services may use the same port name. The first node with the client's port is selected,
     along with the nodes that run the same program, such as a primary and its replicas.
     """
-    having = [node for node in nodes if client.port is None or client.port in node.placement.ports]
-    if client.port is None or not having:
-        return having
-    kind = _program(having[0].service)
-    return [node for node in having if _program(node.service) == kind]
+    with_port = [
+        node for node in nodes if client.port is None or client.port in node.placement.ports
+    ]
+    if client.port is None or not with_port:
+        return with_port
+    kind = _program(with_port[0].service)
+    return [node for node in with_port if _program(node.service) == kind]
 
 
 def _program(service: Service) -> object:

@@ -23,16 +23,16 @@ def form_of(action: Http, parameters: tuple[str, ...], scope: Scope) -> HttpTemp
     headers = {name: render_template(value, scope) for name, value in action.headers.items()}
     sample = HttpRequest(str(action.method), "/", headers, has_json=action.json is not NOTHING)
     path, view = action.path, scope.view
-    quick = ExprCompiler()
+    compiler = ExprCompiler()
     try:
         for piece in path.pieces if isinstance(path, Text) else (path,):
-            quick.function(piece)
+            compiler.function(piece)
         body = _body(action, ExprCompiler.of_arguments(parameters))
     except (NotCompilable, TypeError, ValueError):
         return None
     return HttpTemplate(
         sample,
-        tuple(quick.used_names),
+        tuple(compiler.used_names),
         lambda names: render_template(path, Scope(names, view)),
         body,
     )
@@ -43,10 +43,10 @@ def redis_encoder(
 ) -> Callable[[Arguments], bytes] | None:
     """Return an encoder for a Redis command, or None if its expressions cannot be compiled."""
     pieces: list[bytes | Callable[[Arguments], Any]] = [b"*%d\r\n" % len(action.words)]
-    quick = ExprCompiler.of_arguments(parameters)
+    compiler = ExprCompiler.of_arguments(parameters)
     try:
         for each in action.words:
-            part = quick.function(each)
+            part = compiler.function(each)
             pieces.append(part if isinstance(each, Expr) else bulk_string(each))
     except (NotCompilable, ValueError):
         return None
@@ -71,12 +71,12 @@ def redis_encoder(
     return write
 
 
-def _body(action: Http, quick: ExprCompiler) -> Callable[[Arguments], bytes] | None:
+def _body(action: Http, compiler: ExprCompiler) -> Callable[[Arguments], bytes] | None:
     if action.json is not NOTHING:
-        return quick.json(action.json)
+        return compiler.json(action.json)
     if action.body is None:
         return None
-    text = quick.function(action.body)
+    text = compiler.function(action.body)
 
     def encode(args: Arguments) -> bytes:
         encoded: Any = text(args)

@@ -46,7 +46,7 @@ class GeneratorClient:
         with contextlib.ExitStack() as stack:
             # Output from user code could fill a pipe, so it goes to a file.
             self._stderr = stack.enter_context(tempfile.TemporaryFile())
-            own = {
+            extra_env = {
                 "PYTHONPATH": os.pathsep.join(filter(None, sys.path)),
                 "HYPOTHESIS_STORAGE_DIRECTORY": str(config.root / ".planc" / "hypothesis"),
             }
@@ -55,7 +55,7 @@ class GeneratorClient:
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
                 stderr=self._stderr,
-                env={**os.environ, **own},
+                env={**os.environ, **extra_env},
                 text=True,
                 encoding="utf-8",
             )

@@ -25,13 +25,13 @@ from planc_runtime.engine.inputs.scalar_strategies import (
 from planc_runtime.plan.schema import Schema, identity, of_item, of_property
 from planc_vocabulary.json_schema import NOTHING, ONLY_IN, TYPES, Shape, as_type_list
 
-_MANY = 5
+_DEFAULT_MAX_ITEMS = 5
 """The maximum length of a list whose schema sets no limit."""
 _LONG = 50
 """Longer lists repeat their items, because Hypothesis does not generate large values."""
-_DEEP = 5
+_REQUIRED_ONLY_DEPTH = 5
 """From this depth on, values have only their required parts, so that recursion ends."""
-_DEEPEST = 20
+_MAX_DEPTH = 20
 _MAX_VARIANTS = 200
 """The maximum number of combinations of a schema's alternatives that are used."""
 _PLAIN: Mapping[str, Values] = {
@@ -43,8 +43,10 @@ _PLAIN: Mapping[str, Values] = {
 }
 _ANYTHING: Values = st.recursive(
     st.one_of(*_PLAIN.values()),
-    lambda inner: st.lists(inner, max_size=_MANY) | st.dictionaries(st.text(), inner, max_size=3),
-    max_leaves=_MANY,
+    lambda inner: (
+        st.lists(inner, max_size=_DEFAULT_MAX_ITEMS) | st.dictionaries(st.text(), inner, max_size=3)
+    ),
+    max_leaves=_DEFAULT_MAX_ITEMS,
 )
 _KEYWORDS = {
     "object": "properties required additionalProperties patternProperties propertyNames"
@@ -80,7 +82,7 @@ class _StrategyBuilder:
         shapes = [shape for shape in shapes if shape]
         if not shapes:
             return _ANYTHING
-        if depth > _DEEPEST or NOTHING in shapes:
+        if depth > _MAX_DEPTH or NOTHING in shapes:
             return st.nothing()
         key = (True, depth, repr(shapes))
         if key not in self._cache:
@@ -121,8 +123,8 @@ class _StrategyBuilder:
         if "discriminator" in first:
             rest.append({"required": [first["discriminator"]["propertyName"]]})
         if "if" in first:
-            met = {"allOf": [first["if"], first.get("then", {})]}
-            rest.append({"anyOf": [met, first.get("else", {})]})
+            then_branch = {"allOf": [first["if"], first.get("then", {})]}
+            rest.append({"anyOf": [then_branch, first.get("else", {})]})
         if "oneOf" in first:
             rest.append({"anyOf": first["oneOf"]})
         for chosen in first.get("anyOf", [None]):
@@ -154,7 +156,7 @@ class _StrategyBuilder:
     def _array(self, variant: Shapes, depth: int) -> Values:
         minimum, maximum = sizes(variant, "Items")
         fixed = max(map(len, keyword_values(variant, "prefixItems")), default=0)
-        if depth >= _DEEP:
+        if depth >= _REQUIRED_ONLY_DEPTH:
             maximum = min(maximum, max(minimum, len(keyword_values(variant, "contains"))))
         if minimum > maximum:
             return st.nothing()
@@ -168,7 +170,9 @@ class _StrategyBuilder:
                   for _ in range(shape.get("minContains", 1))]  # fmt: skip
         given = len(first) + len(wanted)
         fewest = max(0, minimum - given)
-        max_extra = max(0, int(maximum) - given) if maximum <= _LONG else fewest + _MANY
+        max_extra = (
+            max(0, int(maximum) - given) if maximum <= _LONG else fewest + _DEFAULT_MAX_ITEMS
+        )
         item = self.like(_items(variant, fixed), depth + 1)
         if item.is_empty:
             others: Values = st.nothing() if fewest else st.builds(list)
@@ -183,7 +187,7 @@ class _StrategyBuilder:
     def _object(self, variant: Shapes, depth: int) -> Values:
         minimum, maximum = sizes(variant, "Properties")
         needed = [name for names in keyword_values(variant, "required") for name in names]
-        names = needed if depth >= _DEEP and not minimum else _names(variant)
+        names = needed if depth >= _REQUIRED_ONLY_DEPTH and not minimum else _names(variant)
         known = {name: self.like(_properties(variant, name), depth + 1) for name in names}
         required = {name: known.pop(name) for name in dict.fromkeys(needed)}
         optional = {
@@ -192,10 +196,10 @@ class _StrategyBuilder:
         named: Values = st.fixed_dictionaries(required, optional=optional)
         is_map = not _names(variant) and not any(keyword_values(variant, "properties"))
         lacking = max(0, minimum - len(required) - len(optional))
-        if not lacking and not (is_map and depth < _DEEP):
+        if not lacking and not (is_map and depth < _REQUIRED_ONLY_DEPTH):
             return named
         max_extra = int(max(lacking, min(maximum - len(required), lacking + 3)))
-        pairs = self._further(variant, depth)
+        pairs = self._additional_properties(variant, depth)
         if pairs.is_empty:
             return st.nothing() if lacking else named
         further = st.lists(
@@ -203,7 +207,7 @@ class _StrategyBuilder:
         )
         return st.builds(lambda some, more: {**dict(more), **some}, named, further)
 
-    def _further(self, variant: Shapes, depth: int) -> Values:
+    def _additional_properties(self, variant: Shapes, depth: int) -> Values:
         """Return (name, value) pairs for properties that no schema lists."""
         rules = [{"type": "string"}, *keyword_values(variant, "propertyNames")]
         patterns = [
@@ -243,7 +247,7 @@ class _StrategyBuilder:
         strategies = [
             st.just(without(name)) for name in valid if not self._fits(variant, without(name))
         ]
-        if depth < _DEEPEST:
+        if depth < _MAX_DEPTH:
             strategies += map(wrong, dict.fromkeys([*_names(variant), *valid]))
         if any(
             keyword_values(
@@ -264,7 +268,9 @@ class _StrategyBuilder:
             return values.map(lambda value: [*valid[:at], value, *valid[at + 1 :]])
 
         minimum, maximum = sizes(variant, "Items")
-        strategies = [wrong(at) for at in range(min(len(valid), _MANY) + 1) if depth < _DEEPEST]
+        strategies = [
+            wrong(at) for at in range(min(len(valid), _DEFAULT_MAX_ITEMS) + 1) if depth < _MAX_DEPTH
+        ]
         if minimum or keyword_values(variant, "contains"):
             strategies.append(st.just(valid[: max(0, minimum - 1)]))
         if valid and any(keyword_values(variant, "uniqueItems", "maxContains")):

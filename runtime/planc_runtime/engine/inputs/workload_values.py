@@ -73,15 +73,15 @@ def remarks(workload: Workload, operations: Iterable[Operation]) -> Iterator[str
     """Report valid values that were rejected, and invalid values that were accepted."""
     if workload.values is None or workload.values.described is None:
         return
-    usual = Outcome.FAIL if workload.values.described.form == "unlike" else Outcome.OK
+    expected_outcome = Outcome.FAIL if workload.values.described.form == "unlike" else Outcome.OK
     declared = workload.client.operations
-    alike: dict[tuple[str, Outcome], list[tuple[Any, Operation]]] = {}
+    unexpected: dict[tuple[str, Outcome], list[tuple[Any, Operation]]] = {}
     for each in operations:
-        if each.workload == workload.name and each.outcome is not usual:
+        if each.workload == workload.name and each.outcome is not expected_outcome:
             for role, value in zip(declared[each.f].meaning.roles, each.args, strict=True):
                 if role in GENERATED_ROLES:
-                    alike.setdefault((each.f, each.outcome), []).append((value, each))
-    for (name, outcome), found in list(alike.items())[:_MAX_REMARKS]:
+                    unexpected.setdefault((each.f, each.outcome), []).append((value, each))
+    for (name, outcome), found in list(unexpected.items())[:_MAX_REMARKS]:
         value, operation = min(found, key=lambda pair: len(as_text(pair[0])))
         why = f" ({operation.error})" if operation.error else ""
         yield (

@@ -26,7 +26,7 @@ def load_spec(workload: Workload, context: EvalContext, rate: Any = None) -> loa
     limit = workload.operations
     return loads.LoadSpec(
         workload.name,
-        {name: _drawn(declared[name]) for name in shares},
+        {name: _operation_shape(declared[name]) for name in shares},
         {name: share / total for name, share in shares.items()},
         clients=int(number(workload.clients, scope)),
         rate=_ramp(workload.rate if rate is None else rate, scope),
@@ -39,7 +39,7 @@ def load_spec(workload: Workload, context: EvalContext, rate: Any = None) -> loa
     )
 
 
-def _drawn(operation: Operation) -> loads.OperationShape:
+def _operation_shape(operation: Operation) -> loads.OperationShape:
     return loads.OperationShape(operation.name, operation.parameters, operation.meaning)
 
 
@@ -79,13 +79,17 @@ def _steps(workload: Workload, scope: Scope) -> loads.StepShape:
     """Return the shape of transactions, which by default mix all operations that the client
     allows.
     """
-    declared_steps, usual = workload.steps, loads.StepShape()
+    declared_steps, defaults = workload.steps, loads.StepShape()
     operations = workload.client.operations
     shares = dict(declared_steps.shares) if declared_steps is not None else {}
     if not shares:
-        done = [op.action for op in operations.values() if isinstance(op.action, Transaction)]
-        verbs = sorted({operations[name].meaning.verb for each in done for name in each.operations})
-        shares = dict.fromkeys(verbs, 1 / len(verbs)) if verbs else dict(usual.shares)
+        transactions = [
+            op.action for op in operations.values() if isinstance(op.action, Transaction)
+        ]
+        verbs = sorted(
+            {operations[name].meaning.verb for each in transactions for name in each.operations}
+        )
+        shares = dict.fromkeys(verbs, 1 / len(verbs)) if verbs else dict(defaults.shares)
     if declared_steps is None:
         return loads.StepShape(shares=shares)
     return loads.StepShape(

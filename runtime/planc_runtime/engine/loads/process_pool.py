@@ -92,9 +92,9 @@ async def _coordinate(
     async def publish_leaders() -> None:
         published = None
         while True:
-            leading = {each.node for each in worker.endpoints if each.leads and each.leads()}
-            if leading != published:
-                broadcast("leaders", published := leading)
+            leaders = {each.node for each in worker.endpoints if each.leads and each.leads()}
+            if leaders != published:
+                broadcast("leaders", published := leaders)
             await context.observed()
 
     if until is not None:
@@ -105,17 +105,17 @@ async def _coordinate(
     receivers = [
         asyncio.create_task(_receive(worker, channel, oplog, overload)) for channel in channels
     ]
-    whole = LoadStats(worker.spec.name)
+    total = LoadStats(worker.spec.name)
     try:
         for part in await asyncio.shield(asyncio.gather(*receivers)):
             assert part is not None
-            whole.add(part)
+            total.add(part)
     finally:
         publisher.cancel()
         # The operations completed before an abort are still evidence.
         broadcast("abort")
         await asyncio.wait([publisher, *receivers], timeout=_ABORT_TIMEOUT)
-    return whole
+    return total
 
 
 async def _receive(
@@ -149,15 +149,15 @@ async def _receive(
 async def _work(worker: LoadWorker, seconds: float | None, channel: Channel) -> None:
     history, overload = History(), OverloadMonitor(worker.context.now)
     result = _WorkerResult(history.columns, worker.values, worker.processes, overload.spans)
-    leading: set[str] = set()
-    known = [replace(each, leads=partial(leading.__contains__, each.node))
+    leaders: set[str] = set()
+    known = [replace(each, leads=partial(leaders.__contains__, each.node))
              for each in worker.endpoints]  # fmt: skip
-    go, until = asyncio.Event(), asyncio.get_running_loop().create_future()
+    start_signal, until = asyncio.Event(), asyncio.get_running_loop().create_future()
 
     async def drive() -> None:
         async with replace(worker, endpoints=known).connected() as connections:
             channel.say(None)
-            await go.wait()
+            await start_signal.wait()
             overload.begin()
             result.load = await worker.drive(connections, history, seconds, until)
 
@@ -165,9 +165,9 @@ async def _work(worker: LoadWorker, seconds: float | None, channel: Channel) -> 
         while True:
             match await channel.hear():
                 case "leaders", nodes:
-                    leading.clear()
-                    leading.update(nodes)
-                    go.set()
+                    leaders.clear()
+                    leaders.update(nodes)
+                    start_signal.set()
                 case "until", moment:
                     until.set_result(moment)
                 case _:

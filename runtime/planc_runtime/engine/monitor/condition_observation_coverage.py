@@ -27,7 +27,7 @@ def visible_times(
     """Return the visibility of each node whose state a condition depends on, by name."""
     if not any(map(_reads_state, _inside(condition))):
         return {}
-    named = {(node.cluster, node.name) for node in _named(condition, context.scope())}
+    named = {(node.cluster, node.name) for node in _named_nodes(condition, context.scope())}
     watched = [node for node in topology.nodes() if (node.cluster, node.name) in named]
     return {node.machine: observations.share(node, since) for node in watched if node.starts}
 
@@ -37,8 +37,12 @@ def describe_visibility(found: Mapping[str, VisibleTime]) -> str:
     if not found:
         return ""
     name, least_visible = min(found.items(), key=lambda pair: pair[1].of_time)
-    away = sum(share.away for share in found.values())
-    down = f", {away:.1f} s not counted in which nodes were down or starting" if away >= 0.1 else ""
+    down_seconds = sum(share.away for share in found.values())
+    down = (
+        f", {down_seconds:.1f} s not counted in which nodes were down or starting"
+        if down_seconds >= 0.1
+        else ""
+    )
     if least_visible.of_time >= 0.9995:
         return f"the nodes' state was known all the time{down}"
     return (
@@ -56,16 +60,16 @@ def unseen_role(
 
     If no node was ever a leader, the run does not show that a leader would have been recognized.
     """
-    for cluster, role in dict.fromkeys([*asked, *_compared(condition, context.scope())]):
+    for cluster, role in dict.fromkeys([*asked, *_compared_roles(condition, context.scope())]):
         if not observations.role_seen(cluster, role):
             return f"no node of {cluster} was ever seen as {role}"
     return None
 
 
-def _inside(thing: Any) -> Iterator[Expr]:
-    if isinstance(thing, Expr):
-        yield thing
-        for part in thing.parts():
+def _inside(expression: Any) -> Iterator[Expr]:
+    if isinstance(expression, Expr):
+        yield expression
+        for part in expression.parts():
             yield from _inside(part)
 
 
@@ -78,33 +82,33 @@ def _reads_state(expr: Expr) -> bool:
     return False
 
 
-def _named(thing: Any, scope: Scope) -> Iterator[Any]:
+def _named_nodes(expression: Any, scope: Scope) -> Iterator[Any]:
     """Yield the nodes that a condition names, individually or as a cluster."""
-    match thing:
+    match expression:
         case OneNode() | Cluster():
             try:
-                yield from nodes_in(thing, scope)
+                yield from nodes_in(expression, scope)
             except Missing:
                 return
         case NamedValue(known=NodeSet() as nodes):
             yield from nodes
         case Expr():
-            for part in thing.parts():
-                yield from _named(part, scope)
+            for part in expression.parts():
+                yield from _named_nodes(part, scope)
 
 
-def _compared(condition: Any, scope: Scope) -> Iterator[tuple[str, str]]:
+def _compared_roles(condition: Any, scope: Scope) -> Iterator[tuple[str, str]]:
     """Yield the roles that nodes are compared with: `n1.role == "leader"`."""
     for expr in _inside(condition):
         if isinstance(expr, Binary) and expr.symbol in ("==", "!="):
-            for asked, word in ((expr.left, expr.right), (expr.right, expr.left)):
-                if _is_role(asked) and isinstance(role := _value(word, scope), str):
-                    yield from ((node.cluster, role) for node in _named(asked, scope))
+            for asked, other_side in ((expr.left, expr.right), (expr.right, expr.left)):
+                if _is_role(asked) and isinstance(role := _value(other_side, scope), str):
+                    yield from ((node.cluster, role) for node in _named_nodes(asked, scope))
 
 
-def _is_role(thing: Any) -> bool:
+def _is_role(expression: Any) -> bool:
     """Return whether an expression is a declared role, rather than a status field named `role`."""
-    match thing:
+    match expression:
         case Call(name="role"):
             return True
         case Field(owner=owner, key="role"):
@@ -119,8 +123,8 @@ def _is_status(expr: Expr) -> bool:
     return False
 
 
-def _value(thing: Any, scope: Scope) -> Any:
+def _value(expression: Any, scope: Scope) -> Any:
     try:
-        return value_of(thing, scope)
+        return value_of(expression, scope)
     except Missing:
         return None

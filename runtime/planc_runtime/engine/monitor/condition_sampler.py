@@ -85,15 +85,17 @@ async def sample_condition(
         await prefetch(condition, scope)
     found, missing = _evaluated(condition, scope)
     roles = tuple(view.asked)
-    seen = _witness(condition, scope)
+    seen = _observed_values(condition, scope)
     if isinstance(missing, Incomparable):
         return Sample(None, seen, condition_error=missing.message, roles=roles)
-    hidden = [each for each in (missing, *scope.replaced) if isinstance(each, StatusUnavailable)]
-    if not hidden and isinstance(missing, NotObserved):
+    unavailable = [
+        each for each in (missing, *scope.replaced) if isinstance(each, StatusUnavailable)
+    ]
+    if not unavailable and isinstance(missing, NotObserved):
         return Sample(None, seen, [missing.message], roles=roles)
-    if hidden:
-        messages = list(dict.fromkeys(each.message for each in hidden))
-        nodes_at_fault = not found and all(each.responded_before for each in hidden)
+    if unavailable:
+        messages = list(dict.fromkeys(each.message for each in unavailable))
+        nodes_at_fault = not found and all(each.responded_before for each in unavailable)
         return Sample(None, seen, messages, nodes_at_fault, roles=roles)
     if _is_certain(condition, scope, view, found):
         return Sample(found, seen or [missing.message if missing else ""], roles=roles)
@@ -120,7 +122,7 @@ def _evaluated(condition: Any, scope: Scope) -> tuple[bool | None, Missing | Non
         return None, missing
 
 
-def _witness(condition: Any, scope: Scope) -> list[str]:
+def _observed_values(condition: Any, scope: Scope) -> list[str]:
     if not isinstance(condition, Expr):
         return [f"the condition is {show(condition)}"]
     try:

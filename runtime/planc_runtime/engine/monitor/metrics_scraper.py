@@ -103,9 +103,9 @@ class MetricsScraper:
 
     def watch(self, nodes: Iterable[ClusterNode]) -> None:
         """Start scraping the nodes that are not being scraped yet."""
-        asked = REQUIRED_BY in requirements_of(self._config.declaration.body).words
+        required = REQUIRED_BY in requirements_of(self._config.declaration.body).words
         for node in nodes:
-            if node not in self._tasks and (asked or node.service.metrics is not None):
+            if node not in self._tasks and (required or node.service.metrics is not None):
                 self._readings[node] = Readings()
                 name = f"metrics of {node.name}"
                 self._tasks[node] = asyncio.create_task(self._watch(node), name=name)
@@ -156,8 +156,8 @@ class MetricsScraper:
             try:
                 pages = [(reading, reading.text) for reading in answered]
                 values = [series(text, name, labels) for _, text in pages]
-            except InvalidMetrics as broken:
-                raise Missing(f"{node.name}: {broken}") from None
+            except InvalidMetrics as error:
+                raise Missing(f"{node.name}: {error}") from None
             texts += (text for _, text in pages)
             shown = shown or any(values) or any(has_metric(text, name) for _, text in pages)
             found[node.name] = _scraped(readings.all, values)
@@ -261,18 +261,18 @@ def _check_labels(pages: list[str], name: str, labels: Mapping[str, str]) -> Non
 def _scraped(readings: list[Reading], values: list[dict[Labels, float]]) -> ScrapedMetric:
     """Align the samples of each label set with the times of the scrapes."""
     moments: list[float] = []
-    behind_gap: set[int] = set()
+    after_gap: set[int] = set()
     gap = False
     for reading in readings:
         if reading.page is None:
             gap = True
             continue
         if gap and moments:
-            behind_gap.add(len(moments))
+            after_gap.add(len(moments))
         gap = False
         moments.append(reading.moment)
     keys = list(dict.fromkeys(key for shown in values for key in shown))
     rows = [[shown.get(key) for shown in values] for key in keys]
     starts = [reading.incarnation for reading in readings if reading.page is not None]
     restarted = {at for at in range(1, len(starts)) if starts[at] != starts[at - 1]}
-    return ScrapedMetric(moments, rows, frozenset(behind_gap), frozenset(restarted))
+    return ScrapedMetric(moments, rows, frozenset(after_gap), frozenset(restarted))

@@ -58,19 +58,19 @@ class ValueReaders:
             found = sample_sum(await self._scraper.page(node), name)
         except ProbeFailed as failure:
             raise Missing(f"{node.name} did not show its metrics: {failure}") from None
-        except InvalidMetrics as broken:
-            raise Missing(f"{node.name}: {broken}") from None
+        except InvalidMetrics as error:
+            raise Missing(f"{node.name}: {error}") from None
         if found is None:
             raise Missing(f"{node.name} has no metric {name!r}")
         return found
 
 
-async def _of_each(what: str, read: Reader, target: Any, *arguments: Any) -> Any:
-    values = [await read(node, *arguments) for node in _node_set(what, target)]
+async def _of_each(quantity: str, read: Reader, target: Any, *arguments: Any) -> Any:
+    values = [await read(node, *arguments) for node in _node_set(quantity, target)]
     return values[0] if len(values) == 1 else Each(values)
 
 
-def _node_set(what: str, target: Any) -> NodeSet:
+def _node_set(quantity: str, target: Any) -> NodeSet:
     if not isinstance(target, NodeSet):
-        raise Missing(f"{what} can only be read from nodes")
+        raise Missing(f"{quantity} can only be read from nodes")
     return target

@@ -94,6 +94,6 @@ def _parsed(lines: list[str]) -> list[tuple[dict[str, str], float]]:
     text = "".join(f"{line}\n" for line in lines)
     try:
         families = list(text_string_to_metric_families(text))
-    except (ValueError, IndexError, KeyError) as broken:
-        raise InvalidMetrics(f"not in the Prometheus text format: {broken}") from None
+    except (ValueError, IndexError, KeyError) as error:
+        raise InvalidMetrics(f"not in the Prometheus text format: {error}") from None
     return [(dict(s.labels), float(s.value)) for family in families for s in family.samples]

@@ -71,10 +71,10 @@ class Observer:
 
     async def wait_for_first_status(self, nodes: Sequence[ClusterNode]) -> None:
         """Wait briefly until every running node has reported a status, so that roles are known."""
-        asked = [node for node in nodes if node.service.status is not None]
+        with_status = [node for node in nodes if node.service.status is not None]
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(FIRST_STATUS_TIMEOUT):
-                while any(node.running and not node.known for node in asked):
+                while any(node.running and not node.known for node in with_status):
                     await self._observations.polled.wait()
 
     async def poll_all(self) -> None:
@@ -111,8 +111,8 @@ class Observer:
             # A condition may also depend on files, logs or time, so it is evaluated after every
             # poll.
             self._observations.polled.notify_all()
-            late = clock() - began
-            await asyncio.sleep(max(self._period - late % self._period, 0.001))
+            elapsed = clock() - began
+            await asyncio.sleep(max(self._period - elapsed % self._period, 0.001))
 
     def _update(self, node: ClusterNode, status: Any) -> None:
         role, unclear = role_of(node, status)

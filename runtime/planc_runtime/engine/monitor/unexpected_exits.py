@@ -57,11 +57,11 @@ class UnexpectedExits:
             return
         self._seen.add(key)
         node.forget()
-        how = f"exited unexpectedly, with {describe_exit(node.node.exit_status)}"
+        exit_text = f"exited unexpectedly, with {describe_exit(node.node.exit_status)}"
         cause = self._cause(node)
-        proof = f"{how}: {cause}" if cause else how
+        proof = f"{exit_text}: {cause}" if cause else exit_text
         self._recorder.emit("node", node=node.name, state=node.state.value, proof=proof)
-        description = f"{how} (seen at {self._world.now():.3f} s)"
+        description = f"{exit_text} (seen at {self._world.now():.3f} s)"
         log = node.save_log()
         self.all.append(
             NodeExit(node.machine, description, cause, str(log), tuple(last_lines(log)))
@@ -82,12 +82,12 @@ class UnexpectedExits:
 
 def _can_kill(fault: ActiveFault, now: float) -> bool:
     record = fault.record
-    word = FAULTS[fault.kind]
-    if not word.may_kill or record.hold is InjectionStatus.SKIPPED:
+    definition = FAULTS[fault.kind]
+    if not definition.may_kill or record.hold is InjectionStatus.SKIPPED:
         return False
     # An instantaneous fault, such as file damage, can kill the node whenever it next reads the
     # file.
-    return not word.lasts or record.end is None or now <= record.end + GRACE_PERIOD
+    return not definition.lasts or record.end is None or now <= record.end + GRACE_PERIOD
 
 
 def describe_exit(status: int | None) -> str:

@@ -36,7 +36,7 @@ class Certificates:
         self._config = config
         self._topology = topology
         self._cached_authority: CertificateAuthority | None = None
-        self._terms: dict[tuple[str, str | None, str | None], TlsConfig] = {}
+        self._client_configs: dict[tuple[str, str | None, str | None], TlsConfig] = {}
 
     @property
     def _authority(self) -> CertificateAuthority:
@@ -61,7 +61,7 @@ class Certificates:
             )
             return ErrorExpr("tls", reason)
         folder = node.placement.data / FOLDER
-        return {word: str(folder / name) for word, name in FILES.items()}
+        return {kind: str(folder / name) for kind, name in FILES.items()}
 
     def files(self, node: ClusterNode) -> dict[str, str]:
         """Create a node's certificate files, keyed by their paths below its data directory."""
@@ -71,7 +71,7 @@ class Certificates:
         places = [place.address, node.name, place.name, "localhost", "127.0.0.1", "::1"]
         places += [place.address6] if place.address6 else []
         texts = self._pem_files(node.name, places)
-        return {f"{FOLDER}/{FILES[word]}": text for word, text in texts.items()}
+        return {f"{FOLDER}/{FILES[kind]}": text for kind, text in texts.items()}
 
     def for_probes(self) -> TlsConfig:
         """Return the TLS settings of probes, with a client certificate in case the server needs
@@ -92,32 +92,34 @@ class Certificates:
 
     def _client_config(self, name: str, shows: str | None, version: str | None) -> TlsConfig:
         key = (name, shows, version)
-        if key not in self._terms:
-            folder = self._config.folder.absolute() / FOLDER / str(len(self._terms) + 1)
+        if key not in self._client_configs:
+            folder = self._config.folder.absolute() / FOLDER / str(len(self._client_configs) + 1)
             texts = self._pem_files(name, ()) if shows else {"ca": self._authority.certificate}
-            write(folder, {FILES[word]: text for word, text in texts.items()})
+            write(folder, {FILES[kind]: text for kind, text in texts.items()})
             cert = str(folder / FILES[CLIENT_CERTIFICATES[shows]]) if shows else None
-            secret = str(folder / FILES["key"]) if shows else None
-            self._terms[key] = TlsConfig(str(folder / FILES["ca"]), cert, secret, version)
-        return self._terms[key]
+            private_key = str(folder / FILES["key"]) if shows else None
+            self._client_configs[key] = TlsConfig(
+                str(folder / FILES["ca"]), cert, private_key, version
+            )
+        return self._client_configs[key]
 
     def _pem_files(self, name: str, places: Iterable[str]) -> dict[str, str]:
         from planc_runtime.clients.tls.certificate_authority import CertificateAuthority, key_pem
 
         authority, places = self._authority, tuple(places)
         key = authority.new_key()
-        cert, secret = authority.certify(key, name, places), key_pem(key)
-        later = authority.new_key()
-        stranger = CertificateAuthority(fixed_length=self._topology.world.name == "sim")
+        cert, private_key = authority.certify(key, name, places), key_pem(key)
+        next_key = authority.new_key()
+        foreign_authority = CertificateAuthority(fixed_length=self._topology.world.name == "sim")
         return {
             "ca": authority.certificate,
             "cert": cert,
-            "key": secret,
-            "both": cert + secret,
-            "next": authority.certify(later, name, places) + key_pem(later),
+            "key": private_key,
+            "both": cert + private_key,
+            "next": authority.certify(next_key, name, places) + key_pem(next_key),
             "expired": authority.issue_expired(key, name, places),
             "misnamed": authority.misnamed(key),
-            "foreign": stranger.certify(key, name, places),
+            "foreign": foreign_authority.certify(key, name, places),
         }
 
 

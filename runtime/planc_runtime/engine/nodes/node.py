@@ -170,11 +170,11 @@ class ClusterNode:
             self._raise_if_unresponsive("role")
         return field_of_node(self, name)
 
-    def _raise_if_unresponsive(self, what: str) -> None:
+    def _raise_if_unresponsive(self, field_name: str) -> None:
         """Raise StatusUnavailable if the node should have reported this field and did not."""
         if why := self._listener.unknown_reason(self):
             raise StatusUnavailable(
-                f"the {what} of {self.name} is not known: {why}",
+                f"the {field_name} of {self.name} is not known: {why}",
                 responded_before=self.has_reported and not self.known,
             )
 
@@ -255,8 +255,8 @@ class ClusterNode:
 
     def probe_client(self, port: str | None) -> ProbeClient:
         """Return a new probe client for one of its ports. Raises Missing."""
-        terms = self._listener.probe_tls() if uses_tls(self, port) else None
-        return ProbeClient(*host_and_port(self, port), terms)
+        tls_config = self._listener.probe_tls() if uses_tls(self, port) else None
+        return ProbeClient(*host_and_port(self, port), tls_config)
 
     # --- faults
 
@@ -308,8 +308,8 @@ class ClusterNode:
             answer = await self.ask(request, Scope(self.names()), 2.0, repeatable=False)
         except ProbeFailed as failure:
             return indeterminate(f"{self.name} did not answer its hook {name!r}: {failure}")
-        word = "misbehaves" if on else "is honest again"
-        proof = f"{self.name} answered {answer.status} to its hook {name!r} and {word}"
+        behaviour = "misbehaves" if on else "is honest again"
+        proof = f"{self.name} answered {answer.status} to its hook {name!r} and {behaviour}"
         return installed(proof) if answer.status < 300 else indeterminate(proof)
 
     def _emit_state(self, evidence: Evidence) -> Evidence:

@@ -41,8 +41,8 @@ class ProbeClient:
         self._port = port
         self._tls = tls
         self._requests = RequestEncoder({})
-        self._turn = asyncio.Lock()
-        self._line: _ProbeExchange | None = None
+        self._lock = asyncio.Lock()
+        self._exchange: _ProbeExchange | None = None
 
     async def ask(
         self,
@@ -55,23 +55,23 @@ class ProbeClient:
 
         Only a `repeatable` request is sent again when a reused connection is lost.
         """
-        line, began = self._line, asyncio.get_running_loop().time()
+        exchange, began = self._exchange, asyncio.get_running_loop().time()
         try:
-            if line is not None and line.idle and not self._turn.locked():
+            if exchange is not None and exchange.idle and not self._lock.locked():
                 # This is the common case. The exchange enforces the timeout with one reused timer.
-                async with self._turn:
+                async with self._lock:
                     try:
-                        return await self._over(line, request, timeout)
+                        return await self._over(exchange, request, timeout)
                     except (OSError, EOFError, ValueError) as lost:
                         # The peer may have closed the idle connection, so retry once on a new one.
                         if isinstance(lost, TimeoutError) or not repeatable:
                             raise
                         self.drop()
-            left = timeout - (asyncio.get_running_loop().time() - began)
-            async with asyncio.timeout(left), self._turn:
-                if self._line is None or not self._line.idle:
-                    self._line = await self._open()
-                return await self._over(self._line, request, timeout)
+            remaining = timeout - (asyncio.get_running_loop().time() - began)
+            async with asyncio.timeout(remaining), self._lock:
+                if self._exchange is None or not self._exchange.idle:
+                    self._exchange = await self._open()
+                return await self._over(self._exchange, request, timeout)
         except TimeoutError:
             self.drop()
             raise ProbeFailed(f"no answer within {timeout:g} s") from None
@@ -85,37 +85,37 @@ class ProbeClient:
             raise
 
     def drop(self) -> None:
-        line, self._line = self._line, None
-        if line is not None:
+        exchange, self._exchange = self._exchange, None
+        if exchange is not None:
             # This fails the request that is in flight.
-            line.connection_lost(None)
+            exchange.connection_lost(None)
 
     async def _open(self) -> _ProbeExchange:
         """Connect. Raises OSError, or HandshakeFailed if the TLS handshake fails."""
-        loop, terms = asyncio.get_running_loop(), self._tls
-        line = _ProbeExchange(ResponseParser(), host_port(self._address, self._port))
-        if terms is None:
-            await loop.create_connection(lambda: line, self._address, self._port)
+        loop, tls_config = asyncio.get_running_loop(), self._tls
+        exchange = _ProbeExchange(ResponseParser(), host_port(self._address, self._port))
+        if tls_config is None:
+            await loop.create_connection(lambda: exchange, self._address, self._port)
         else:
-            await connect_tls(line, terms, self._address, self._port)
-        return line
+            await connect_tls(exchange, tls_config, self._address, self._port)
+        return exchange
 
     async def _over(
-        self, line: _ProbeExchange, request: HttpRequest, seconds: float
+        self, exchange: _ProbeExchange, request: HttpRequest, seconds: float
     ) -> HttpResponse:
         """Send a request on an open connection. Raises OSError, EOFError or ValueError."""
         response: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
-        data = self._requests.encode(line.place, request)
-        line.expect(request.method)
-        until = line.clock() + seconds
-        line.begin(data, _in_full, partial(resolve_future, response), until)
+        data = self._requests.encode(exchange.place, request)
+        exchange.expect(request.method)
+        until = exchange.clock() + seconds
+        exchange.begin(data, _decline_fast_path, partial(resolve_future, response), until)
         answer: HttpResponse = await response
-        if self._requests.closes(line.place, request):
-            line.abort()
+        if self._requests.closes(exchange.place, request):
+            exchange.abort()
         return answer
 
 
-def _in_full(data: bytes) -> bool:
+def _decline_fast_path(data: bytes) -> bool:
     """Disable the fast path, so that every response is parsed in full."""
     return False
 
