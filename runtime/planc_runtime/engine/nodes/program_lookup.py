@@ -43,7 +43,8 @@ def check_needs(services: Iterable[Service], config: ScenarioConfig, world: Worl
     if not missing:
         return
     message = (
-        f"service{'s' * (len(affected_services) > 1)} {_join_names(affected_services)} need{'s' * (len(affected_services) == 1)} "
+        f"service{'s' * (len(affected_services) > 1)} {_join_names(affected_services)} "
+        f"need{'s' * (len(affected_services) == 1)} "
         f"{_join_names(missing)}, which {'is' if len(missing) == 1 else 'are'} not installed"
     )
     hints = _install_hints(list(missing.values()), config.root)

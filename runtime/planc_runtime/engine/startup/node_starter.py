@@ -85,6 +85,7 @@ class NodeStarter:
             raise CannotRun(
                 f"the setup command of node {node.name} ended with {result['exit']}: {output}",
                 help=late_file
-                and f"{self.config.line(node.service.location)}: {late_file} is written after `setup`; "
+                and f"{self.config.line(node.service.location)}: "
+                f"{late_file} is written after `setup`; "
                 "work on it in `command`: sh -c 'PREPARE && exec SERVER'",
             )

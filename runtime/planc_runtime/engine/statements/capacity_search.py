@@ -152,7 +152,10 @@ class LargestSearch(AsyncIterator[Expr]):
         else:
             result = Result.INCONCLUSIVE
             passing = "" if best is None else f"{self._format_value(best)} holds, but "
-            found = f"inconclusive: {passing}at {self._format_value(failing_trial.value)} {failing_trial.because}"
+            found = (
+                f"inconclusive: {passing}at {self._format_value(failing_trial.value)} "
+                f"{failing_trial.because}"
+            )
         data = {
             "value": best,
             "unit": self._unit,

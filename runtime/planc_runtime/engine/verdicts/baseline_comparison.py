@@ -259,8 +259,10 @@ def _verdict(
     if answer is Answer.UNKNOWN:
         text = "; ".join(filter(None, (f"inconclusive: {text}", overall.reason)))
     unit = overall.unit
-    evidence = [f"{name}: {' '.join(show(value, unit) for value in sorted(series))}"
-                for name, series in (("baseline", baseline_values), ("now", current_values))]  # fmt: skip
+    evidence = [
+        f"{name}: {' '.join(show(value, unit) for value in sorted(series))}"
+        for name, series in (("baseline", baseline_values), ("now", current_values))
+    ]
     data = {
         "better": "higher" if comparison.higher_is_better else "lower",
         "value": overall.value,

@@ -255,7 +255,10 @@ def _verdict(
         data["bounds"] = [None if isinf(bound) else bound for bound in (low, high)]
     if result is Result.INCONCLUSIVE:
         if low < high and not isinf(low) and not isinf(high):
-            text += f", and may be anything from {show(low, measurement.unit)} to {show(high, measurement.unit)}"
+            text += (
+                f", and may be anything from {show(low, measurement.unit)} "
+                f"to {show(high, measurement.unit)}"
+            )
         reasons = dict.fromkeys(
             filter(None, (measurement.reason if low < high else "", limit_reason))
         )

@@ -45,7 +45,10 @@ def unsupported(operations: Sequence[Operation]) -> str | None:
     for each in possible:
         if not _is_well_formed(each):
             if unknown_steps := set(_step_names(each)) - {"r", "w", "append", "read", "write"}:
-                return f"transactions with the step{'s' * (len(unknown_steps) > 1)} {_listed(unknown_steps)}"
+                return (
+                    f"transactions with the step{'s' * (len(unknown_steps) > 1)} "
+                    f"{_listed(unknown_steps)}"
+                )
             return f"`{each.f}` with the value {_shown(each.args)}"
     if _reads_all_writes(possible):
         return "the `comments` workload: it writes single values, and reads collections of them"

@@ -126,7 +126,7 @@ async def _until_counted(
     pairs: Collection[Pair],
     minimum: int = 1,
 ) -> list[Pair]:
-    """Return the pairs whose counter does not increase by `least` in time."""
+    """Return the pairs whose counter does not increase by `minimum` in time."""
     loop = asyncio.get_running_loop()
     deadline = loop.time() + PROBE_TIMEOUT
     while True:
