@@ -67,8 +67,8 @@ def _route(resolver: ExpressionResolver, line: n.MockRoute, scope: Scope) -> m.M
         resolver.problems.report(
             "mix-not-whole",
             line.span,
-            f"the probabilities of the responses add up to {total_probability * 100:g}%, which is more than "
-            "100%",
+            f"the probabilities of the responses add up to {total_probability * 100:g}%, "
+            "which is more than 100%",
         )
     return m.MockRoute(
         span=line.span,

@@ -158,7 +158,8 @@ class _WorkloadResolver:
                 self.problems.report(
                     "client-port",
                     reference.span,
-                    f"`{client.name}` does not specify which port of `{ambiguous_service.name}` it uses",
+                    f"`{client.name}` does not specify which port of "
+                    f"`{ambiguous_service.name}` it uses",
                     help=f"write `client {client.name} over {client.over} on port NAME`",
                 )
         CallResolver(self.resolver).check_client_port(client, services, reference.span)

@@ -114,9 +114,7 @@ class Allows:
                 found.append(Change(NEUTRAL, "allow", subject, reason, reason, former.span,
                                     allow.span, plan, scenario))  # fmt: skip
         for added in (
-            e
-            for annotations in (*self.plans.values(), *self.scenario_pairs.values())
-            for e in annotations
+            e for group in (*self.plans.values(), *self.scenario_pairs.values()) for e in group
         ):
             number = added.accepted
             effect = f"accepts {number} change{'' if number == 1 else 's'}" if number else \

@@ -121,8 +121,8 @@ def _compare_catalogue_rows(old: Settings, new: Settings) -> Iterator[Change]:
         )
         is_new = is_removed and reason is not None and old.weaker.get(name) != reason
         yield Change(WEAKER if is_removed else STRONGER, "covers", "a row of the catalogue",
-                     row if is_removed else "", "" if is_removed else row, spans[0], spans[1], after.file,
-                     allowed=declared if is_new else None)  # fmt: skip
+                     row if is_removed else "", "" if is_removed else row, spans[0], spans[1],
+                     after.file, allowed=declared if is_new else None)  # fmt: skip
 
 
 def rows_lost(old: Settings, new: Settings) -> dict[str, str]:

@@ -180,7 +180,8 @@ def compare_timeouts(differ: Differ, old: m.Workload, new: m.Workload) -> None:
     differ.add(verdict or NEUTRAL, "timeout", f"the timeout of `{new.name}`",
                old.timeout, new.timeout, texts=(texts[0], texts[1]),
                lines=(line(old.timeout, old), line(new.timeout, new)),
-               caveat=stricter_edit_caveats.shorter_timeout(number_of(effective_timeouts[1])))  # fmt: skip
+               caveat=stricter_edit_caveats.shorter_timeout(
+                   number_of(effective_timeouts[1])))  # fmt: skip
 
 
 def timeout_of(client: m.AnyDeclaration | None, around: m.Item) -> m.Constant:

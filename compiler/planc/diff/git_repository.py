@@ -163,8 +163,9 @@ class Repository:
         for path in existing:
             inner = path.removesuffix("/__init__.py").removesuffix(PYTHON)
             by_name.setdefault(inner.rpartition("/")[2], []).append(path)
-        module_names = {part for path, data in plans.items() for location in possible_references(data, "")
-                 for part in parts_of(location.name)}  # fmt: skip
+        module_names = {part for path, data in plans.items()
+                        for location in possible_references(data, "")
+                        for part in parts_of(location.name)}  # fmt: skip
         done: set[str] = set()
         while unvisited := module_names - done:
             done |= unvisited
