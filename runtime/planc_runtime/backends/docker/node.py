@@ -110,14 +110,14 @@ class DockerNode:
                 return skipped(f"{self._placement.name} is already running")
             if launch.stop.signal not in signal.Signals.__members__:
                 raise CannotRun(f"the stop signal {launch.stop.signal!r} does not exist")
-            started_at = time.monotonic()
+            started = time.monotonic()
             incarnation = await self._begin(launch)
             self._policy, self.pauses = launch.stop, 0
         await self._apply_faults(incarnation)
         assert self.container is not None
         return installed(
             f"container {self.container.id[:12]} runs after "
-            f"{(time.monotonic() - started_at) * 1000:.0f} ms, its init process is {incarnation.pid}",
+            f"{(time.monotonic() - started) * 1000:.0f} ms, its init process is {incarnation.pid}",
             pid=incarnation.pid,
             container=self.container.id,
             image=self.container.spec.image,
@@ -189,22 +189,22 @@ class DockerNode:
             if not incarnation.ended.done():
                 incarnation.ended.set_result(status_of(code))
 
-    async def _end(self, end_state: NodeState, name: str, timeout: float) -> Evidence:
+    async def _end(self, end_state: NodeState, name: str, grace: float) -> Evidence:
         incarnation, container = self.incarnation, self.container
         if incarnation is None or container is None:
             return skipped(f"{self._placement.name} was already {self.state.value}")
-        started_at = time.monotonic()
+        started = time.monotonic()
         incarnation.asked = end_state
         if not await container.signal(name):
             incarnation.asked = None
             status = await asyncio.shield(incarnation.ended)
             return skipped(f"{self._placement.name} had already exited with status {status}")
-        forced = not await _exits_within(incarnation, timeout)
+        forced = not await _exits_within(incarnation, grace)
         if forced:
             await container.signal("SIGKILL")
             if not await _exits_within(incarnation, _EXIT_TIMEOUT):
                 return indeterminate(f"{self._placement.name} was not seen to exit after SIGKILL")
-        elapsed_ms = (time.monotonic() - started_at) * 1000
+        elapsed_ms = (time.monotonic() - started) * 1000
         return installed(
             f"container {container.id[:12]} exited with status {incarnation.ended.result()}, "
             f"{elapsed_ms:.0f} ms after {name}" + (" and SIGKILL" if forced else ""),

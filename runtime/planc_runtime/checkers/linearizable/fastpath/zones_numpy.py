@@ -26,7 +26,7 @@ class Zones:
 
     key: Numbers
     wrote: Numbers
-    """The start of the value's write, or _UNSEEN if it was never written."""
+    """The start of the value's write, or _UNSET if it was never written."""
     end: Numbers
     """The earliest end of an operation on the value."""
     start: Numbers
@@ -50,7 +50,7 @@ def zones_in_order(columns: Columns) -> NDArray[np.bool_]:
 
 
 def _walk(columns: Columns, keys: Numbers, proven: NDArray[np.bool_]) -> None:
-    """Set `fine` for those of the keys that the quiescence walk proves linearizable."""
+    """Set `proven` for those of the keys that the quiescence walk proves linearizable."""
     if not len(keys):
         return
     chosen = np.zeros(len(proven), np.bool_)
@@ -106,7 +106,7 @@ def _zones(columns: Columns, cluster: Numbers, writes: NDArray[np.bool_], size: 
 
 
 def _compare(zones: Zones, proven: NDArray[np.bool_]) -> None:
-    """Clear `fine` for each key in which two zones must each precede the other.
+    """Clear `proven` for each key in which two zones must each precede the other.
 
     The keys are placed one after another on one axis. The starts and ends of forward zones are
     sorted independently. If no zones overlap, they still pair up. If two overlap, the k-th start

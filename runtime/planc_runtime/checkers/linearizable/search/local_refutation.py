@@ -108,7 +108,7 @@ def _excerpt(model: Model, calls: Sequence[Call], since: Moment, until: Moment) 
 
 
 def _useful(possible: list[Call], limit: int) -> Iterator[Call]:
-    """Yield the first `most` calls of each kind."""
+    """Yield the first `limit` calls of each kind."""
     seen: Counter[Hashable] = Counter()
     for call in sorted(possible, key=lambda call: call.start):
         kind = call.f, call.args, call.answered, call.value
