@@ -32,7 +32,8 @@ def compare_transitions(differ: Differ, old: m.StateMachine, new: m.StateMachine
                    before, after)  # fmt: skip
         if pair in refused[0] or pair in refused[1]:
             texts = ("refused", "allowed") if after else ("allowed", "refused")
-            differ.add(WEAKER if after else STRONGER, "machine", f"{_describe_pair(pair)} of `{new.name}`",
+            subject = f"{_describe_pair(pair)} of `{new.name}`"
+            differ.add(WEAKER if after else STRONGER, "machine", subject,
                        before, after, texts=texts)  # fmt: skip
 
 

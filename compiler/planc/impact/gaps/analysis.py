@@ -94,8 +94,8 @@ def _scenario_notes(
                if (plan.source, each.title) in own]  # fmt: skip
     if missing:
         yield (
-            f"{len(missing)} of {len(own)} scenarios were not measured ({_abbreviate(missing)}), so "
-            f"code that only they run is listed too: {MEASURE_COMMAND}"
+            f"{len(missing)} of {len(own)} scenarios were not measured ({_abbreviate(missing)}), "
+            f"so code that only they run is listed too: {MEASURE_COMMAND}"
         )
 
 
