@@ -257,8 +257,8 @@ def _undelivered_write(
                 ):
                     event_text = f"{value_text(key)} = {value_text(value)}"
                     return (
-                        f"the watcher on client {process} did not receive {event_text}, although it "
-                        f"polled {later_polls} times after that write: it may lag, or the event may be "
-                        "lost"
+                        f"the watcher on client {process} did not receive {event_text}, although "
+                        f"it polled {later_polls} times after that write: it may lag, or the event "
+                        "may be lost"
                     )
     return ""

@@ -26,4 +26,7 @@ def reason_of(history: History, no_position: str) -> str:
     name, errors = max(errors_by_name.items(), key=lambda each: each[1].total())
     common_error, _ = errors.most_common(1)[0]
     attempts = plural(errors.total(), "attempt")
-    return f"no `{name}` ever succeeded, in {attempts} ({common_error}). Make sure that the system accepts it"
+    return (
+        f"no `{name}` ever succeeded, in {attempts} ({common_error}). "
+        "Make sure that the system accepts it"
+    )

@@ -46,7 +46,8 @@ def direct_violation(
     return violated(
         level.name, measured, operations, cycle=cycle,
         culprits=() if cycle else {operations[-1].index},
-        anomaly=worst.name, anomalies=names, also=common_name, rules_out=violated_levels(worst.name, None),
+        anomaly=worst.name, anomalies=names, also=common_name,
+        rules_out=violated_levels(worst.name, None),
     )  # fmt: skip
 
 
@@ -84,7 +85,9 @@ def cycle_violation(
         level.name, measured, [txns[number].operation for number in numbers], lines,
         cycle=list(_cycle_dependencies(cycle, txns, found.keys, why)),
         anomaly=full, anomalies=[full], also=common_name,
-        rules_out=violated_levels("fractured-read" if common_name == "fractured read" else name, order),
+        rules_out=violated_levels(
+            "fractured-read" if common_name == "fractured read" else name, order
+        ),
     )  # fmt: skip
 
 
