@@ -119,7 +119,7 @@ class IndexedScenario:
     tags: tuple[str, ...]
     catches: tuple[str, ...]
     parameters: tuple[()] = ()
-    spot: None = None
+    location: None = None
     severity: str = ""
 
 

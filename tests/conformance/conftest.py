@@ -44,8 +44,12 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
         "partition",
         "slow",
     }
+    # The best available mode is tested with every change, and so is `redirect`, which has its own
+    # implementation of the link faults.
+    nightly = {place for place in places if place != Place("local", "redirect") and place.mode}
+    nightly |= {DOCKER}
     tried = [
-        pytest.param(place, marks=[pytest.mark.nightly] if seldom and place == DOCKER else [])
+        pytest.param(place, marks=[pytest.mark.nightly] if seldom and place in nightly else [])
         for place in places
     ]
     metafunc.parametrize("backend", tried, indirect=True, ids=ids)

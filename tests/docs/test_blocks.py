@@ -25,6 +25,7 @@ STORIES = {
     for page, blocks in pages().items()
     if any(block.language == "console" and block.is_run for block in blocks)
 }
+SLOW = {"docs/index.md", "docs/how-to/write-a-fault.md"}
 SCHEMAS = {"workflow": "vendor.github-workflows", ".gitlab-ci.yml": "vendor.gitlab-ci"}
 """The check-jsonschema schema for each kind of CI file, by a part of the file's name."""
 
@@ -35,7 +36,10 @@ def test_block(block: Block) -> None:
 
 
 @pytest.mark.system
-@pytest.mark.parametrize("page", STORIES)
+@pytest.mark.parametrize(
+    "page",
+    [pytest.param(each, marks=[pytest.mark.nightly] if each in SLOW else []) for each in STORIES],
+)
 def test_page_runs_from_start_to_end(page: str, tmp_path: Path) -> None:
     blocks = STORIES[page]
     if lacking := missing(blocks):

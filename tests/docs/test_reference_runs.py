@@ -85,6 +85,7 @@ LEFT_OUT = (
 """Lines that the simulator cannot execute, or that need more than this cluster."""
 
 
+@pytest.mark.nightly
 def test_every_statement_of_the_reference_is_executed(tmp_path: Path) -> None:
     entries = [
         (page.name, entry)

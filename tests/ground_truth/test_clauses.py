@@ -35,6 +35,7 @@ pytestmark = pytest.mark.process
 
 ROWS = rows()
 GROUPS = list(dict.fromkeys(row.group for row in ROWS))
+SLOW = {"clients", "faults", "services"}
 SAMPLE = ("setting_command", "exec_call", "isolate")
 NO_CLAUSES = {
     # Structure, which has no meaning of its own.
@@ -120,7 +121,10 @@ def test_every_clause_has_a_row() -> None:
     assert {clause for row in ROWS for clause in row.clauses} == clauses
 
 
-@pytest.mark.parametrize("group", GROUPS)
+@pytest.mark.parametrize(
+    "group",
+    [pytest.param(each, marks=[pytest.mark.nightly] if each in SLOW else []) for each in GROUPS],
+)
 def test_every_clause_matters_on_sim(group: str, tmp_path: Path) -> None:
     wrong = run_rows(tmp_path, [row for row in ROWS if row.group == group], "sim")
     assert not wrong, "\n".join(wrong)

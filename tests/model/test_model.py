@@ -79,6 +79,7 @@ def test_a_model_cannot_be_changed(plan: m.Plan) -> None:
     assert plan.scenarios[0].changed(timeout=3.0).timeout == 3.0
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("old", "new"),
     [
