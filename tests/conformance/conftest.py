@@ -40,19 +40,21 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     )
     places = [place for place in PLACES if place.mode is None or everywhere]
     ids = [place.backend + (f"-{place.mode}" if place.mode else "") for place in places]
-    seldom = bool(exercised) and exercised <= network_mode.NETWORK_CAPABILITIES - {
-        "partition",
-        "slow",
-    }
-    # The best available mode is tested with every change, and so is `redirect`, which has its own
-    # implementation of the link faults.
-    nightly = {place for place in places if place != Place("local", "redirect") and place.mode}
-    nightly |= {DOCKER}
     tried = [
-        pytest.param(place, marks=[pytest.mark.nightly] if seldom and place in nightly else [])
+        pytest.param(place, marks=[pytest.mark.nightly] if _is_nightly(place, exercised) else [])
         for place in places
     ]
     metafunc.parametrize("backend", tried, indirect=True, ids=ids)
+
+
+def _is_nightly(place: Place, exercised: set[str]) -> bool:
+    """Return whether CI leaves a test to the nightly job.
+
+    Containers and the other namespace modes inject faults with the same code as the default mode
+    of `local`, so CI runs only the commonest faults there. `redirect` has its own implementation.
+    """
+    shares_code = place == DOCKER or place.mode not in (None, "redirect")
+    return shares_code and not exercised <= {"partition", "pause", "slow"}
 
 
 @pytest.fixture

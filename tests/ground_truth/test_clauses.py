@@ -35,7 +35,7 @@ pytestmark = pytest.mark.process
 
 ROWS = rows()
 GROUPS = list(dict.fromkeys(row.group for row in ROWS))
-SLOW = {"clients", "faults", "services"}
+SLOW = {"clients", "expectations", "faults", "services", "statements"}
 SAMPLE = ("setting_command", "exec_call", "isolate")
 NO_CLAUSES = {
     # Structure, which has no meaning of its own.
@@ -159,9 +159,8 @@ def test_every_option_has_a_row() -> None:
 
 
 @pytest.mark.system
-@pytest.mark.parametrize(
-    "backend", ["sim", *(pytest.param(on, marks=pytest.mark.nightly) for on in ("local", "docker"))]
-)
+@pytest.mark.nightly
+@pytest.mark.parametrize("backend", ["sim", "local", "docker"])
 def test_every_option_matters(
     backend: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
