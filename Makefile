@@ -72,19 +72,22 @@ docs: $(VENV)/.for-test
 	@echo build/docs/index.html
 
 $(VENV)/.for-run: pyproject.toml
-	test -x $(BIN)/python || $(PYTHON) -m venv $(VENV)
-	$(call install,quickstart)
-	touch $@
+	@echo 'Installing planc into $(VENV)'
+	@test -x $(BIN)/python || $(PYTHON) -m venv $(VENV)
+	@$(call install,quickstart)
+	@touch $@
 
 $(VENV)/.for-suite: pyproject.toml
-	test -x $(BIN)/python || $(PYTHON) -m venv $(VENV)
-	$(call install,$(SUITE_EXTRAS))
-	touch $@ $(VENV)/.for-run
+	@echo 'Installing planc into $(VENV)'
+	@test -x $(BIN)/python || $(PYTHON) -m venv $(VENV)
+	@$(call install,$(SUITE_EXTRAS))
+	@touch $@ $(VENV)/.for-run
 
 $(VENV)/.for-test: pyproject.toml
-	test -x $(BIN)/python || $(PYTHON) -m venv $(VENV)
-	$(call install,test)
-	touch $@ $(VENV)/.for-run $(VENV)/.for-suite
+	@echo 'Installing planc into $(VENV)'
+	@test -x $(BIN)/python || $(PYTHON) -m venv $(VENV)
+	@$(call install,test)
+	@touch $@ $(VENV)/.for-run $(VENV)/.for-suite
 
 clean:
 	rm -rf $(VENV) .planc build reports .coverage .coverage.* htmlcov
