@@ -217,7 +217,7 @@ def test_a_cluster_that_never_comes_back_is_down_to_the_end() -> None:
     lost = [unknown(0, "read", "x", at=t, until=t + 1) for t in (11, 20)]
     recovery = measured("recovery", [*steady(0, 10), *lost], timeline)
     assert recovery.value == 19
-    assert "never again" in recovery.evidence[0]
+    assert "without recovery" in recovery.evidence[0]
 
 
 def test_a_pause_of_the_load_is_no_outage() -> None:
