@@ -5,6 +5,7 @@ Every invocation imports this module, so it imports almost nothing itself.
 
 from __future__ import annotations
 
+import gc
 import sys
 
 from planc.exit_status import CANNOT_RUN, CLEAN
@@ -57,6 +58,9 @@ exit status:
 
 def main(arguments: list[str] | None = None) -> int:
     """Run one command line and return its exit status. This function never raises."""
+    if arguments is None and sys.argv[1:2] == ["check"]:
+        # Loading the compiler creates no garbage, and collecting meanwhile costs 15 % of the time.
+        gc.set_threshold(200_000)
     arguments = sys.argv[1:] if arguments is None else arguments
     from planc.errors import UsageError
 
