@@ -73,6 +73,7 @@ def test_an_option_is_never_abbreviated(capsys: pytest.CaptureFixture[str]) -> N
     assert "`--se`" in capsys.readouterr().err
 
 
+@pytest.mark.process
 def test_an_internal_error_is_written_to_a_file(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
