@@ -26,7 +26,7 @@ suite: $(VENV)/.for-suite
 	$(BIN)/planc run plans/$(NAME) --on $(ON)
 
 # Three workers suit two cores, because the slow tests mostly wait for real servers and real time.
-PYTEST := pytest -n 3 --dist worksteal --durations 10 $(TESTS)
+PYTEST := pytest -n 3 --dist worksteal --durations 10 -rfER $(TESTS)
 FAST   := (unit or smoke) and not nightly
 SLOW   := not (unit or smoke or nightly)
 

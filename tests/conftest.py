@@ -11,6 +11,8 @@ from collections.abc import Iterator
 import pytest
 from hypothesis import HealthCheck, settings
 
+from support import host_overload
+
 # The duration of an example depends more on the host's other work than on the code.
 settings.register_profile("planc", deadline=None, suppress_health_check=[HealthCheck.too_slow])
 # CI uses fixed examples, so that a change does not fail for an old bug that a new example happens
@@ -26,11 +28,11 @@ _SETTINGS = "_hypothesis_internal_use_settings"
 """Where Hypothesis keeps the settings of a test."""
 
 # These plug-ins serve only planc's own tests, and would double the time of each nested pytest.
-OURS_ALONE = ("pytest-lsp", "asyncio", "hypothesispytest")
+OURS_ALONE = ("pytest-lsp", "anyio", "asyncio", "hypothesispytest", "rerunfailures")
 
 
 @pytest.hookimpl(tryfirst=True)
-def pytest_configure() -> None:
+def pytest_configure(config: pytest.Config) -> None:
     """Silence pytest-asyncio's request for a setting. It is installed as a dependency of
     pytest-lsp.
 
@@ -44,6 +46,7 @@ def pytest_configure() -> None:
         signal.signal(signal.SIGINT, signal.default_int_handler)
     # Child processes import the same modules, so write their bytecode during collection.
     sys.dont_write_bytecode = False
+    config.pluginmanager.register(host_overload)
 
 
 @pytest.hookimpl(tryfirst=True)

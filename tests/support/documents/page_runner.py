@@ -104,7 +104,9 @@ def _environment(here: Path) -> dict[str, str]:
     ours = {
         name: text
         for name, text in os.environ.items()
-        if not name.startswith(("COVERAGE_", "PYTEST_", "PLANC_", "COV_"))
+        # PYTEST_ADDOPTS disables the plug-ins of planc's own tests, which a reader does not have.
+        if name == "PYTEST_ADDOPTS"
+        or not name.startswith(("COVERAGE_", "PYTEST_", "PLANC_", "COV_"))
     }
     more = {"PATH": PATH, "HERE": str(here), "REPOSITORY": str(ROOT)}
     return {**ours, **more, "COLUMNS": "110", "NO_COLOR": "1", "LC_ALL": "C.UTF-8"}
