@@ -191,6 +191,7 @@ from planc_runtime.plan.fault_builders import (
 )
 from planc_runtime.plan.fault_builders import stop_nodes as _stop_nodes
 from planc_runtime.plan.library_loader import library
+from planc_runtime.plan.lifecycle_settings import depends_on, job, restart_policy
 from planc_runtime.plan.node_targets import (
     all_of,
     any_of,
@@ -301,6 +302,7 @@ __all__ = [
     "crash",
     "cut",
     "decode",
+    "depends_on",
     "distinct",
     "do_call",
     "do_eventually",
@@ -353,6 +355,7 @@ __all__ = [
     "is_ready",
     "isolate",
     "items",
+    "job",
     "json_",
     "jump",
     "keys",
@@ -430,6 +433,7 @@ __all__ = [
     "reply",
     "request",
     "restart",
+    "restart_policy",
     "resume",
     "role",
     "route",

@@ -8,6 +8,7 @@ from planc import model as m
 from planc.analysis import constant_folding
 from planc.analysis.after_ready_resolver import after_ready
 from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.lifecycle_resolver import aliases, dependencies
 from planc.analysis.scope import Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.source.span import Span
@@ -68,6 +69,8 @@ class _ClusterResolver:
             if retransmit
             else None,
             after_ready=after_ready(self.body, self.scope),
+            depends=dependencies(self.body, self.node.name.id, self.scope),
+            aliases=aliases(self.body),
             node_names=tuple(self.names),
             node_services=tuple(self.services[name] for name in self.names),
             counted=self.counted,

@@ -8,6 +8,7 @@ from planc import model as m
 from planc.analysis.after_ready_resolver import after_ready
 from planc.analysis.call_resolver import CallResolver, with_words
 from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.lifecycle_resolver import job, restart_policy
 from planc.analysis.node_file_resolver import node_files
 from planc.analysis.operator_type_rules import condition
 from planc.analysis.scope import Local, Scope
@@ -85,6 +86,8 @@ class _ServiceResolver:
             hooks=self.hooks(),
             after_ready=after_ready(body, Scope(self.symbol.file)),
             mortal=body.has_flag("mortal"),
+            job=job(body, Scope(self.symbol.file)),
+            restart=restart_policy(body, Scope(self.symbol.file)),
         )
 
     # --- the program ----------------------------------------------------------------------------

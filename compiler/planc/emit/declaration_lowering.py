@@ -80,6 +80,11 @@ class Declarations:
         args += self.table("plants", {plant.name: self.plant(plant) for plant in node.plants})
         args += self.table("hooks", {h.name: request(self.exprs, h.request) for h in node.hooks})
         args += constants({"mortal": node.mortal or None})
+        if node.job:
+            args.append(keyword("job", planc("job", *durations(within=node.job.within))))
+        if policy := node.restart:
+            limit = constants({"limit": policy.limit})
+            args.append(keyword("restart", planc("restart_policy", Constant(policy.when), *limit)))
         return args + self.actions.after_ready(node.after_ready)
 
     def need(self, need: m.Need) -> Call:
@@ -127,6 +132,12 @@ class Declarations:
                 keyword("links", planc("links", literal(links.delay, "duration"), *options))
             )
         args += durations(retransmit=node.retransmit)
+        depends = [
+            planc("depends_on", self.exprs.lower(each.cluster), Constant(each.condition))
+            for each in node.depends
+        ]
+        args += self.list_argument("depends", depends)
+        args += [keyword("aliases", strings(node.aliases))] if node.aliases else []
         return args + self.actions.after_ready(node.after_ready)
 
     def nodes(self, member: m.Nodes) -> Call:

@@ -68,6 +68,17 @@ class Stop(Item):
     kill_after: float | None = None
 
 
+class Job(Item):
+    within: float | None = None
+    """Seconds in which it must complete, or None for the runtime's default."""
+
+
+class RestartPolicy(Item):
+    when: str
+    """"no", "on-failure", "always" or "unless-stopped"."""
+    limit: int | None = None
+
+
 class PlantedBug(Item):
     name: str
     sentence: str
@@ -117,6 +128,8 @@ class Service(Declaration):
     after_ready: AfterReady | None = None
     mortal: bool = False
     """Whether its nodes may exit without a fault."""
+    job: Job | None = None
+    restart: RestartPolicy | None = None
 
     def port_names(self) -> tuple[str, ...]:
         return tuple(name for name, _ in self.ports)
@@ -143,6 +156,12 @@ class NormalLinks(Item):
     rate: float | None = None
 
 
+class Dependency(Item):
+    cluster: Reference
+    condition: str = "ready"
+    """"started", "ready" or "completed"."""
+
+
 class Cluster(Declaration):
     kind: Literal["cluster"] = "cluster"
     members: tuple[Nodes, ...]
@@ -150,6 +169,9 @@ class Cluster(Declaration):
     links: NormalLinks | None = None
     retransmit: float | None = None
     after_ready: AfterReady | None = None
+    depends: tuple[Dependency, ...] = ()
+    aliases: tuple[str, ...] = ()
+    """Additional DNS names that resolve to its nodes."""
     node_names: tuple[str, ...] = ()
     """The names of all nodes. If the count is known only at run time, the largest count is used."""
     node_services: tuple[str, ...] = ()

@@ -473,7 +473,7 @@ class Setting(Node):
 
     service: command python cwd setup (Text) · env (Text/Name, Text) · param (Name, Expr) ·
     mortal (nothing) ·
-    cluster: set (Name, Expr) · retransmit (Expr) ·
+    cluster: set (Name, Expr) · retransmit (Expr) · alias (Text, ...) ·
     client: timeout (Expr) route (Name) header (Text, Text) auth (Text, Text) ·
     workload: client (Name) clients processes think operations timeout nodes (Expr) ·
     header of a plan: owner about (Text) severity (Name) seed (Number) ·
@@ -554,6 +554,17 @@ class Stop(Node):
     kill_after: Expr | None = None
 
 
+class Job(Node):
+    within: Expr | None = None
+
+
+class RestartPolicy(Node):
+    """`restart on-failure at most 5 times`."""
+
+    when: Name
+    limit: Expr | None = None
+
+
 class Plant(Node):
     name: Name
     sentence: Text
@@ -573,6 +584,17 @@ class Nodes(Node):
     label: Name | None = None
     zone: str | None = None
     spare: bool = False
+
+
+class Dependency(Node):
+    cluster: Name | Attribute
+    condition: Name | None = None
+
+
+class Depends(Node):
+    """`depends on db ready, migration completed`."""
+
+    dependencies: tuple[Dependency, ...]
 
 
 class AfterReady(Node):
@@ -714,14 +736,26 @@ class Allow(Node):
 class Service(Node):
     name: Name
     body: tuple[
-        Setting | Ports | Needs | Ready | Status | Role | Stop | Plant | Hook | AfterReady | Broken,
+        Setting
+        | Ports
+        | Needs
+        | Ready
+        | Status
+        | Role
+        | Stop
+        | Job
+        | RestartPolicy
+        | Plant
+        | Hook
+        | AfterReady
+        | Broken,
         ...,
     ]
 
 
 class Cluster(Node):
     name: Name
-    body: tuple[Nodes | NormalLinks | Setting | AfterReady | Broken, ...]
+    body: tuple[Nodes | Depends | NormalLinks | Setting | AfterReady | Broken, ...]
 
 
 class ClientTls(Node):

@@ -22,3 +22,8 @@ HTTP_METHODS = ("GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "TRA
 HOOKS = ("lie", "equivocate", "replay", "silence", "corrupt_messages")
 
 SIGNALS = ("SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT", "SIGKILL", "SIGUSR1", "SIGUSR2")
+
+RESTART_POLICIES = ("no", "on-failure", "always", "unless-stopped")
+
+START_CONDITIONS = ("started", "ready", "healthy", "completed")
+"""The conditions of `depends on`. `healthy` is Compose's word for `ready`."""

@@ -43,6 +43,7 @@ from planc_runtime.plan.entities import (
     Workload,
 )
 from planc_runtime.plan.expr import Expr, Var
+from planc_runtime.plan.lifecycle_settings import Dependency, Job, RestartPolicy
 from planc_runtime.plan.location import caller_location
 from planc_runtime.plan.requests import Request
 from planc_vocabulary.format_versions import MODULE, require_known
@@ -145,6 +146,8 @@ def service(
     hooks: Mapping[str, Request] | None = None,
     mortal: bool = False,
     after_ready: Callable[[Expr], Any] | None = None,
+    job: Job | None = None,
+    restart: RestartPolicy | None = None,
 ) -> Service:
     """Declare how one node runs. `folder` is the directory of the declaring file."""
     return Service(
@@ -171,6 +174,8 @@ def service(
         plants=plants or {},
         hooks=hooks or {},
         mortal=mortal,
+        job=job,
+        restart=restart or RestartPolicy(),
         after_ready=after_ready,
         location=caller_location(),
     )
@@ -199,9 +204,13 @@ def cluster(
     links: NormalLinks | None = None,
     retransmit: Any = None,
     after_ready: Callable[[Expr], Any] | None = None,
+    depends: Sequence[Dependency] = (),
+    aliases: Sequence[str] = (),
 ) -> Cluster:
     """Declare the nodes of a cluster. `set` overrides parameters of their services."""
-    return Cluster(name, members, set or {}, links, retransmit, after_ready)
+    return Cluster(
+        name, members, set or {}, links, retransmit, after_ready, tuple(depends), tuple(aliases)
+    )
 
 
 def operation(

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.plan.expr import Expr
+from planc_runtime.plan.lifecycle_settings import Dependency, Job, RestartPolicy
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.requests import Request
@@ -121,6 +122,8 @@ class Service:
     location: SourceLocation | None = None
     after_ready: Callable[[Expr], Any] | None = None
     """Takes the cluster's first node and returns steps that run once per cluster."""
+    job: Job | None = None
+    restart: RestartPolicy = field(default_factory=RestartPolicy)
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -152,6 +155,9 @@ class Cluster(Expr):
     links: NormalLinks | None = None
     retransmit: Any = None
     after_ready: Callable[[Expr], Any] | None = None
+    depends: tuple[Dependency, ...] = ()
+    aliases: tuple[str, ...] = ()
+    """Additional DNS names that resolve to its nodes."""
 
     def value(self, scope: Scope) -> NodeSet:
         return scope.system().cluster(self.name)

@@ -28,6 +28,7 @@ from planc_runtime.plan.entities import (
     Workload,
 )
 from planc_runtime.plan.expr import Expr, NamedValue, let
+from planc_runtime.plan.lifecycle_settings import Dependency
 from planc_runtime.plan.location import SourceLocation, caller_location
 from planc_runtime.plan.scenario_requirements import declare_requirements
 
@@ -127,6 +128,8 @@ class Scenario(Protocol):
         links: NormalLinks | None = None,
         retransmit: Any = None,
         after_ready: Callable[[Expr], Any] | None = None,
+        depends: Sequence[Dependency] = (),
+        aliases: Sequence[str] = (),
     ) -> Cluster:
         """Start a cluster that is local to this scenario."""
 

@@ -10,7 +10,12 @@ from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.tree_builder.base import Children
 from planc.syntax.tree_builder.statements import Statements
-from planc.vocabulary.keywords import CLIENT_PROTOCOLS, DISTRIBUTIONS
+from planc.vocabulary.keywords import (
+    CLIENT_PROTOCOLS,
+    DISTRIBUTIONS,
+    RESTART_POLICIES,
+    START_CONDITIONS,
+)
 from planc.vocabulary.plugins import plugin_names
 from planc_vocabulary.protocols import GROUP
 from planc_vocabulary.tls_file_names import CLIENT_CERTIFICATES, VERSIONS
@@ -152,6 +157,13 @@ class Declarations(Statements):
             )
         return n.Stop(span, signal, after)
 
+    def job(self, span: Span, children: Children) -> n.Job:
+        return n.Job(span, children[0])
+
+    def restart_policy(self, span: Span, children: Children) -> n.RestartPolicy:
+        self.known_word(children[0], RESTART_POLICIES, "restart policy")
+        return n.RestartPolicy(span, *children)
+
     def plant(self, span: Span, children: Children) -> n.Plant:
         settings = tuple(each for each in children[2:] if isinstance(each, n.Setting))
         return n.Plant(span, children[0], children[1], settings)
@@ -171,6 +183,14 @@ class Declarations(Statements):
     def spare(self, span: Span, children: Children) -> n.Nodes:
         count, service, label, zone = children
         return n.Nodes(span, count, service, label, zone and zone.id, spare=True)
+
+    def depends(self, span: Span, children: Children) -> n.Depends:
+        return n.Depends(span, tuple(children))
+
+    def dependency(self, span: Span, children: Children) -> n.Dependency:
+        if children[1] is not None:
+            self.known_word(children[1], START_CONDITIONS, "start condition")
+        return n.Dependency(span, *children)
 
     def after_ready(self, span: Span, children: Children) -> n.AfterReady:
         return n.AfterReady(span, children[0])

@@ -37,6 +37,7 @@ from planc_runtime.plan.entities import (
     Workload,
 )
 from planc_runtime.plan.expr import Expr, NamedValue, describe, evaluate, value_of
+from planc_runtime.plan.lifecycle_settings import Dependency
 from planc_runtime.plan.location import SourceLocation, caller_location, result_is_assigned
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.requests import NOTHING
@@ -153,9 +154,18 @@ class Interpreter:
         links: NormalLinks | None = None,
         retransmit: Any = None,
         after_ready: Callable[[Expr], Any] | None = None,
+        depends: Sequence[Dependency] = (),
+        aliases: Sequence[str] = (),
     ) -> Cluster:
         declared = declaration_builders.cluster(
-            name, *members, set=set, links=links, retransmit=retransmit, after_ready=after_ready
+            name,
+            *members,
+            set=set,
+            links=links,
+            retransmit=retransmit,
+            after_ready=after_ready,
+            depends=depends,
+            aliases=aliases,
         )
         await self._launcher.launch([declared])
         return declared

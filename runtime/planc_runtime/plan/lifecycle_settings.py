@@ -1,0 +1,50 @@
+"""Settings that control when nodes start and restart: dependencies, jobs and restart policies."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from planc_runtime.plan.entities import Cluster
+
+
+@dataclass(frozen=True, slots=True)
+class Dependency:
+    """A cluster that must reach a condition before another cluster starts."""
+
+    cluster: str
+    condition: str = "ready"
+    """"started", "ready" or "completed". A job is ready when it has completed."""
+
+
+@dataclass(frozen=True, slots=True)
+class Job:
+    """The mark of a service whose nodes run once and must exit with 0 before the scenario."""
+
+    within: float = 600.0
+
+
+@dataclass(frozen=True, slots=True)
+class RestartPolicy:
+    """The rule for restarting a node that exits by itself."""
+
+    when: str = "no"
+    """"no", "on-failure", "always" or "unless-stopped"."""
+    limit: int | None = None
+    """The maximum number of consecutive automatic restarts, for "on-failure"."""
+
+
+def depends_on(cluster: Cluster | str, condition: str = "ready") -> Dependency:
+    """Declare that a cluster starts after another one has started, is ready or has completed."""
+    return Dependency(cluster if isinstance(cluster, str) else cluster.name, condition)
+
+
+def job(within: float = 600.0) -> Job:
+    """Declare that a service runs to completion, and its deadline in seconds."""
+    return Job(within)
+
+
+def restart_policy(when: str, limit: int | None = None) -> RestartPolicy:
+    """Declare when a node that exits by itself is restarted."""
+    return RestartPolicy(when, limit)
