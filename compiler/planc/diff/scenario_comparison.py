@@ -52,6 +52,7 @@ def compare_scenario(
         )
     compare_run_settings(differ, old, new)
     compare_mortality(differ, old, new)
+    compare_idle_faults(differ, old, new)
     compare_backends(differ, old, new)
     scope = compare_tables(differ, old, new)
     compare_own_clusters(differ, old, new, scope)
@@ -140,6 +141,12 @@ def compare_mortality(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
     texts = tuple("allowed" if each.mortal else "not allowed" for each in (old, new))
     subject = "unexpected exits of nodes"
     differ.add(verdict, "mortal", subject, old, new, texts=(texts[0], texts[1]))
+
+
+def compare_idle_faults(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
+    verdict = by_size(old.allows_idle_faults, new.allows_idle_faults, WEAKER)
+    texts = ["allowed" if each.allows_idle_faults else "not allowed" for each in (old, new)]
+    differ.add(verdict, "fault", "faults without an effect", old, new, texts=(texts[0], texts[1]))
 
 
 def seconds(value: float | None) -> str:

@@ -209,6 +209,7 @@ class _PlanModule(_Module):
             skipped = {name: entry(name, Constant(reason)) for name, reason in node.skip_on}
             arguments.append(keyword("skip_on", Dict(tuple(skipped.values()))))
         arguments += constants({"mortal": node.mortal or None})
+        arguments += constants({"idle_faults": node.allows_idle_faults or None})
         if units := units_of(node):
             named = [entry(parameters[name], Constant(unit)) for name, unit in units.items()]
             arguments.append(keyword("units", Dict(tuple(named))))

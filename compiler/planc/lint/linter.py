@@ -10,6 +10,7 @@ from planc.lint.registry import Selection
 from planc.lint.rule import Finding, Rule
 from planc.lint.rule_inputs import File, Subject
 from planc.lint.suppressions import DIFF_RULE, Suppression, Suppressions, unused
+from planc.model.plan import IDLE_FAULTS
 
 UNUSED, UNKNOWN, EMPTY = "unused-allow", "unknown-rule", "allow-without-reason"
 
@@ -86,7 +87,10 @@ def _check_suppressions(
 
 
 def _unknown(suppression: Suppression, known: Iterable[str]) -> Finding:
-    suggestion = did_you_mean(suppression.rule, [*known, DIFF_RULE])
+    if suppression.rule == IDLE_FAULTS:
+        message = f"`allow {IDLE_FAULTS}` has no effect outside a scenario"
+        return Finding(suppression.name_span, message, help="move it into each scenario")
+    suggestion = did_you_mean(suppression.rule, [*known, DIFF_RULE, IDLE_FAULTS])
     return Finding(
         suppression.name_span,
         f"there is no lint rule `{suppression.rule}`",

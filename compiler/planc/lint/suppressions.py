@@ -1,8 +1,8 @@
 """Suppression of lint findings with `allow RULE "reason"`.
 
 An `allow` in a scenario applies to that scenario, and one at the top level applies to the whole
-file. `allow weaker` belongs to `planc diff` and is ignored here. Suppressed findings are never
-fixed.
+file. `allow weaker` belongs to `planc diff`, and a scenario's `allow idle-faults` to its verdict,
+so both are ignored here. Suppressed findings are never fixed.
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 
 from planc.diagnostics import Diagnostic
 from planc.lint.rule_inputs import File
+from planc.model.plan import IDLE_FAULTS
 from planc.source import Span
 from planc.syntax import nodes as n
 
@@ -42,7 +43,7 @@ class Suppressions:
         found = cls()
         for file in files:
             for node, within in _lines(file.tree):
-                if node.rule.id != DIFF_RULE:
+                if node.rule.id != DIFF_RULE and not (within and node.rule.id == IDLE_FAULTS):
                     reason = "".join(part for part in node.reason.parts if isinstance(part, str))
                     found.entries.append(
                         Suppression(node.rule.id, reason.strip(), node.span, node.rule.span, within)

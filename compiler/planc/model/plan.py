@@ -22,6 +22,10 @@ class Loop(Item):
     values: Expression
 
 
+IDLE_FAULTS = "idle-faults"
+"""The name after `allow` that concerns the verdict, and is not a lint rule."""
+
+
 class Suppression(Item):
     """`allow RULE "reason"`: a suppression of a lint finding."""
 
@@ -56,6 +60,11 @@ class Scenario(Item):
     capabilities: tuple[str, ...] = ()
     """The capabilities that a backend must have, sorted."""
     body: tuple[Statement, ...]
+
+    @property
+    def allows_idle_faults(self) -> bool:
+        """Whether it can pass although a fault was applied without having an effect."""
+        return any(each.rule == IDLE_FAULTS for each in self.allows)
 
 
 class Library(Part):

@@ -138,6 +138,8 @@ class _PlanDescriber(StatementDescriber):
             description.append(f"This runs only on {join_words(list(scenario.only_on))}.")
         if scenario.mortal:
             description.append("Its nodes may exit on their own.")
+        if scenario.allows_idle_faults:
+            description.append("It can pass even if a fault has no effect.")
         for backend, reason in scenario.skip_on:
             description.append(f"It is skipped on {backend}{f': {reason}' if reason else ''}.")
         return description

@@ -56,6 +56,8 @@ class ScenarioDeclaration:
     """The unit of each parameter that has one: "s", "ratio", "bytes", "/s" or "bit/s"."""
     location: SourceLocation | None = None
     simulator: int | None = None
+    idle_faults: bool = False
+    """True if a fault without an effect does not make the scenario inconclusive."""
 
     @property
     def function(self) -> str:
@@ -213,6 +215,7 @@ def scenario(
     only_on: Sequence[str] = (),
     skip_on: Mapping[str, str] | None = None,
     mortal: bool = False,
+    idle_faults: bool = False,
     units: Mapping[str, str] | None = None,
     needs: Sequence[str] | None = None,
     user_code: Sequence[str | Client] = (),
@@ -244,6 +247,7 @@ def scenario(
             only_on=tuple(only_on),
             skip_on=skip_on or {},
             mortal=mortal,
+            idle_faults=idle_faults,
             parameters=getattr(body, PARAMETERS, ()),
             units=units or {},
             location=location,

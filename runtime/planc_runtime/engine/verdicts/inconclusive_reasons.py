@@ -21,6 +21,7 @@ from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.sql_row import NO_COLUMN
 from planc_runtime.plan.scenario_requirements import names_in
+from planc_runtime.results.summary import FaultSummary
 from planc_runtime.workloads import LoadStats
 
 MAX_LAG = 0.1
@@ -58,7 +59,9 @@ class InconclusiveReasons:
         yield from self._omissions()
         yield from self._nothing_evaluated()
         yield from self._missed_faults()
-        yield from self._ineffective_faults()
+        if not self.config.declaration.idle_faults:
+            for record in self.ineffective_faults():
+                yield f"{record.line}: `{record.name}` had no effect: {record.effect}"
         yield from self._unanswered_workloads()
         yield from self._missing_columns()
         yield from self.absent_keys.inconclusive_reasons()
@@ -89,8 +92,8 @@ class InconclusiveReasons:
                 record = faults[0].record
                 yield f"{record.line}: `{record.name}` was {record.hold.value}: {record.proof}"
 
-    def _ineffective_faults(self) -> Iterator[str]:
-        """Yield a reason for each statement whose faults were applied but had no effect.
+    def ineffective_faults(self) -> Iterator[FaultSummary]:
+        """Yield the first fault of each statement whose faults were applied but had no effect.
 
         One fault of the statement that had an effect, or whose effect is unknown, is enough.
         """
@@ -101,7 +104,7 @@ class InconclusiveReasons:
             if faults[0].kind in CLOCKS:
                 continue
             if applied and all(record.met == 0 for record in applied):
-                yield f"{applied[0].line}: `{applied[0].name}` had no effect: {applied[0].effect}"
+                yield applied[0]
 
     def _by_statement(self) -> Iterable[list[ActiveFault]]:
         statements: dict[object, list[ActiveFault]] = {}

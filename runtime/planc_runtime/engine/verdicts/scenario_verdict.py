@@ -229,6 +229,7 @@ class ScenarioOutcome:
         decided = summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE)
         if interrupted or not (decided or summary.verdict is ScenarioVerdict.INTERRUPTED):
             return
+        step_failed = summary.verdict is ScenarioVerdict.FAILED
         self._fail_unexpected_exits()
         failed = [e for e in summary.expectations if e.result is Result.FAILED]
         unknown = [e for e in summary.expectations if e.result is Result.INCONCLUSIVE]
@@ -244,6 +245,7 @@ class ScenarioOutcome:
         else:
             summary.verdict, summary.because = ScenarioVerdict.PASSED, ""
         self._mention_expected_exits()
+        self._mention_faults(step_failed=step_failed)
         if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
             logs = [Log(node.name, node.save_log(), LogSizes()) for node in self.topology.nodes()]
             summary.because = "\n".join(
@@ -278,6 +280,16 @@ class ScenarioOutcome:
             for exited in self.exits.all:
                 if exited.cause:
                     self.recorder.summary.because += f"\n{exited}"
+
+    def _mention_faults(self, *, step_failed: bool) -> None:
+        """Name the fault before a failed step, and the faults that the plan allows to be idle."""
+        summary, faults = self.recorder.summary, self.faults.all
+        if step_failed and len({each.record.line for each in faults}) > 1:
+            last = faults[-1].record
+            summary.because += f"\nthe last fault was `{last.name}` at {last.line}"
+        if self.config.declaration.idle_faults:
+            idle = [f"`{each.name}`" for each in self.inconclusive.ineffective_faults()]
+            summary.remarks += [f"no effect, as allowed: {', '.join(idle)}"] if idle else []
 
     def fill_in(self) -> None:
         """Complete the summary with the run's duration, faults, workloads and nodes."""
