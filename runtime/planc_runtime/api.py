@@ -87,6 +87,7 @@ from planc_runtime.plan.compound_expr import (
     record,
     text,
 )
+from planc_runtime.plan.container_builders import container, image_build, mount, ulimit
 from planc_runtime.plan.declaration_builders import (
     binary,
     client,
@@ -295,6 +296,7 @@ __all__ = [
     "client",
     "cluster",
     "command",
+    "container",
     "contains",
     "corrupt",
     "corrupt_messages",
@@ -348,6 +350,7 @@ __all__ = [
     "history",
     "http",
     "if_else",
+    "image_build",
     "inject",
     "int_",
     "interleaving",
@@ -392,6 +395,7 @@ __all__ = [
     "minority",
     "mock",
     "module",
+    "mount",
     "near",
     "negate",
     "no_acknowledged_write_is_lost",
@@ -476,6 +480,7 @@ __all__ = [
     "transaction",
     "transition",
     "turn",
+    "ulimit",
     "unbase64",
     "unique",
     "upper",

@@ -11,6 +11,7 @@ from enum import StrEnum
 from pathlib import Path
 from typing import Any, Protocol, runtime_checkable
 
+from planc_runtime.interfaces.container import Container
 from planc_runtime.interfaces.fault_evidence import Evidence
 
 
@@ -130,6 +131,10 @@ class Launch:
     """Local directories that are prepended to PATH, so that scripts find the programs of the
     service.
     """
+    container: Container | None = None
+    """The image and settings of the node's container, if its service declares them."""
+    user: str = ""
+    """The user of the service, for backends that change the user themselves."""
 
 
 class NodeLog(Protocol):

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
+from planc_runtime.interfaces.container import Container
 from planc_runtime.plan.compound_expr import Either
 from planc_runtime.plan.entities import (
     BinaryNeed,
@@ -148,6 +149,7 @@ def service(
     after_ready: Callable[[Expr], Any] | None = None,
     job: Job | None = None,
     restart: RestartPolicy | None = None,
+    container: Container | None = None,
 ) -> Service:
     """Declare how one node runs. `folder` is the directory of the declaring file."""
     return Service(
@@ -176,6 +178,7 @@ def service(
         mortal=mortal,
         job=job,
         restart=restart or RestartPolicy(),
+        container=container,
         after_ready=after_ready,
         location=caller_location(),
     )

@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from planc_runtime.interfaces.container import Container
 from planc_runtime.plan.expr import Expr
 from planc_runtime.plan.lifecycle_settings import Dependency, Job, RestartPolicy
 from planc_runtime.plan.location import SourceLocation
@@ -124,6 +125,7 @@ class Service:
     """Takes the cluster's first node and returns steps that run once per cluster."""
     job: Job | None = None
     restart: RestartPolicy = field(default_factory=RestartPolicy)
+    container: Container | None = None
 
 
 @dataclass(frozen=True, eq=False, slots=True)

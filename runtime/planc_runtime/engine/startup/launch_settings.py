@@ -20,6 +20,7 @@ from planc_runtime.engine.nodes.template_rendering import (
     render_templates,
 )
 from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.startup.container_rendering import render_container
 from planc_runtime.engine.startup.copied_file_reader import copies_of
 from planc_runtime.engine.startup.planted_bug_selection import planted
 from planc_runtime.engine.startup.run_as_user import as_user
@@ -100,6 +101,8 @@ class LaunchBuilder:
             if service.cwd is None
             else _cwd(render_template(service.cwd, scope), folder, self.config.root),
             programs=() if self.world.name == "sim" else program_folders(service, self.config.root),
+            container=service.container and render_container(service.container, scope, folder),
+            user="" if service.user is None else render_template(service.user, scope),
         )
 
     def _argv(
