@@ -61,9 +61,11 @@ def import_image(
         return name
     options = [f"--change={change}" for change in (*changes, f"LABEL {_LABEL}={digest}")]
     command = ["docker", "import", *options, "-", name]
-    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as docker:
-        with tarfile.open(fileobj=docker.stdin, mode="w|") as archive:
-            _fill(archive, members, texts)
+    with (
+        subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as docker,
+        tarfile.open(fileobj=docker.stdin, mode="w|") as archive,
+    ):
+        _fill(archive, members, texts)
     if docker.returncode:
         raise RuntimeError(f"docker import of {name} exited with {docker.returncode}")
     return name

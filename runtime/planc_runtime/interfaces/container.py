@@ -82,8 +82,8 @@ class Ulimit:
 class Container:
     """The container of a service. A field that is None keeps the setting of the image.
 
-    The service's own `command`, `env`, `user` and `stop` apply too. Its `command` is a whole
-    command line, so it replaces both `entrypoint` and `command` of the container.
+    The service's own `command`, `env`, `user` and `stop` apply too. Its `command` replaces that
+    of the container.
     """
 
     image: str | None = None

@@ -98,6 +98,8 @@ class StopPolicy:
     signal: str = "SIGTERM"
     kill_after: float = 5.0
     """Seconds until SIGKILL follows."""
+    declared: bool = False
+    """True if the plan names the signal, which then replaces the stop signal of an image."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,6 +137,8 @@ class Launch:
     """The image and settings of the node's container, if its service declares them."""
     user: str = ""
     """The user of the service, for backends that change the user themselves."""
+    extra_args: tuple[str, ...] = ()
+    """Arguments that follow the command of the container or image, if `argv` is None."""
 
 
 class NodeLog(Protocol):

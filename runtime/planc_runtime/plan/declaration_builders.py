@@ -108,7 +108,7 @@ def metrics(request: Request, every: Any = 1.0) -> Metrics:
 
 def stop(signal: str = "SIGTERM", kill_after: Any = 5.0) -> Stop:
     """Declare the signal that stops a node, and the grace period in seconds before it is killed."""
-    return Stop(signal, kill_after)
+    return Stop(signal, kill_after, declared=True)
 
 
 def plant(

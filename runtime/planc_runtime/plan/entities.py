@@ -78,6 +78,8 @@ class Metrics:
 class Stop:
     signal: str = "SIGTERM"
     kill_after: Any = 5.0
+    declared: bool = False
+    """True if the plan names the signal, which then replaces the stop signal of an image."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)
