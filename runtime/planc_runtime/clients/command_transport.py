@@ -11,11 +11,13 @@ import signal
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.clients.errors import NotSent, Unsendable
+from planc_runtime.clients.errors import NoResponse, NotSent, Unsendable
 from planc_runtime.clients.outcome import build_reply
 from planc_runtime.clients.spec import ClientSpec, Command, Endpoint, OperationSpec, Scope
+from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import PROGRAM_PREFIX
 from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.node_commands import NODE_PROGRAMS, CommandResult, NotStarted
 from planc_runtime.interfaces.operation_outcome import Outcome
 
 LIMIT = 1 << 20
@@ -40,10 +42,24 @@ class CommandTransport:
         )
         assert isinstance(request, Command)
         self.sent = False
-        fields = await run(request.argv, self)
+        fields = await self._run_in_node(endpoint, request.argv) or await run(request.argv, self)
         succeeded = fields["exit"] == 0 or fields["exit"] in operation.value_statuses
         outcome = Outcome.OK if succeeded else Outcome.UNKNOWN
         return build_reply(operation, outcome, {**fields, **scope}, fields)
+
+    async def _run_in_node(self, endpoint: Endpoint, argv: tuple[str, ...]) -> CommandResult | None:
+        """Run a command inside its node. Return None if it belongs on the client's host."""
+        if (run_in_node := NODE_PROGRAMS.get()) is None:
+            return None
+        self.sent = True
+        try:
+            fields = await run_in_node(endpoint.node, argv)
+        except NotStarted as error:
+            raise NotSent(error.message) from None
+        except CannotRun as error:
+            raise NoResponse(error.message) from None
+        self.sent = fields is not None
+        return fields
 
     async def drop(self, endpoint: Endpoint) -> None:
         return

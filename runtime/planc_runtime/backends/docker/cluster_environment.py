@@ -15,23 +15,39 @@ from typing import Any
 from planc_runtime.backend_support.file_damage import damage as damaged
 from planc_runtime.backend_support.file_damage import damage_evidence
 from planc_runtime.backend_support.launch import node_coverage
-from planc_runtime.backends.docker import capabilities, pause_fault
+from planc_runtime.backends.docker import (
+    capabilities,
+    host_command_server,
+    host_commands,
+    launcher,
+    pause_fault,
+)
 from planc_runtime.backends.docker.config import DockerConfig
+from planc_runtime.backends.docker.container import ContainerSpec
 from planc_runtime.backends.docker.container_spec_builder import SpecBuilder
 from planc_runtime.backends.docker.engine_client import EngineClient
+from planc_runtime.backends.docker.exec_api import ExecApi
 from planc_runtime.backends.docker.exit_events import ExitWatcher
 from planc_runtime.backends.docker.host_faults import DockerHostFaults
 from planc_runtime.backends.docker.host_image_builder import ensure_image
 from planc_runtime.backends.docker.netns_client import ContainerNetwork, open_network
 from planc_runtime.backends.docker.netns_holder_containers import NetworkHolders
 from planc_runtime.backends.docker.node import DockerNode, HostFaultCalls
+from planc_runtime.backends.docker.node_commands import ContainerCommands
 from planc_runtime.backends.docker.ownership_labels import Labels
 from planc_runtime.backends.docker.reaper_client import Reaper, remove_orphans
 from planc_runtime.errors import CannotRun, NotSupported, PlancError
-from planc_runtime.interfaces.backend import Damage, FaultHandle, Settings
+from planc_runtime.interfaces.backend import (
+    Damage,
+    FaultHandle,
+    HostCommand,
+    RunningCommand,
+    Settings,
+)
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, LinkRule, Pairs, ResourceRule
-from planc_runtime.interfaces.node import Placement
+from planc_runtime.interfaces.node import Launch, Placement
+from planc_runtime.interfaces.node_commands import NODE_PROGRAMS, CommandResult, NodeCommand
 from planc_runtime.linux.host_faults.fault_rule_merging import State
 
 _FIRST_PORT = 20000
@@ -91,6 +107,11 @@ class DockerWorld:
         self._network = network
         self._holders = NetworkHolders(self._engine, self._run_labels, image, network)
         self._specs = SpecBuilder(self._settings, self._options, self._run_labels, image, names)
+        api = ExecApi(self._engine.socket, lambda pid: network.rpc.request("kill_command", pid=pid))
+        self._commands = ContainerCommands(
+            self._engine, api, self._nodes, image, self._has_image, self._idle_spec
+        )
+        NODE_PROGRAMS.set(self._commands.run_for_client)
         self.capabilities, self.missing = capabilities.detect(
             network.capabilities, network.missing, await self._engine.request(self._engine.info)
         )
@@ -138,6 +159,33 @@ class DockerWorld:
     def host(self, name: str) -> contextvars.Context:
         """Return a context of this process whose sockets are on a host of the test network."""
         return self.network.host(name)
+
+    async def exec_command(self, host: str, command: HostCommand) -> RunningCommand:
+        """Run a program of this host on a host of the test network; see `CanExec`."""
+        await self._holders.ready({host})
+        self.network.place(host)
+        return await host_commands.start(self._settings.directory, host, command)
+
+    def open_socket_channel(self) -> int:
+        return self.network.open_socket_channel()
+
+    async def run_in_node(self, node: str, command: NodeCommand) -> CommandResult | None:
+        return await self._commands.run(node, command)
+
+    @property
+    def remarks(self) -> list[str]:
+        return list(self._commands.remarks)
+
+    def _has_image(self, launch: Launch) -> bool:
+        return launch.container is not None or self.uses_image(launch.service)
+
+    async def _idle_spec(self, node: DockerNode, launch: Launch) -> ContainerSpec:
+        if node.container is not None:
+            spec = node.container.spec
+        else:
+            holder = await self._holders.of(node.placement.name)
+            spec = self._specs.make(launch, node.placement, holder)
+        return launcher.idle(spec, self._settings.directory.absolute() / "names")
 
     async def impair(self, pairs: Pairs, rule: LinkRule) -> FaultHandle:
         await self._holders.ready({name for pair in pairs for name in pair})
@@ -241,6 +289,7 @@ class DockerWorld:
             if self._network is not None:
                 self._network.close()
             self._engine.close()
+            (self._settings.directory / host_command_server.SOCKET).unlink(missing_ok=True)
             node_coverage.remove_partial_data(self._settings.directory)
 
     async def _end_nodes(self) -> None:

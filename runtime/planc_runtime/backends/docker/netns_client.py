@@ -11,10 +11,11 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.backends.docker import host_image_builder, netns_server
+from planc_runtime.backends.docker import host_commands, host_image_builder, netns_server
 from planc_runtime.backends.docker.engine_client import EngineClient, explain
 from planc_runtime.backends.docker.ownership_labels import Labels
 from planc_runtime.errors import CannotRun
+from planc_runtime.linux.netns import namespaces
 from planc_runtime.linux.netns.bridge import NETWORK, NETWORK6
 from planc_runtime.linux.netns.network import TESTER, NetnsNetwork
 from planc_runtime.linux.netns.network_capabilities import NetworkMode
@@ -35,8 +36,15 @@ _probed_modes: dict[str, NetworkMode] = {}
 class ContainerNetwork(NetnsNetwork):
     """The test network of a Docker world. A node reserves its address before its holder exists."""
 
-    def __init__(self, rpc: NetnsClient, engine: EngineClient, seed: str) -> None:
+    def __init__(self, rpc: NetnsClient, engine: EngineClient, seed: str, directory: Path) -> None:
+        self._directory = directory
+        self._may_enter = namespaces.has_sys_admin()
         super().__init__(rpc, _probe_mode(rpc, engine), seed)
+
+    def _program_prefix(self, name: str) -> tuple[str, ...]:
+        if self._may_enter:
+            return super()._program_prefix(name)
+        return host_commands.prefix(self._directory, name)
 
     def reserve(self, name: str) -> tuple[str, str | None]:
         """Return the future IPv4 address of a node, and its IPv6 address if there is one."""
@@ -55,7 +63,7 @@ async def open_network(
             channel = await engine.request(_accept, listener, container)
         finally:
             (names / netns_server.SOCKET).unlink(missing_ok=True)
-    return ContainerNetwork(NetnsClient(channel), engine, str(seed))
+    return ContainerNetwork(NetnsClient(channel), engine, str(seed), names.parent)
 
 
 def _probe_mode(rpc: NetnsClient, engine: EngineClient) -> NetworkMode:

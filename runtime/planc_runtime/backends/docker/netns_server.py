@@ -15,6 +15,7 @@ import contextlib
 import json
 import os
 import selectors
+import signal
 import socket
 import struct
 import sys
@@ -22,12 +23,12 @@ import time
 from collections.abc import Iterator, Set
 from typing import Any
 
-from planc_runtime.backends.docker import seccomp_shim
+from planc_runtime.backends.docker import host_command_server, seccomp_shim
 from planc_runtime.linux.detection import network_mode
 from planc_runtime.linux.host_faults import feature_probe
 from planc_runtime.linux.host_faults.injector import HostFaultInjector, State
 from planc_runtime.linux.netns.rpc_server import ROOT, NetnsServer, Reply
-from planc_runtime.linux.process import libc, procfs
+from planc_runtime.linux.process import libc, process_tree_signals, procfs
 from planc_runtime.linux.process.cpu_contention_meter import CpuWaitMeter
 
 SOCKET = "netns.sock"
@@ -51,7 +52,9 @@ class ContainerNetnsServer(NetnsServer):
         """The injectors by the pid of each container's init process."""
 
         self._shim_listener = _listen()
-        selector.register(self._shim_listener, selectors.EVENT_READ)
+        self._command_listener = host_command_server.listen(os.path.dirname(names))
+        for listener in (self._shim_listener, self._command_listener):
+            selector.register(listener, selectors.EVENT_READ)
 
     def timeout(self) -> float | None:
         waits = [machine.timeout() for machine in self._injectors.values()]
@@ -61,6 +64,8 @@ class ContainerNetnsServer(NetnsServer):
         """Accept new programs, and handle pending system calls and clock updates."""
         if self._shim_listener in ready:
             self._accept_shim()
+        if self._command_listener in ready:
+            host_command_server.accept(self._command_listener, self.enter_host)
         for machine in self._injectors.values():
             machine.process_events(ready)
 
@@ -111,6 +116,14 @@ class ContainerNetnsServer(NetnsServer):
         machine.close()
         return machine.syncs(), []
 
+    def _do_kill_command(self, pid: int) -> Reply:
+        """Kill a command in a container, which the engine has started in a session of its own."""
+        session = [int(name) for name in os.listdir("/proc") if _session(name) == pid]
+        below = [process.pid for member in session for process in procfs.descendants(member)]
+        for member in (*session, *below, pid):
+            process_tree_signals.send(member, signal.SIGKILL)
+        return None, []
+
     def _do_cpu_wait(self, pids: list[int]) -> Reply:
         return {"seconds": self._cpu_meter.read(pids)}, []
 
@@ -123,6 +136,14 @@ class ContainerNetnsServer(NetnsServer):
             "threads": sum(map(procfs.thread_count, pids)),
         }
         return found, []
+
+
+def _session(name: str) -> int | None:
+    """Return the session of the process that an entry of /proc describes."""
+    try:
+        return os.getsid(int(name))
+    except (OSError, ValueError):
+        return None
 
 
 @contextlib.contextmanager

@@ -22,6 +22,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.backend import CanExec, HostCommand, World
+from planc_runtime.interfaces.node_commands import NodeCommand, RunsInNodes
 from planc_runtime.plan.requests import Command
 
 _MAX_OUTPUT = 1 << 20
@@ -40,9 +41,13 @@ class NodeCommands:
     async def run_command(self, node: ClusterNode, command: Command) -> dict[str, Any]:
         """Run the command of a readiness, status or metrics probe. See `run_on_node`."""
         argv = render_argv(command.text, self.context.scope().with_names(**node.names()))
-        return await (self.run_on_node(node, argv) if command.on is None else run_locally(argv))
+        if command.on is not None:
+            return await run_locally(argv)
+        return await self.run_on_node(node, argv, probe=True)
 
-    async def run_on_node(self, node: ClusterNode, argv: tuple[str, ...]) -> dict[str, Any]:
+    async def run_on_node(
+        self, node: ClusterNode, argv: tuple[str, ...], *, probe: bool = False
+    ) -> dict[str, Any]:
         """Run a program on a node's host and return its `exit`, `output` and `errors`.
 
         Raises StepFailed if it cannot be started. Cancellation kills all of its processes.
@@ -51,6 +56,13 @@ class NodeCommands:
         program = (self._program(node, argv[0]), *argv[1:])
         if node.launch is None:
             return await run_locally(program)
+        if isinstance(world, RunsInNodes):
+            try:
+                inside = NodeCommand(argv, node.launch, program[0], probe)
+                if (result := await world.run_in_node(node.machine, inside)) is not None:
+                    return result
+            except CannotRun as error:
+                raise StepFailed(f"{argv[0]} on {node.name}: {error.message}") from None
         if not isinstance(world, CanExec):
             # The program cannot enter the node's host, but it must act on that node's files.
             return await run_locally(program, node.launch.cwd or node.placement.data)

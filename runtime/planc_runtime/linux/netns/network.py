@@ -100,12 +100,15 @@ class NetnsNetwork:
         """Make the current context act as a host."""
         HOST.set(name)
         socket_factory.use_factory(socket_factory.NetnsSocketFactory(self.rpc, name))
+        PROGRAM_PREFIX.set(self._program_prefix(name))
+
+    def _program_prefix(self, name: str) -> tuple[str, ...]:
         fd_folder = f"/proc/{os.getpid()}/fd"
         namespace_paths = (
             f"{fd_folder}/{self._user_namespace}",
             f"{fd_folder}/{self._networks[name]}",
         )
-        PROGRAM_PREFIX.set((sys.executable, "-I", "-S", str(_EXEC_SCRIPT), *namespace_paths))
+        return (sys.executable, "-I", "-S", str(_EXEC_SCRIPT), *namespace_paths)
 
     def socket(
         self, name: str, kind: int, family: socket.AddressFamily = socket.AF_INET
