@@ -12,6 +12,7 @@ from typing import Any
 
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.monitor.monitors import Monitors
+from planc_runtime.engine.monitor.restart_supervisor import RestartSupervisor
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.detector import OverloadMonitor
@@ -26,6 +27,7 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.engine.statements.interpreter import Interpreter
 from planc_runtime.engine.usercode.dispatcher import UserCode
+from planc_runtime.engine.verdicts.crash_loops import CrashLoops
 from planc_runtime.engine.verdicts.scenario_verdict import (
     OutOfTime,
     ScenarioOutcome,
@@ -61,6 +63,8 @@ class Lifecycle:
     launcher: ClusterLauncher
     mocks: MockServers
     interpreter: Interpreter
+    supervisor: RestartSupervisor
+    crash_loops: CrashLoops
 
     async def run(self, parameters: Mapping[str, Any]) -> None:
         try:
@@ -127,6 +131,7 @@ class Lifecycle:
         """Check the remaining invariants and determine the verdict."""
         self.recorder.emit("scenario", phase="check")
         await self.interpreter.check_invariants()
+        await self.crash_loops.check()
         self.outcome.conclude()
         with writing(self.config.folder):
             await self.controls.finish()
@@ -147,6 +152,7 @@ class Lifecycle:
 
     async def _tear_down(self) -> None:
         """Close what the engine opened. The backend stops the nodes and closes the world."""
+        await self.supervisor.close(self.topology.nodes())
         await self.interpreter.close()
         await self.monitors.close()
         await self.mocks.close()

@@ -25,10 +25,11 @@ from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
 from planc_runtime.engine.monitor.monitors import Monitors
 from planc_runtime.engine.monitor.node_value_readers import ValueReaders
 from planc_runtime.engine.monitor.resource_gauges import ResourceGauges
+from planc_runtime.engine.monitor.restart_supervisor import RestartSupervisor
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
 from planc_runtime.engine.nodes.certificates import Certificates
-from planc_runtime.engine.nodes.node import NodeListener
+from planc_runtime.engine.nodes.node import ClusterNode, NodeListener
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.probes.node_commands import NodeCommands
@@ -37,10 +38,12 @@ from planc_runtime.engine.probes.status import StatusProbe
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.cluster_initializer import ClusterStarter
 from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
+from planc_runtime.engine.startup.group_names import GroupNames
 from planc_runtime.engine.startup.launch_settings import LaunchBuilder
 from planc_runtime.engine.startup.mock_server import MockServers
 from planc_runtime.engine.startup.node_placement import NodePlacer
 from planc_runtime.engine.startup.node_starter import NodeStarter
+from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.state.cluster_view import ClusterView
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.event_log import EventLog
@@ -59,6 +62,7 @@ from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.verdicts.baseline_comparison import Baselines
 from planc_runtime.engine.verdicts.convergence_retries import Convergence
+from planc_runtime.engine.verdicts.crash_loops import CrashLoops
 from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
 from planc_runtime.engine.verdicts.final_reads import FinalReads
 from planc_runtime.engine.verdicts.history_checks import HistoryChecks
@@ -94,7 +98,8 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     readiness = Readiness(config, world, context, user_code, commands)
     status_probe = StatusProbe(context, user_code, commands)
     log_timestamps = LogTimestamps(config.folder / "arrivals.jsonl", world.now)
-    exits = UnexpectedExits(config, world, recorder, faults)
+    exits = UnexpectedExits(config, world, faults)
+    supervisor = RestartSupervisor(world.now, exits)
     observer = Observer(world, recorder, observations, status_probe, log_timestamps, exits)
     gauges = ResourceGauges(config, topology, context)
     scraper = MetricsScraper(config, context, user_code, commands, recorder.window_boundary)
@@ -203,16 +208,23 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     )
 
     # Start-up.
+    def watch(node: ClusterNode) -> None:
+        observer.watch(node)
+        supervisor.watch(node)
+
+    group_names = GroupNames(topology)
     listener = NodeListener(
         recorder.emit,
         exits.check,
-        observer.watch,
+        watch,
         observations.unknown_reason,
         certificates.for_probes,
+        group_names.set_listed,
     )
     placer = NodePlacer(topology, context, listener, config.folder.absolute() / "logs")
     launch_builder = LaunchBuilder(config, world, context, certificates)
-    node_starter = NodeStarter(config, topology, context, commands, readiness)
+    waiter = StartWaiter(context, readiness, supervisor)
+    node_starter = NodeStarter(config, topology, context, commands, waiter)
     cluster_starter = ClusterStarter(topology, observer, injectors, node_starter)
     launcher = ClusterLauncher(
         topology,
@@ -225,6 +237,8 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         placer,
         launch_builder,
         cluster_starter,
+        waiter,
+        group_names,
     )
     mocks = MockServers(config, topology, context, recorder, faults)
 
@@ -287,4 +301,6 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         launcher,
         mocks,
         interpreter,
+        supervisor,
+        CrashLoops(config, topology, context, recorder, faults, exits, supervisor),
     )

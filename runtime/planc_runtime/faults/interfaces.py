@@ -25,6 +25,10 @@ class FaultTarget(NodeView, Protocol):
     @property
     def state(self) -> NodeState: ...
     @property
+    def restarting(self) -> bool:
+        """True if it has exited and waits for its automatic restart."""
+
+    @property
     def hooks(self) -> Mapping[str, Any]: ...
 
     async def start(self) -> Evidence:

@@ -47,7 +47,7 @@ async def lose_unsynced(node: FaultTarget, topology: FaultTopology) -> FaultHand
     world = topology.world
     if not isinstance(world, HasDisks):
         raise NotSupported(world.name, "lose unsynced writes")
-    if node.state not in UP:
+    if node.state not in UP and not node.restarting:
         return CallbackHandle(await world.lose_unsynced(node.machine))
     ended = await _end(node, node.kill)
     if ended.hold is not InjectionStatus.INSTALLED:
@@ -78,7 +78,7 @@ async def signal(node: FaultTarget, topology: FaultTopology, name: str) -> Fault
 
 
 async def _end(node: FaultTarget, end: Callable[[], Awaitable[Evidence]]) -> Evidence:
-    if node.state not in UP:
+    if node.state not in UP and not node.restarting:
         return skipped(f"{node.name} was already {node.state.value}")
     evidence = await end()
     node.forget()

@@ -257,6 +257,26 @@ class HasNames(Protocol):
 
 
 @runtime_checkable
+class ServesNames(Protocol):
+    """A world with the capability `fail_names` that also resolves the names of groups."""
+
+    def set_names(
+        self,
+        groups: Mapping[str, Sequence[str]],
+        ipv4_only: Sequence[str],
+        name_servers: Sequence[str],
+    ) -> None:
+        """Set the IPv4 addresses of each lower-case name.
+
+        The names of the nodes in `ipv4_only` must not resolve to IPv6 addresses. The nodes in
+        `name_servers` need port 53 themselves.
+        """
+
+    def set_listed(self, address: str, listed: bool) -> None:
+        """Include an address in the answers or omit it, unless that leaves a name without any."""
+
+
+@runtime_checkable
 class ReportsBreakage(Protocol):
     """A world whose own infrastructure can fail during a scenario."""
 

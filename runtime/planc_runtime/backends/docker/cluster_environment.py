@@ -8,6 +8,7 @@ import asyncio
 import contextlib
 import contextvars
 import itertools
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from random import Random
 from typing import Any
@@ -220,6 +221,19 @@ class DockerWorld:
     async def lose_unsynced(self, node: str) -> Evidence:
         self._require(node, "lose_unsynced")
         return await self._faults.cut_power(self._nodes[node], self._specs.store(node))
+
+    def set_names(
+        self,
+        groups: Mapping[str, Sequence[str]],
+        ipv4_only: Sequence[str],
+        name_servers: Sequence[str],
+    ) -> None:
+        """See `ServesNames`."""
+        self.network.set_names(groups, ipv4_only, name_servers)
+
+    def set_listed(self, address: str, listed: bool) -> None:
+        """See `ServesNames`."""
+        self.network.set_listed(address, listed)
 
     async def fail_names(self, node: str) -> FaultHandle:
         await self._holders.of(node)

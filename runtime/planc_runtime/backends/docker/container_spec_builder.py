@@ -31,7 +31,11 @@ _SHIM = (
 _STORES = "disks"
 _BIN_DIRECTORIES = ("bin", "sbin", "shims")
 _LIBRARIES = ("lib", "libexec")
-_RESOLVER_FILES = {"/etc/nsswitch.conf": "nsswitch.conf", "/etc/gai.conf": "gai.conf"}
+_RESOLVER_FILES = {
+    "/etc/nsswitch.conf": "nsswitch.conf",
+    "/etc/gai.conf": "gai.conf",
+    "/etc/resolv.conf": "resolv.conf",
+}
 
 
 class SpecBuilder:

@@ -10,6 +10,7 @@ import contextvars
 import os
 import shutil
 import time
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from random import Random
 from typing import Any
@@ -234,6 +235,21 @@ class LocalWorld:
         """See `ReportsListeners`."""
         found = (procfs.listening(pid) for pid in self._pids(self._nodes[node]))
         return sorted({endpoint for endpoints in found for endpoint in endpoints})
+
+    def set_names(
+        self,
+        groups: Mapping[str, Sequence[str]],
+        ipv4_only: Sequence[str],
+        name_servers: Sequence[str],
+    ) -> None:
+        """See `ServesNames`."""
+        if isinstance(self._network, NetnsNetwork):
+            self._network.set_names(groups, ipv4_only, name_servers)
+
+    def set_listed(self, address: str, listed: bool) -> None:
+        """See `ServesNames`."""
+        if isinstance(self._network, NetnsNetwork):
+            self._network.set_listed(address, listed)
 
     async def fail_names(self, node: str) -> FaultHandle:
         if not isinstance(self._network, NetnsNetwork):

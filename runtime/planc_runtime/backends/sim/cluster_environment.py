@@ -115,6 +115,19 @@ class SimWorld(FaultMixin):
         context.run(process.enter)
         return context
 
+    def set_names(
+        self,
+        groups: Mapping[str, Sequence[str]],
+        ipv4_only: Sequence[str],
+        name_servers: Sequence[str],
+    ) -> None:
+        """See `ServesNames`."""
+        self.network.names.groups.update(groups)
+
+    def set_listed(self, address: str, listed: bool) -> None:
+        """See `ServesNames`."""
+        self.network.names.set_listed(address, listed)
+
     async def close(self) -> None:
         """Heal all faults and kill all nodes."""
         for handle in self._fault_handles:

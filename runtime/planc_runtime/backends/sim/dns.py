@@ -30,36 +30,38 @@ def resolve(
     """Implement getaddrinfo(3) for one host. Raises socket.gaierror."""
     if isinstance(host, bytes):
         host = host.decode("idna")
-    address = _address(network, caller, host, flags)
-    version = socket.AF_INET6 if ":" in address else socket.AF_INET
+    addresses = _addresses(network, caller, host, flags)
+    version = socket.AF_INET6 if ":" in addresses[0] else socket.AF_INET
     if family not in (0, version):
         raise socket.gaierror(socket.EAI_ADDRFAMILY, "Address family for hostname not supported")
     number = _port(port)
-    place = (address, number, 0, 0) if version == socket.AF_INET6 else (address, number)
+    rest = (number, 0, 0) if version == socket.AF_INET6 else (number,)
     return [
-        (version, kind, protocol, "", place)
+        (version, kind, protocol, "", (address, *rest))
+        for address in addresses
         for kind, protocol in _KINDS
         if type in (0, kind) or (type & 0xF) == kind
     ]
 
 
-def _address(network: Network, caller: Host, host: str | None, flags: int) -> str:
+def _addresses(network: Network, caller: Host, host: str | None, flags: int) -> list[str]:
     if not host:
-        return "0.0.0.0" if flags & socket.AI_PASSIVE else "127.0.0.1"
+        return ["0.0.0.0" if flags & socket.AI_PASSIVE else "127.0.0.1"]
     try:
-        return str(ipaddress.ip_address(host))
+        return [str(ipaddress.ip_address(host))]
     except ValueError:
         pass
     if flags & socket.AI_NUMERICHOST:
         raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
     if host == "localhost" or host.endswith(".localhost"):
-        return "127.0.0.1"
+        return ["127.0.0.1"]
     if caller.denies("unresolved", not caller.resolves):
         raise socket.gaierror(socket.EAI_AGAIN, "Temporary failure in name resolution")
     found = network.hosts.get(host.rstrip(".")) or network.hosts.get(host.lower())
-    if found is None:
+    addresses = [found.address] if found else network.names.lookup(host.rstrip(".").lower())
+    if not addresses:
         raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
-    return found.address
+    return addresses
 
 
 def _port(port: bytes | str | int | None) -> int:

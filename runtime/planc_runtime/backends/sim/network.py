@@ -11,6 +11,7 @@ from planc_runtime.backends.sim.host import Host, is_loopback
 from planc_runtime.backends.sim.message_log import MessageLog
 from planc_runtime.backends.sim.network_link import Link, StalledSegments, next_attempt
 from planc_runtime.interfaces.fault_rules import LinkRule
+from planc_runtime.interfaces.name_table import NameTable
 
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.callbacks import Callback
@@ -25,6 +26,7 @@ class Network:
         self.loop = loop
         self.seed = seed
         self.hosts: dict[str, Host] = {}
+        self.names = NameTable()
         self._by_address: dict[str, Host] = {}
         self._links: dict[tuple[str, str], Link] = {}
         self.messages = MessageLog()

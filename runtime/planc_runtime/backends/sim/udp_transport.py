@@ -105,7 +105,7 @@ class DatagramTransport(asyncio.DatagramTransport):
     def _send(self, data: bytes, hostname: str, port: int) -> None:
         host = self.process.host
         known = self.network.hosts.get(hostname)
-        address = known.address if known else hostname
+        address = known.address if known else [*self.network.names.lookup(hostname), hostname][0]
         target = self.network.at(address, host)
         if target is None:
             return

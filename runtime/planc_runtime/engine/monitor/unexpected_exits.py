@@ -8,7 +8,6 @@ from dataclasses import dataclass
 from planc_runtime.engine.nodes.log_tail import last_lines
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
@@ -30,6 +29,9 @@ class NodeExit:
     """The path of the node's log."""
     last: tuple[str, ...]
     """The last lines of its log."""
+    at: float = 0.0
+    restarted: bool = False
+    """True if the node's restart policy starts it again."""
 
     def __str__(self) -> str:
         shown = "".join(f"\n    {line}" for line in self.last)
@@ -41,12 +43,9 @@ class NodeExit:
 class UnexpectedExits:
     """Recorder of the exits that planc did not request, at most one per incarnation."""
 
-    def __init__(
-        self, config: ScenarioConfig, world: World, recorder: Recorder, faults: ActiveFaults
-    ) -> None:
+    def __init__(self, config: ScenarioConfig, world: World, faults: ActiveFaults) -> None:
         self._config = config
         self._world = world
-        self._recorder = recorder
         self._faults = faults
         self._seen: set[tuple[ClusterNode, int]] = set()
         self.all: list[NodeExit] = []
@@ -58,17 +57,24 @@ class UnexpectedExits:
         self._seen.add(key)
         node.forget()
         exit_text = f"exited unexpectedly, with {describe_exit(node.node.exit_status)}"
+        policy = node.service.restart
+        if policy.limit is not None and node.node.exit_status and not node.restarting:
+            exit_text += f", and had used up its {policy.limit} restarts"
         cause = self._cause(node)
-        proof = f"{exit_text}: {cause}" if cause else exit_text
-        self._recorder.emit("node", node=node.name, state=node.state.value, proof=proof)
+        node.emit_state(f"{exit_text}: {cause}" if cause else exit_text)
         description = f"{exit_text} (seen at {self._world.now():.3f} s)"
         log = node.save_log()
+        last, now = tuple(last_lines(log)), self._world.now()
         self.all.append(
-            NodeExit(node.machine, description, cause, str(log), tuple(last_lines(log)))
+            NodeExit(node.machine, description, cause, str(log), last, now, node.restarting)
         )
 
     def _cause(self, node: ClusterNode) -> str:
         """Return the fault that explains an exit, or the setting that allows it."""
+        if node.restarting:
+            return f"the service {node.service.name} says `restart {node.service.restart.when}`"
+        if node.service.job is not None:
+            return ""
         if node.service.mortal:
             return f"the service {node.service.name} is `mortal`"
         if self._config.declaration.mortal:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import math
-from collections.abc import Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -19,6 +19,7 @@ from planc_runtime.engine.nodes.picklable_snapshots import (
     field_of_node,
 )
 from planc_runtime.engine.nodes.probe_client import ProbeClient, ProbeFailed
+from planc_runtime.engine.nodes.restart_state import Restarts
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.fault_evidence import (
     Evidence,
@@ -51,6 +52,8 @@ class NodeListener:
     """Returns why the node's state is unknown although it should be known."""
     probe_tls: Callable[[], TlsConfig | None]
     """Returns the settings for probes of its TLS ports."""
+    set_listed: Callable[[ClusterNode, bool], None]
+    """Adds the node to the DNS answers for its groups, or removes it."""
 
 
 class ClusterNode:
@@ -70,12 +73,15 @@ class ClusterNode:
         *,
         zone: str | None = None,
         spare: bool = False,
+        label: str | None = None,
     ) -> None:
         self.name = name
         self.cluster = cluster
         self.index = index
         self.zone = zone
         self.spare = spare
+        self.label = label
+        """The name after `as`, which its replicas share."""
         self.service = service
         self.node = node
         self.launch: Launch | None = None
@@ -88,11 +94,12 @@ class ClusterNode:
         """Its IPv6 address, or the reason why it has none."""
         self.host = node.placement.address
         """The address that planc connects to."""
-        self.referenced_clusters: frozenset[str] = frozenset()
-        """The clusters that the settings of its own cluster refer to."""
+        self.launched = asyncio.Event()
+        """Set when it has been started for the first time."""
         self.usable = asyncio.Event()
-        """Set when it is ready for the first time."""
+        """Set when it is ready for the first time. A job is ready when it has completed."""
         self.starts = 0
+        self.restarts = Restarts()
         self.logged_before = 0
         """The size of its log when the current incarnation started."""
         self.killed = False
@@ -135,7 +142,19 @@ class ClusterNode:
 
     @property
     def state(self) -> NodeState:
-        return self.node.state
+        return NodeState.STOPPED if self.completed else self.node.state
+
+    @property
+    def completed(self) -> bool:
+        """True for a job that has exited with 0 by itself."""
+        return self.service.job is not None and not self.killed and self.node.exit_status == 0
+
+    @property
+    def restarting(self) -> bool:
+        """True if it has exited by itself, and its restart policy will start it again."""
+        if self.state is not NodeState.CRASHED or self.killed or self.held_down:
+            return False
+        return self.restarts.applies(self.service.restart, self.node.exit_status)
 
     @property
     def is_mock(self) -> bool:
@@ -168,6 +187,8 @@ class ClusterNode:
     def field(self, name: str) -> Any:
         if name == "role" and self.role is None:
             self._raise_if_unresponsive("role")
+        if name == "restarts":
+            return self.restarts.total
         return field_of_node(self, name)
 
     def _raise_if_unresponsive(self, field_name: str) -> None:
@@ -270,11 +291,17 @@ class ClusterNode:
 
     async def start(self) -> Evidence:
         """Start a new incarnation, whose status is unknown until it responds."""
+        await self.restarts.interrupt()
+        return await self.begin_incarnation()
+
+    async def begin_incarnation(self, reason: str = "") -> Evidence:
+        """Launch the program. `reason` explains an automatic restart."""
         if self.launch is None:
             raise CannotRun(f"node {self.name} was never prepared")
         if self.held_down:
             return skipped(f"the control no-recovery keeps {self.name} down")
         self._listener.before_start(self)
+        self._listener.set_listed(self, True)
         self.forget()
         # Files are written only at the first start, because the plan may have changed them since.
         launch = replace(self.launch, files={}) if self.starts else self.launch
@@ -286,17 +313,30 @@ class ClusterNode:
         self.killed = False
         if evidence.hold is not InjectionStatus.SKIPPED:
             self.starts += 1
+            self.restarts.record_start(automatic=bool(reason))
+            self.launched.set()
             self._listener.after_start(self)
-        self._emit_state(evidence)
+        self.emit_state(f"{reason}; {evidence.proof}" if reason else evidence.proof)
         return evidence
 
     async def stop(self) -> Evidence:
-        self.killed = True
-        return self._emit_state(await self.node.stop())
+        return await self._end(self.node.stop)
 
     async def kill(self) -> Evidence:
-        self.killed = True
-        return self._emit_state(await self.node.kill())
+        return await self._end(self.node.kill)
+
+    async def _end(self, end: Callable[[], Awaitable[Evidence]]) -> Evidence:
+        """End the incarnation. The restart policy does not undo this."""
+        await self.restarts.interrupt()
+        if self.restarting:
+            self._listener.before_start(self)
+            self.killed = True
+            evidence = installed(f"{self.name} had exited, and its automatic restart is cancelled")
+        else:
+            self.killed = True
+            evidence = await end()
+        self.emit_state(evidence.proof)
+        return evidence
 
     async def call_hook(self, name: str, on: bool) -> Evidence:
         """Call a Byzantine hook of the service. The same request with DELETE switches it off."""
@@ -312,6 +352,7 @@ class ClusterNode:
         proof = f"{self.name} answered {answer.status} to its hook {name!r} and {behaviour}"
         return installed(proof) if answer.status < 300 else indeterminate(proof)
 
-    def _emit_state(self, evidence: Evidence) -> Evidence:
-        self._listener.emit("node", node=self.name, state=self.state.value, proof=evidence.proof)
-        return evidence
+    def emit_state(self, proof: str) -> None:
+        """Report that the node has started or gone down."""
+        self._listener.set_listed(self, self.state in (NodeState.RUNNING, NodeState.PAUSED))
+        self._listener.emit("node", node=self.name, state=self.state.value, proof=proof)

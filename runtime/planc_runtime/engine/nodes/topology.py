@@ -23,6 +23,8 @@ class Topology:
     """The host names that nodes have taken."""
     hosts: dict[str, None] = field(default_factory=dict)
     """The hosts of clients, callers and mocks, in the order of their first use."""
+    ready_at: dict[str, float] = field(default_factory=dict)
+    """For each cluster, the time at which it and the clusters launched with it were ready."""
 
     def nodes(self) -> Sequence[ClusterNode]:
         return [node for nodes in self.clusters.values() for node in nodes]

@@ -3,17 +3,22 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Sequence
 from dataclasses import dataclass
+from typing import Any
 
 from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES
 from planc_runtime.engine.monitor.status_poller import Observer
+from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.startup.node_starter import NodeStarter
+from planc_runtime.engine.state.eval_context import STEP_NAMES
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.faults.injector import InjectorFactory
 from planc_runtime.plan.actions import Action
 from planc_runtime.plan.entities import Cluster
 from planc_runtime.plan.expr import NamedValue
+from planc_runtime.plan.lifecycle_settings import Dependency
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing
 
@@ -30,7 +35,7 @@ class ClusterStarter:
     injectors: InjectorFactory
     node_starter: NodeStarter
 
-    async def start_cluster(self, cluster: Cluster) -> None:
+    async def start_cluster(self, cluster: Cluster, depends: Sequence[Dependency]) -> None:
         """Start the nodes and run their steps. Call this in a task of its own. Raises CannotRun."""
         nodes = self.topology.nodes_of(cluster.name)
         started = [node for node in nodes if not node.spare]
@@ -44,7 +49,9 @@ class ClusterStarter:
             for steps, default_nodes in owners
             if steps is not None and default_nodes
         ]
-        await self.node_starter.start_nodes(nodes, usable=not setups)
+        await self.node_starter.start_nodes(nodes, depends, usable=not setups)
+        if setups:
+            STEP_NAMES.set({"peers": [_peer(node) for node in started]})
         for steps, default_nodes in setups:
             await self.observer.wait_for_first_status(nodes)
             DEFAULT_NODES.set(default_nodes)
@@ -65,3 +72,9 @@ class ClusterStarter:
             error = CannotRun(f"{description}: {cause.message}", help=cause.help)
             error.location = cause.location
             raise error from None
+
+
+def _peer(node: ClusterNode) -> dict[str, Any]:
+    """Return the variables of a `peers` template for one node."""
+    fields = {name: node.field(name) for name in ("name", "ip", "port", "zone", "index")}
+    return {**fields, "ip6": node.ip6}

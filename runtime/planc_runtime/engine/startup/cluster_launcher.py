@@ -1,6 +1,6 @@
 """Launcher that allocates the nodes of all of a scenario's clusters and then starts the clusters.
 
-Clusters start concurrently, except that a cluster waits for the clusters that its settings name.
+Clusters start concurrently, except that a cluster waits for its dependencies.
 """
 
 from __future__ import annotations
@@ -14,8 +14,11 @@ from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.startup.baseline_network_setup import apply_normal_links
 from planc_runtime.engine.startup.cluster_initializer import ClusterStarter
+from planc_runtime.engine.startup.group_names import GroupNames
 from planc_runtime.engine.startup.launch_settings import LaunchBuilder
 from planc_runtime.engine.startup.node_placement import NodePlacer
+from planc_runtime.engine.startup.start_order import dependencies_of
+from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.task_groups import run_concurrently
@@ -37,15 +40,19 @@ class ClusterLauncher:
     placer: NodePlacer
     launch_builder: LaunchBuilder
     cluster_starter: ClusterStarter
+    waiter: StartWaiter
+    group_names: GroupNames
 
     async def launch(self, clusters: Sequence[Cluster]) -> None:
         """Start clusters concurrently. Raises CannotRun or NotSupported."""
         world, placed = self.topology.world, self.topology.clusters
+        depends = dependencies_of(clusters)
         for cluster in clusters:
             placed[cluster.name] = await self.placer.place_cluster(cluster)
         for cluster in clusters:
             self.launch_builder.prepare_launches(cluster, placed[cluster.name])
         nodes = [node for cluster in clusters for node in placed[cluster.name]]
+        self.group_names.publish(clusters)
         # An error in a user module is reported before any node has started.
         await self.user_code.import_all(node.service for node in nodes)
         for cluster in clusters:
@@ -53,7 +60,12 @@ class ClusterLauncher:
                 cluster, placed[cluster.name], world, self.context, self.recorder
             )
         with self.controls.setup():
-            await run_concurrently(map(self.cluster_starter.start_cluster, clusters))
+            await run_concurrently(
+                self.cluster_starter.start_cluster(cluster, depends[cluster.name])
+                for cluster in clusters
+            )
+            await self.waiter.wait_settled(nodes)
+        self.topology.ready_at |= dict.fromkeys(depends, world.now())
         for cluster in clusters:
             await self.observer.wait_for_first_status(placed[cluster.name])
             self.scraper.watch(placed[cluster.name])

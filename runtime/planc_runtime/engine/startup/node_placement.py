@@ -10,7 +10,6 @@ from typing import Any
 from planc_runtime.engine.nodes.node import ClusterNode, NodeListener
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import OBSERVER, TESTER, Topology
-from planc_runtime.engine.startup.start_order import clusters_in
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.backend import ReportsMissing, World
@@ -53,9 +52,9 @@ class NodePlacer:
                 self.log_folder / f"{machine}.log",
                 zone=members.zone,
                 spare=members.spare,
+                label=members.name,
             )
             node.ip6 = _ip6(created.placement, self.topology.world)
-            node.referenced_clusters = clusters_in(cluster.settings)
             placed.append(node)
         return placed
 

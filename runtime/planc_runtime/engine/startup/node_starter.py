@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -10,13 +10,15 @@ from planc_runtime.engine.nodes.program_lookup import program_of
 from planc_runtime.engine.nodes.template_rendering import render_argv
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.probes.node_commands import NodeCommands
-from planc_runtime.engine.probes.readiness import Readiness, log_tail
+from planc_runtime.engine.probes.readiness import log_tail
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.launch_settings import template_variables, with_user
-from planc_runtime.engine.startup.start_order import prerequisites
+from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.errors import CannotRun, NotSupported, PlancError, StepFailed
+from planc_runtime.interfaces.backend import HasImages
+from planc_runtime.plan.lifecycle_settings import Dependency
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,28 +29,23 @@ class NodeStarter:
     topology: Topology
     context: EvalContext
     commands: NodeCommands
-    readiness: Readiness
+    waiter: StartWaiter
 
-    async def start_nodes(self, nodes: Sequence[ClusterNode], *, usable: bool = True) -> None:
-        """Start a cluster's nodes concurrently and wait until all are ready.
+    async def start_nodes(
+        self, nodes: Sequence[ClusterNode], depends: Sequence[Dependency], *, usable: bool = True
+    ) -> None:
+        """Wait for a cluster's dependencies, start its nodes and wait until all are ready.
 
         Raises CannotRun for the first node that fails. With `usable`, dependent clusters may start
         next.
         """
-        for node in self._prerequisites(nodes):
-            await node.usable.wait()
+        for dependency in depends:
+            for node in self.topology.nodes_of(dependency.cluster):
+                if not node.spare:
+                    await (
+                        node.launched if dependency.condition == "started" else node.usable
+                    ).wait()
         await run_concurrently(self._start_one(node, usable) for node in nodes if not node.spare)
-
-    def _prerequisites(self, nodes: Sequence[ClusterNode]) -> Iterator[ClusterNode]:
-        """Yield the nodes that must be ready before a cluster starts."""
-        references = {
-            name: others[0].referenced_clusters
-            for name, others in self.topology.clusters.items()
-            if others
-        }
-        for name in {node.cluster for node in nodes}:
-            for other in prerequisites(name, references):
-                yield from (node for node in self.topology.nodes_of(other) if not node.spare)
 
     async def _start_one(self, node: ClusterNode, usable: bool) -> None:
         await self._set_up(node)
@@ -59,9 +56,13 @@ class NodeStarter:
         except PlancError as error:
             lines = log_tail(node)
             raise CannotRun(error.message, help=error.help or lines) from None
-        await self.readiness.wait_ready(node)
+        await self.waiter.wait_ready(node)
         if usable:
             node.usable.set()
+
+    def _uses_image(self, node: ClusterNode) -> bool:
+        world = self.topology.world
+        return isinstance(world, HasImages) and world.uses_image(node.service.name)
 
     async def _set_up(self, node: ClusterNode) -> None:
         """Run the service's set-up command, once, before the node's first start."""
@@ -74,7 +75,9 @@ class NodeStarter:
         scope = self.context.scope().with_names(**template_variables(node, node.launch.info))
         try:
             program, *rest = render_argv(node.service.setup, scope)
-            argv = (program_of(node.service, program, self.config.root), *rest)
+            if node.launch.container is None and not self._uses_image(node):
+                program = program_of(node.service, program, self.config.root)
+            argv = (program, *rest)
             argv = with_user(node.service, argv, node, scope, self.topology.world) or argv
             result = await self.commands.run_on_node(node, argv)
         except StepFailed as error:

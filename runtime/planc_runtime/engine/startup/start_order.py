@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Set
+from collections.abc import Iterator, Mapping, Sequence, Set
 from typing import Any
 
+from planc_runtime.errors import CannotRun
 from planc_runtime.plan.entities import Cluster
 from planc_runtime.plan.expr import Expr
+from planc_runtime.plan.lifecycle_settings import Dependency
 
 
 def clusters_in(thing: Any) -> frozenset[str]:
@@ -27,6 +29,24 @@ def _clusters_in(thing: Any) -> Iterator[str]:
         case list() | tuple():
             for item in thing:
                 yield from _clusters_in(item)
+
+
+def dependencies_of(clusters: Sequence[Cluster]) -> dict[str, list[Dependency]]:
+    """Return what each cluster waits for: its `depends on`, and the clusters that `set` names.
+
+    Raises CannotRun for a cycle of `depends on`, which the compiler rejects in a plan.
+    """
+    references = {cluster.name: clusters_in(cluster.settings) for cluster in clusters}
+    found = {}
+    for cluster in clusters:
+        declared = {each.cluster for each in cluster.depends}
+        implied = [name for name in prerequisites(cluster.name, references) if name not in declared]
+        found[cluster.name] = [*cluster.depends, *map(Dependency, implied)]
+    waits = {name: {each.cluster for each in depends} for name, depends in found.items()}
+    for name, others in waits.items():
+        if any(name in _reachable(other, waits) for other in others):
+            raise CannotRun(f"the cluster {name} cannot start, because it depends on itself")
+    return found
 
 
 def prerequisites(name: str, references: Mapping[str, Set[str]]) -> list[str]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
+from contextvars import ContextVar
 from dataclasses import dataclass, replace
 from functools import partial
 from random import Random
@@ -13,6 +14,9 @@ from planc_runtime.engine.state.cluster_view import ClusterView, Reader
 from planc_runtime.history.history import History
 from planc_runtime.plan.nodeset import NodeView
 from planc_runtime.plan.scope import LazyRandom, Scope
+
+STEP_NAMES: ContextVar[Mapping[str, Any]] = ContextVar("planc_names", default=MappingProxyType({}))
+"""Additional variables of the steps in the current task, such as `peers` in `after ready`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,7 +37,7 @@ class EvalContext:
         names: Mapping[str, Any] = MappingProxyType({}),
     ) -> Scope:
         """Return the scope for one evaluation, with optional additional variables."""
-        names = {"history": self.history, **names}
+        names = {"history": self.history, **STEP_NAMES.get(), **names}
         draws = rng or LazyRandom(partial(self.rng, "draws"))
         return Scope(names, self.view, self.now(), draws, tuple(taken))
 

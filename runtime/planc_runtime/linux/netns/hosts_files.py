@@ -11,11 +11,12 @@ import os
 from collections import Counter
 from collections.abc import Iterable
 
-from planc_runtime.linux.netns import namespaces
+from planc_runtime.linux.netns import dns_server, namespaces
 
 _HOSTS = "/etc/hosts"
 _NSSWITCH = "/etc/nsswitch.conf"
 _PREFERENCES = "/etc/gai.conf"
+_RESOLV_CONF = "/etc/resolv.conf"
 _PREFERRED = """\
 precedence ::1/128 50
 precedence ::ffff:0:0/96 35
@@ -34,9 +35,11 @@ class HostsFiles:
         self._addresses: dict[str, tuple[str, ...]] = {}
         self._hide_counts: Counter[str] = Counter()
         """The number of active faults that hide the other names from each node."""
+        self._ipv4_only: set[str] = set()
         os.makedirs(folder, exist_ok=True)
         self._write(os.path.basename(_NSSWITCH), _nsswitch())
         self._write(os.path.basename(_PREFERENCES), _PREFERRED)
+        self._write(os.path.basename(_RESOLV_CONF), dns_server.RESOLV_CONF)
 
     def add(self, name: str, *addresses: str) -> None:
         """Register a host and create its hosts file.
@@ -63,10 +66,19 @@ class HostsFiles:
         self._write(f"{node}.hosts", self._text(node))
         return len(self._known(node))
 
+    def is_hidden(self, node: str) -> bool:
+        return self._hide_counts[node] > 0
+
+    def omit_ipv6(self, names: Iterable[str]) -> None:
+        """List only the IPv4 address of these hosts. A proxy would balance between both."""
+        if new := set(names) - self._ipv4_only:
+            self._ipv4_only |= new
+            self._rewrite()
+
     def show(self, node: str) -> None:
         """Mount a node's files over those in /etc, in the mount namespace of this process."""
         mounts = {_HOSTS: f"{node}.hosts"}
-        mounts |= {path: os.path.basename(path) for path in (_NSSWITCH, _PREFERENCES)}
+        mounts |= {path: os.path.basename(path) for path in (_NSSWITCH, _PREFERENCES, _RESOLV_CONF)}
         for target, name in mounts.items():
             if os.path.exists(target):
                 namespaces.bind(self._path(name), target)
@@ -79,7 +91,11 @@ class HostsFiles:
         return "\n".join(_LOCALHOST_ENTRIES) + "\n" + self._lines(self._known(node))
 
     def _lines(self, names: Iterable[str]) -> str:
-        return "".join(f"{address} {name}\n" for name in names for address in self._addresses[name])
+        return "".join(
+            f"{address} {name}\n"
+            for name in names
+            for address in self._addresses[name][: 1 if name in self._ipv4_only else None]
+        )
 
     def _known(self, node: str) -> list[str]:
         return [node] if self._hide_counts[node] else list(self._addresses)
@@ -93,10 +109,10 @@ class HostsFiles:
 
 
 def _nsswitch() -> str:
-    """Return this host's nsswitch.conf, changed to resolve host names only from files."""
+    """Return this host's nsswitch.conf, changed to resolve host names only from files and DNS."""
     try:
         with open(_NSSWITCH, encoding="utf-8", errors="replace") as file:
             lines = [line for line in file if not line.startswith("hosts:")]
     except OSError:
         lines = []
-    return "".join([*lines, "hosts: files\n"])
+    return "".join([*lines, "hosts: files dns\n"])

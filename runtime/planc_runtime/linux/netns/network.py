@@ -10,6 +10,7 @@ import contextvars
 import os
 import socket
 import sys
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from planc_runtime.errors import CannotRun
@@ -136,6 +137,22 @@ class NetnsNetwork:
         for name in sorted({name for pair in pairs for name in pair}):
             self.place(name)
         return await impair(self, pairs, rule)
+
+    def set_names(
+        self,
+        groups: Mapping[str, Sequence[str]],
+        ipv4_only: Sequence[str],
+        name_servers: Sequence[str],
+    ) -> None:
+        """See `ServesNames`."""
+        # One request per name stays below the size limit of a message.
+        for name, addresses in groups.items():
+            self.rpc.request("add_names", groups={name: addresses})
+        self.rpc.request("exempt_hosts", ipv4_only=ipv4_only, name_servers=name_servers)
+
+    def set_listed(self, address: str, listed: bool) -> None:
+        """See `ServesNames`."""
+        self.rpc.request("list_address", address=address, listed=listed)
 
     async def fail_names(self, node: str) -> LinkFaultHandle:
         """Hide all names except its own from a node until the fault is healed."""

@@ -16,7 +16,8 @@ import select
 import socket
 from typing import Any
 
-from planc_runtime.linux.netns import hosts_files, namespaces, tcp_reset
+from planc_runtime.interfaces.name_table import NameTable
+from planc_runtime.linux.netns import dns_server, hosts_files, namespaces, tcp_reset
 from planc_runtime.linux.netns.bridge import INTERFACE, Bridge, Pair
 from planc_runtime.linux.netns.link_prober import open_probe_socket
 from planc_runtime.linux.netns.native_socket_redirection import NativeSocketHandler
@@ -56,6 +57,10 @@ class NetnsServer:
         self._bridge = Bridge()
         self._steering = Steering(self._bridge)
         self._names = hosts_files.HostsFiles(names)
+        self._name_table = NameTable()
+        self._dns_sockets: dict[int, tuple[str, socket.socket]] = {}
+        """The DNS socket of each host with the host's name, by descriptor."""
+        self._name_servers: set[str] = set()
 
     def handle_requests(self) -> bool:
         """Handle pending requests. Return False if the test process has disconnected."""
@@ -66,7 +71,13 @@ class NetnsServer:
                         return False
                     self.channel.unregister(descriptor)
                     self._connections.pop(descriptor).close()
-            elif not self._native_handlers[descriptor].serve():
+            elif descriptor in self._dns_sockets:
+                name, listener = self._dns_sockets[descriptor]
+                # A failure instead of "no such name" would make musl retry for five seconds.
+                dns_server.serve(
+                    listener, None if self._names.is_hidden(name) else self._name_table
+                )
+            elif (handler := self._native_handlers.get(descriptor)) and not handler.serve():
                 self.channel.unregister(descriptor)
                 self._native_handlers.pop(descriptor).close()
         return True
@@ -125,16 +136,44 @@ class NetnsServer:
         network = (
             None if pid is None else os.open(f"/proc/{pid}/ns/net", os.O_RDONLY | os.O_CLOEXEC)
         )
+        new = name not in self._bridge.hosts
         host = self._bridge.add(name, network)
+        self._name_table.groups.setdefault(name.lower(), [host.address])
         self._names.add(name, *host.addresses)
         with namespaces.inside(host.network):
             probes = open_probe_socket(INTERFACE)
+            if new and name not in self._name_servers:
+                self._open_dns_socket(name)
         handle_requests = {
             "address": host.address,
             "address6": host.address6,
             "mac": host.mac.hex(),
         }
         return handle_requests, [os.dup(host.network), probes.detach()]
+
+    def _open_dns_socket(self, name: str) -> None:
+        listener = dns_server.open_socket()
+        self._dns_sockets[listener.fileno()] = (name, listener)
+        self.channel.register(listener, select.EPOLLIN)
+
+    def _do_add_names(self, groups: dict[str, list[str]]) -> Reply:
+        self._name_table.groups.update(groups)
+        return None, []
+
+    def _do_exempt_hosts(self, ipv4_only: list[str], name_servers: list[str]) -> Reply:
+        """Omit the IPv6 addresses of some hosts, and free port 53 on others."""
+        self._names.omit_ipv6(ipv4_only)
+        self._name_servers.update(name_servers)
+        for descriptor, (name, listener) in list(self._dns_sockets.items()):
+            if name in self._name_servers:
+                self.channel.unregister(descriptor)
+                del self._dns_sockets[descriptor]
+                listener.close()
+        return None, []
+
+    def _do_list_address(self, address: str, listed: bool) -> Reply:
+        self._name_table.set_listed(address, listed)
+        return None, []
 
     def _do_socket(self, name: str, family: int, type: int, proto: int) -> Reply:
         with namespaces.inside(self._bridge.hosts[name].network):

@@ -1,0 +1,72 @@
+"""Supervisor that applies restart policies and reports the completion of jobs."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Sequence
+
+from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits, describe_exit
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.state.notifier import Notifier
+from planc_runtime.errors import CannotRun, PlancError
+
+
+class RestartSupervisor:
+    def __init__(self, now: Callable[[], float], exits: UnexpectedExits) -> None:
+        self._now = now
+        self._exits = exits
+        self._tasks: set[asyncio.Task[None]] = set()
+        self._closed = False
+        self._restarted = Notifier()
+        self.errors: dict[ClusterNode, str] = {}
+        """The reason why an automatic restart could not launch a node."""
+
+    def watch(self, node: ClusterNode) -> None:
+        """Supervise the incarnation that has just started."""
+        node.restarts.since = self._now()
+        self._restarted.notify_all()
+        if not self._closed and (node.service.job or node.service.restart.when != "no"):
+            task = asyncio.create_task(self._supervise(node), name=f"supervise {node.name}")
+            node.restarts.waiting = task
+            self._tasks.add(task)
+            task.add_done_callback(self._tasks.discard)
+
+    async def wait_restarted(self, node: ClusterNode) -> None:
+        """Wait until a node that has exited runs again. Raises CannotRun if it cannot start."""
+        incarnation = node.starts
+        while node.starts == incarnation and node.restarting:
+            if node in self.errors:
+                raise CannotRun(self.errors[node])
+            await self._restarted.wait()
+
+    async def close(self, nodes: Sequence[ClusterNode]) -> None:
+        self._closed = True
+        for node in nodes:
+            await node.restarts.interrupt()
+        tasks = list(self._tasks)
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+
+    async def _supervise(self, node: ClusterNode) -> None:
+        incarnation, restarts = node.starts, node.restarts
+        status = await node.node.wait_exit()
+        if node.starts != incarnation:
+            return
+        if node.completed:
+            node.emit_state("the job completed with exit status 0")
+        self._exits.check(node)
+        if not node.restarting:
+            return
+        await asyncio.sleep(restarts.record_exit(self._now()))
+        try:
+            # Meanwhile, the plan may have started the node, or a fault may hold it down.
+            if node.starts == incarnation and node.restarting and not self._closed:
+                restarts.starting = True
+                reason = f"automatic restart {restarts.total + 1} after {describe_exit(status)}"
+                await node.begin_incarnation(reason)
+        except PlancError as error:
+            self.errors[node] = f"node {node.name} could not be restarted: {error.message}"
+        finally:
+            restarts.starting = False
+            self._restarted.notify_all()

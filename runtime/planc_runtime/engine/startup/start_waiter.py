@@ -1,0 +1,111 @@
+"""Waiting for a started node until it is ready or its job completes, across automatic restarts."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from planc_runtime.engine.monitor.restart_supervisor import RestartSupervisor
+from planc_runtime.engine.monitor.unexpected_exits import describe_exit
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.restart_state import UNPROBED_START
+from planc_runtime.engine.nodes.template_rendering import number
+from planc_runtime.engine.probes.readiness import Readiness, log_tail
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.errors import CannotRun
+
+_POLL = 0.02
+
+
+@dataclass(slots=True)
+class StartWaiter:
+    context: EvalContext
+    readiness: Readiness
+    supervisor: RestartSupervisor
+    _starting: set[ClusterNode] = field(default_factory=set)
+    _progress: float = 0.0
+    """The last time at which a node began to start or became ready."""
+
+    async def wait_ready(self, node: ClusterNode) -> None:
+        """Wait until a node that has just started is ready. Raises CannotRun."""
+        self._starting.add(node)
+        self._progress = self.context.now()
+        try:
+            if node.service.job is not None:
+                await self._wait_completed(node, node.service.job.within)
+            else:
+                await self._wait_for_probe(node)
+        finally:
+            self._starting.discard(node)
+            self._progress = self.context.now()
+
+    async def wait_settled(self, nodes: Sequence[ClusterNode]) -> None:
+        """Wait for the nodes that exited after they had been counted as ready. Raises CannotRun.
+
+        A node with a probe must pass it again. A node without one must stay up for a while.
+        """
+        checked: dict[ClusterNode, int] = {}
+        while True:
+            restarted = [each for each in nodes if each.restarts.total or each.restarting]
+            node = next((each for each in restarted if self._is_unsettled(each, checked)), None)
+            if node is None:
+                return
+            if node.restarting:
+                await self._wait_for_restart(node)
+            elif checked.get(node) != node.starts:
+                await self._wait_for_probe(node)
+                checked[node] = node.starts
+            else:
+                await asyncio.sleep(_POLL)
+
+    def _is_unsettled(self, node: ClusterNode, checked: dict[ClusterNode, int]) -> bool:
+        if node.service.job or node.service.mortal or not (node.running or node.restarting):
+            return False
+        if node.restarting or checked.get(node) != node.starts:
+            return True
+        young = self.context.now() - node.restarts.since < node.restarts.settle_time
+        return young and node.service.ready is None
+
+    async def _wait_for_probe(self, node: ClusterNode) -> None:
+        while True:
+            incarnation = node.starts
+            try:
+                return await self.readiness.wait_ready(node)
+            except CannotRun:
+                if not node.restarting and node.starts == incarnation:
+                    raise
+            await self._wait_for_restart(node)
+
+    async def _wait_for_restart(self, node: ClusterNode) -> None:
+        """Wait for the next incarnation, unless the node has had enough time to get ready.
+
+        The time in which other nodes start does not count, because it may be waiting for them.
+        """
+        ready = node.service.ready
+        within = number(ready.within, self.context.scope()) if ready else UNPROBED_START
+        busy = any(each.running and not each.restarts.streak for each in self._starting - {node})
+        if not busy and self.context.now() - self._progress > within and node.restarting:
+            raise CannotRun(
+                f"node {node.name} is in a crash loop: it was not ready within {within:g} s and "
+                f"exited {node.restarts.attempts + 1} times, "
+                f"last with {describe_exit(node.node.exit_status)}",
+                help=log_tail(node),
+            )
+        await self.supervisor.wait_restarted(node)
+
+    async def _wait_completed(self, node: ClusterNode, within: float) -> None:
+        try:
+            async with asyncio.timeout(within):
+                while await node.node.wait_exit() and node.restarting:
+                    await self.supervisor.wait_restarted(node)
+        except TimeoutError:
+            attempts = f" and {node.restarts.attempts} restarts" if node.restarts.attempts else ""
+            message = f"the job {node.name} did not complete within {within:g} s{attempts}"
+            raise CannotRun(message, help=log_tail(node)) from None
+        if not node.completed:
+            attempts = f" after {node.restarts.attempts} restarts" if node.restarts.attempts else ""
+            status = describe_exit(node.node.exit_status)
+            raise CannotRun(
+                f"the job {node.name} failed with {status}{attempts}", help=log_tail(node)
+            )
