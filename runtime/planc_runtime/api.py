@@ -88,6 +88,7 @@ from planc_runtime.plan.compound_expr import (
     text,
 )
 from planc_runtime.plan.container_builders import container, image_build, mount, ulimit
+from planc_runtime.plan.cross_service import agrees, appears, operations_of
 from planc_runtime.plan.declaration_builders import (
     binary,
     client,
@@ -276,12 +277,14 @@ __all__ = [
     "Scenario",
     "Timeline",
     "after_heal",
+    "agrees",
     "all_",
     "all_of",
     "amount",
     "answers",
     "any_",
     "any_of",
+    "appears",
     "availability",
     "availability_over_time",
     "base64",
@@ -409,6 +412,7 @@ __all__ = [
     "open_files_growth",
     "open_files_of",
     "operation",
+    "operations_of",
     "or_none",
     "others",
     "outside_faults",

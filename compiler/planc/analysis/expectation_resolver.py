@@ -7,6 +7,7 @@ from __future__ import annotations
 from planc import model as m
 from planc.analysis.call_outcome_resolver import resolve_condition
 from planc.analysis.call_resolver import CallResolver
+from planc.analysis.cross_service_resolver import CrossServiceResolver
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.operator_type_rules import check_pattern
 from planc.analysis.scope import Scope
@@ -47,6 +48,10 @@ class ExpectationResolver:
                 return self.log(node, scope)
             case n.ExpectReached():
                 return self.reached(node, scope)
+            case n.ExpectAppears():
+                return CrossServiceResolver(self.resolver).appears(node, scope)
+            case n.ExpectAgrees():
+                return CrossServiceResolver(self.resolver).agrees(node, scope)
             case n.ExpectPython(call=call):
                 resolved = CallResolver(self.resolver).python(call, scope)
                 return m.ExpectPython(span=node.span, call=resolved)

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.analysis import constant_folding
+from planc.analysis.cross_service_resolver import check_selections
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.scenario_dependencies import dependencies_of
 from planc.analysis.settings_reader import SettingsBlock
@@ -67,6 +68,7 @@ class _ScenarioChecker:
             self.check_time()
             self.check_marks()
             self.check_records()
+            check_selections(self.problems, self.items, self.needed)
             self.check_operations()
             self.check_faults()
         # A scenario's cluster replaces the file-level cluster of that name, for workloads as well.

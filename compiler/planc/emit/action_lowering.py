@@ -9,6 +9,7 @@ from collections.abc import Iterable
 from planc import model as m
 from planc.emit.call_lowering import condition as observed
 from planc.emit.call_lowering import in_action, python
+from planc.emit.cross_service_lowering import agrees, appears
 from planc.emit.expression_lowering import Expressions, is_expression
 from planc.emit.python_names import Names, identifier
 from planc.emit.python_tree import (
@@ -205,6 +206,10 @@ def expectation(exprs: Expressions, node: m.Expectation) -> Code:
             return log(exprs, node)
         case m.ExpectReached():
             return reached(exprs, node)
+        case m.ExpectAppears():
+            return appears(exprs, node)
+        case m.ExpectAgrees():
+            return agrees(exprs, node)
         case m.ExpectPython(call=code):
             return python(exprs, code)
 

@@ -46,6 +46,7 @@ PLANC = frozenset(
         "repeat_every", "repeat", "when", "for_each", "do_call", "do_http", "do_exec", "do_python",
         "do_wait", "do_wait_until", "do_mark", "do_eventually", "do_stays", "do_expect",
         "history", "no_acknowledged_write_is_lost", "some_acknowledged_write_is_lost",
+        "appears", "agrees", "operations_of",
         "near", "not_slower_than_baseline",
         "no_log_line_matches", "reached", "metrics", "tls", "token",
         "for_good", "succeeds", "answers", "fails", "times_out",

@@ -24,6 +24,12 @@ from planc.model.calls import (
     TcpLine,
     TcpOpen,
 )
+from planc.model.cross_service import (
+    CrossServiceCheck,
+    ExpectAgrees,
+    ExpectAppears,
+    OperationSelection,
+)
 from planc.model.declarations import (
     AfterReady,
     AnyDeclaration,
@@ -145,12 +151,15 @@ __all__ = [
     "Condition",
     "Conditional",
     "Constant",
+    "CrossServiceCheck",
     "Declaration",
     "Dependency",
     "Element",
     "Eventually",
     "ExecCall",
     "Expect",
+    "ExpectAgrees",
+    "ExpectAppears",
     "ExpectCondition",
     "ExpectHistory",
     "ExpectMeasure",
@@ -195,6 +204,7 @@ __all__ = [
     "Nodes",
     "NormalLinks",
     "Operation",
+    "OperationSelection",
     "Operator",
     "Over",
     "Part",

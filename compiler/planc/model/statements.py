@@ -8,6 +8,7 @@ from typing import Literal
 
 from planc.model.base import Item
 from planc.model.calls import Call, Condition, PythonCall
+from planc.model.cross_service import ExpectAgrees, ExpectAppears
 from planc.model.expressions import Expression, Measure, Reference, Window
 
 
@@ -265,6 +266,8 @@ Expectation = (
     | ExpectSchema
     | ExpectNoLogLine
     | ExpectReached
+    | ExpectAppears
+    | ExpectAgrees
     | ExpectPython
 )
 

@@ -441,6 +441,38 @@ class ExpectReached(Node):
     window: Window | None = None
 
 
+class OperationSelection(Node):
+    """`CLIENT.OPERATION of WORKLOAD`."""
+
+    client: Name
+    operation: Name
+    workload: Name | None = None
+    acknowledged: bool = False
+
+
+class ExpectAppears(Node):
+    """`every acknowledged OPERATION by ID appears exactly once in CALL within D`."""
+
+    selection: OperationSelection
+    id: Expr | None
+    shared_ids: bool
+    times: str
+    query: AnyCall
+    within: Expr
+    nothing_else: bool = False
+
+
+class ExpectAgrees(Node):
+    """`CALL agrees with CALL within D`, for each selected operation or for each of some values."""
+
+    first: AnyCall
+    second: AnyCall
+    within: Expr
+    selection: OperationSelection | None = None
+    variable: Name | None = None
+    values: Expr | None = None
+
+
 class ExpectPython(Node):
     call: PythonCall
 
@@ -453,6 +485,8 @@ Expectation = (
     | ExpectSchema
     | ExpectNoLogLine
     | ExpectReached
+    | ExpectAppears
+    | ExpectAgrees
     | ExpectPython
 )
 

@@ -20,6 +20,7 @@ from planc_runtime.clients.sql_rollback_analysis import (
     is_atomic_in_postgres,
     read_atomicity,
 )
+from planc_runtime.interfaces.sql_row import HexBytes
 from planc_vocabulary.sql_errors import (
     MYSQL_REJECTED,
     ROLLED_BACK,
@@ -319,5 +320,5 @@ def to_plan_value(value: Any) -> Any:
         case dict():
             return {str(key): to_plan_value(each) for key, each in value.items()}
         case bytes() | bytearray() | memoryview():
-            return bytes(value).hex()
+            return HexBytes(bytes(value).hex())
     return str(value)

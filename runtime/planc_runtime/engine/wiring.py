@@ -13,6 +13,7 @@ from planc_runtime.engine.calls.caller_hosts import CallerHosts
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.calls.outcome_capture import ending_of
+from planc_runtime.engine.calls.source_reader import SourceReader
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys
 from planc_runtime.engine.controls_adapter import ControlledRun
@@ -63,6 +64,7 @@ from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.verdicts.baseline_comparison import Baselines
 from planc_runtime.engine.verdicts.convergence_retries import Convergence
 from planc_runtime.engine.verdicts.crash_loops import CrashLoops
+from planc_runtime.engine.verdicts.cross_service_checks import CrossServiceChecks
 from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
 from planc_runtime.engine.verdicts.final_reads import FinalReads
 from planc_runtime.engine.verdicts.history_checks import HistoryChecks
@@ -172,6 +174,8 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         topology, context, oplog, phases, gauges, scraper, overload_check
     )
     baselines = Baselines(config, world, context, recorder, phases)
+    sources = SourceReader(fanout, executor)
+    cross_service_checks = CrossServiceChecks(context, oplog, phases, faults, overload, sources)
     evaluator = ExpectationEvaluator(
         context,
         oplog,
@@ -184,6 +188,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         overload_check,
         measure_checks,
         baselines,
+        cross_service_checks,
     )
     inconclusive = InconclusiveReasons(
         config, recorder, oplog, phases, faults, absent_keys, overload_check

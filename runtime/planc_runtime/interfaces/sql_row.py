@@ -25,3 +25,9 @@ class Row(dict[str, Any]):
 
     def __getitem__(self, key: Any) -> Any:
         return self._cells[key] if isinstance(key, int) else super().__getitem__(key)
+
+
+class HexBytes(str):
+    """The hexadecimal digits of a binary column, which a comparison can turn back into bytes."""
+
+    __slots__ = ()

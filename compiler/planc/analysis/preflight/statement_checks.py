@@ -112,6 +112,10 @@ class StatementChecker:
                 self._check_call(subject, names)
                 if isinstance(statement, m.Expect):
                     evaluator.visit(getattr(statement.expectation, "window", None), names)
+            case m.Expect(expectation=m.ExpectAppears() | m.ExpectAgrees() as check):
+                check_amount(evaluator, limits.TIME_BOUND, check.within, names)
+                for call in check.calls:
+                    self._check_call(call, names)
             case m.WaitUntil() | m.Eventually():
                 check_amount(evaluator, limits.TIME_BOUND, statement.within, names)
                 self._check_call(statement.condition, names)

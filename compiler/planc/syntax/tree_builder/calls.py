@@ -17,23 +17,26 @@ class Calls(Expressions):
 
     def client_call(self, span: Span, children: Children) -> n.ClientCall:
         path, arguments, on, origin = children
+        client, operation = self.client_and_operation(path, "call ", "(...)")
+        return n.ClientCall(span, client, operation, arguments or (), on, origin)
+
+    def client_and_operation(
+        self, path: n.Name, before: str = "", after: str = ""
+    ) -> tuple[n.Name, n.Name]:
+        """Split `CLIENT.OPERATION`. `before` and `after` surround it in a message."""
         client, _, operation = path.id.rpartition(".")
         if not client:
             self.report(
                 "PLC0142",
                 path.span,
-                f"`call {operation}` does not name a client",
+                f"`{before}{operation}` does not name a client",
                 label="the client name is missing",
-                help=f"write `call CLIENT.{operation}(...)`",
+                help=f"write `{before}CLIENT.{operation}{after}`",
             )
         middle = path.span.end - len(operation)
-        return n.ClientCall(
-            span,
+        return (
             n.Name(self.span(path.span.start, max(middle - 1, path.span.start)), client),
             n.Name(self.span(middle, path.span.end), operation),
-            arguments or (),
-            on,
-            origin,
         )
 
     def ends_ok(self, span: Span, children: Children) -> n.CallOutcome:

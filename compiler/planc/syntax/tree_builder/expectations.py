@@ -7,6 +7,7 @@ from typing import Any
 
 from planc.source.span import Span
 from planc.syntax import nodes as n
+from planc.syntax.traversal import with_fields
 from planc.syntax.tree_builder.base import Children
 from planc.syntax.tree_builder.faults import Faults
 from planc.vocabulary.expectations import HISTORY_PROPERTIES, MODELS, NO_LOST_WRITES
@@ -69,6 +70,46 @@ class Expectations(Faults):
     def expect_reached(self, span: Span, children: Children) -> n.ExpectReached:
         name, target, window = children
         return n.ExpectReached(span, name, target, window)
+
+    def expect_appears(self, span: Span, children: Children) -> n.ExpectAppears:
+        selection, identity, times, query, within, nothing_else = children
+        expression, shared = identity or (None, False)
+        selection = with_fields(selection, acknowledged=True)
+        return n.ExpectAppears(
+            span, selection, expression, shared, times, query, within, nothing_else is not None
+        )
+
+    def expect_agrees(self, span: Span, children: Children) -> n.ExpectAgrees:
+        first, second, keys, within = children
+        return n.ExpectAgrees(span, first, second, within, *(keys or ()))
+
+    def selection(self, span: Span, children: Children) -> n.OperationSelection:
+        path, workload = children
+        return n.OperationSelection(span, *self.client_and_operation(path), workload)
+
+    def id_by(self, span: Span, children: Children) -> tuple[n.Expr, bool]:
+        return children[0], False
+
+    def id_per(self, span: Span, children: Children) -> tuple[n.Expr, bool]:
+        return children[0], True
+
+    def exactly_once(self, span: Span, children: Children) -> str:
+        return "exactly once"
+
+    def at_least_once(self, span: Span, children: Children) -> str:
+        return "at least once"
+
+    def at_most_once(self, span: Span, children: Children) -> str:
+        return "at most once"
+
+    def each_operation(self, span: Span, children: Children) -> tuple[n.Node | None, ...]:
+        return (children[0],)
+
+    def each_acknowledged(self, span: Span, children: Children) -> tuple[n.Node | None, ...]:
+        return (with_fields(children[0], acknowledged=True),)
+
+    def each_value(self, span: Span, children: Children) -> tuple[n.Node | None, ...]:
+        return (None, *children)
 
     def expect_schema(self, span: Span, children: Children) -> n.ExpectSchema:
         return n.ExpectSchema(span, children[0], children[2])

@@ -21,7 +21,7 @@ from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
 from planc_runtime.engine.calls.sql_interleaving_runner import play
 from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES, wait_for_nodes
-from planc_runtime.engine.clients.call_recording import record_call, track_call
+from planc_runtime.engine.clients.call_recording import log_call, record_call, track_call
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys, is_not_found
 from planc_runtime.engine.nodes.certificates import Certificates
@@ -131,6 +131,15 @@ class CallExecutor:
         """Call an operation and return its reply, whatever the outcome."""
         return await self._invoke(client, operation, await self._values(args), on, origin)
 
+    async def observe(
+        self, client: Client, operation: str, args: Sequence[Any], on: Any, origin: Any
+    ) -> Reply:
+        """Call an operation for a check, without recording it."""
+        values = await self._values(args)
+        nodes, host = await self._nodes(client, on), await self._host(origin)
+        async with self._connection(client, nodes, host) as connection:
+            return await self.as_tester(connection.invoke(operation, values), host)
+
     def assume_absent(self, client: Client, operation: str, reply: Reply) -> None:
         """See `AbsentKeys.assume`."""
         self._absent_keys.assume(client, operation, reply)
@@ -145,6 +154,7 @@ class CallExecutor:
         nodes, host = await self._nodes(client, on), await self._host(origin)
         async with self._connection(client, nodes, host) as connection:
             called = self.as_tester(connection.invoke(operation, values), host)
+            called = log_call(self._topology.world, self._oplog, client, operation, values, called)
             called = track_call(
                 self._topology.world, self._oplog, nodes, client, operation, values, called
             )

@@ -29,6 +29,23 @@ _CHANGES = frozenset(VERBS) - {"read", "contains"}
 _TRACKED = _CHANGES | {"read"}
 
 
+async def log_call(
+    world: World,
+    oplog: OperationLog,
+    client: Client,
+    name: str,
+    args: Sequence[Any],
+    call: Awaitable[Reply],
+) -> Reply:
+    """Await a call, and add it to `OperationLog.calls`. It has no index in any history."""
+    now = world.now()
+    operation = Recorded(-1, -1, name, tuple(args), now, now)
+    oplog.calls.setdefault((client, name), []).append(operation)
+    reply = await call
+    _set_reply(operation, reply, world)
+    return reply
+
+
 async def track_call(
     world: World,
     oplog: OperationLog,
@@ -98,12 +115,16 @@ def complete_operation(
     history: History | None = None,
 ) -> None:
     """Record that an operation has completed now with this reply."""
+    _set_reply(operation, reply, world)
+    (oplog.history if history is None else history).end(operation)
+
+
+def _set_reply(operation: Recorded, reply: Reply, world: World) -> None:
     operation.completed = world.now()
     operation.outcome = reply.outcome
     operation.value = reply.value
     operation.error = reply.error
     operation.node = reply.node
-    (oplog.history if history is None else history).end(operation)
 
 
 def _records_all_calls(config: ScenarioConfig, client: Client, name: str) -> bool:

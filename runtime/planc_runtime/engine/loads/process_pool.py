@@ -50,6 +50,7 @@ async def drive_in_processes(
     overload: OverloadMonitor,
 ) -> LoadStats:
     """Drive a workload from several processes. Their operations go to `OperationLog.unmerged`."""
+    oplog.forked.add(worker.spec.name)
     async with AsyncExitStack() as stack:
         try:
             channels = [

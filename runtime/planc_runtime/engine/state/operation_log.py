@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 
 from planc_runtime.history.columnar_buffer import Columns
 from planc_runtime.history.history import History
+from planc_runtime.history.operation import Operation
 from planc_runtime.plan.entities import Client
 from planc_runtime.workloads.spec import Grants
 from planc_runtime.workloads.unique_counter import UniqueCounter
@@ -33,6 +34,10 @@ class OperationLog:
     """True if the history contains operations that belong to no load."""
     call_histories: dict[str, CallHistory] = field(default_factory=dict)
     """The calls of steps, by cluster."""
+    calls: dict[tuple[Client, str], list[Operation]] = field(default_factory=dict)
+    """Every call of a step, by client and operation, for the invariants across services."""
+    forked: set[str] = field(default_factory=set)
+    """The workloads whose operations other processes hold until their block ends."""
     unmerged: list[Columns] = field(default_factory=list)
     """The operations of other processes, which are merged when their block ends."""
     grants: dict[str, Grants] = field(default_factory=dict)

@@ -190,6 +190,7 @@ class BlockRunner:
             self._phases.blocks.append(record)
             self._oplog.history.merge(self._oplog.unmerged)
             self._oplog.unmerged.clear()
+            self._oplog.forked.clear()
             for workload in filter(values.get, workloads):
                 self._recorder.summary.remarks += remarks(
                     workload, self._oplog.history.operations[first_operation:]

@@ -21,6 +21,7 @@ from planc_runtime.engine.temporal_condition_evaluator import (
 )
 from planc_runtime.engine.verdicts.baseline_comparison import Baselines
 from planc_runtime.engine.verdicts.combinators import best, negated, worst
+from planc_runtime.engine.verdicts.cross_service_checks import CrossServiceChecks
 from planc_runtime.engine.verdicts.history_checks import HistoryChecks
 from planc_runtime.engine.verdicts.log_checks import LogChecks
 from planc_runtime.engine.verdicts.measure_checks import MeasureChecks
@@ -30,6 +31,7 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.call_results import per_node
 from planc_runtime.plan.compound_expr import Both, Either, Negate
+from planc_runtime.plan.cross_service import Agrees, Appears
 from planc_runtime.plan.expectations import (
     AcknowledgedWrites,
     HistoryIs,
@@ -58,6 +60,7 @@ class ExpectationEvaluator:
     overload_check: OverloadCheck
     measure_checks: MeasureChecks
     baselines: Baselines
+    cross_service_checks: CrossServiceChecks
 
     async def evaluate_expectation(self, expectation: Any, window: Window | None) -> Verdict:
         """Return the verdict on an expectation, optionally restricted to a window of the run."""
@@ -66,6 +69,8 @@ class ExpectationEvaluator:
                 return await self.history_checks.history_is(expectation, window)
             case AcknowledgedWrites():
                 return await self.history_checks.acknowledged_writes(expectation)
+            case Appears() | Agrees():
+                return await self.cross_service_checks.check(expectation)
             case IllegalRefused():
                 return self._illegal()
             case Near():

@@ -15,6 +15,7 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.call_results import DataResult, MultiNodeResult
+from planc_runtime.plan.cross_service import Agrees, Appears
 from planc_runtime.plan.expectations import (
     AcknowledgedWrites,
     HistoryIs,
@@ -61,7 +62,7 @@ def is_invariant(expectation: Any) -> bool:
             return holds
         case AcknowledgedWrites(lost=lost):
             return not lost
-        case HistoryOf() | NoLogLine() | IllegalRefused():
+        case HistoryOf() | NoLogLine() | IllegalRefused() | Appears() | Agrees():
             return True
         case Binary(symbol="==") if refuses_service(expectation):
             return True

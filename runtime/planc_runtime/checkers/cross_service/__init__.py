@@ -1,0 +1,1 @@
+"""Checkers of invariants across services. They compare operations with rows, and rows with rows."""

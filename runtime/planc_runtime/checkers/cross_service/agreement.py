@@ -1,0 +1,162 @@
+"""Checker of `CALL agrees with CALL`, which follows each difference between two sources over time.
+
+Two reads are never simultaneous, so a difference alone proves nothing. It is a violation once the
+same row has been on only one side for the whole bound. An agreement counts only at or after the
+deadline, because a source can still change while the other keeps a cached value.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Hashable, Mapping, Sequence
+from dataclasses import dataclass
+from itertools import product
+from typing import Any, Literal, NamedTuple
+
+from planc_runtime.checkers.cross_service.evidence import tolerance
+from planc_runtime.checkers.cross_service.row_values import Normalizer, as_record
+
+State = Literal["open", "agreed", "differs", "changing", "late", "unreadable"]
+Values = Mapping[str, Any]
+"""The value that each node returned. The name is empty if a call has a single target."""
+
+_ATTEMPTS = 3
+"""The number of consecutive failed reads after the deadline that end a comparison."""
+_ROUNDING = 1e-9
+
+
+class _Key(NamedTuple):
+    nodes: tuple[str, str]
+    side: int
+    row: Hashable
+
+
+@dataclass(frozen=True, slots=True)
+class Difference:
+    """A row that one side returns more often than the other."""
+
+    side: int
+    """0 for the first call and 1 for the second."""
+    nodes: tuple[str, str]
+    row: Any
+    since: float
+
+
+class Comparison:
+    """The state of the comparison of two calls with fixed arguments."""
+
+    def __init__(self, since: float, within: float) -> None:
+        self.state: State = "open"
+        self.error = ""
+        self.values: tuple[Values, Values] = ({}, {})
+        """The results of the latest read."""
+        self.read_at: float | None = None
+        self.rows = 0
+        """The number of rows on which the latest read agreed."""
+        self._within = within
+        self._deadline = since + within
+        self._normalizer = Normalizer()
+        self._columns: dict[str, None] = {}
+        self._differences: dict[_Key, Difference] = {}
+        self._awaited: set[_Key] | None = None
+        """The differences that existed at the deadline and have not been resolved."""
+        self._give_up = self._deadline
+        self._late = False
+        self._failures = 0
+
+    @property
+    def differences(self) -> list[Difference]:
+        """The current differences. After a violation, only those that lasted for the bound."""
+        return list(self._differences.values())
+
+    @property
+    def due(self) -> float:
+        """The next time at which a read can decide the comparison."""
+        return min([self._give_up, *(e.since + self._within for e in self._differences.values())])
+
+    def failed(self, began: float, error: str) -> None:
+        """Record that one of the calls returned no value."""
+        self.error = error
+        self._failures += began >= self._deadline - _ROUNDING
+        if self._failures >= _ATTEMPTS:
+            self.state = "unreadable"
+
+    def update(self, began: float, ended: float, first: Values, second: Values) -> None:
+        """Record the results of both calls."""
+        earlier, slack = self._differences, tolerance(self._within)
+        matched = self._compare(first, second, ended)
+        # A read that comes too late cannot show that the two sides agreed in time.
+        self._late |= self.read_at is None and ended > self._deadline + slack
+        self._late |= any(
+            ended > each.since + self._within + slack
+            for key, each in earlier.items()
+            if key not in self._differences
+        )
+        self.values, self.read_at, self.error, self._failures = (first, second), ended, "", 0
+        began += _ROUNDING
+        lasting = {k: e for k, e in self._differences.items() if began >= e.since + self._within}
+        if lasting:
+            self.state, self._differences = "differs", lasting
+        elif began >= self._deadline:
+            if self._awaited is None:
+                self._awaited, self._give_up = set(self._differences), ended + self._within
+            self._awaited = {key for key in self._awaited if (key.nodes, key.row) not in matched}
+            if not self._differences or not self._awaited:
+                self.state = "late" if self._late else "agreed"
+            elif began >= self._give_up:
+                self.state = "changing"
+
+    def _compare(
+        self, first: Values, second: Values, now: float
+    ) -> set[tuple[tuple[str, str], Hashable]]:
+        """Update the differences, and return the rows that both sides have equally often."""
+        sides = [{node: _rows(value) for node, value in side.items()} for side in (first, second)]
+        for rows in sides[1].values():
+            for row in rows:
+                if isinstance(row, Mapping):
+                    self._columns.update(dict.fromkeys(row))
+        sides = [{node: self._projected(rows) for node, rows in side.items()} for side in sides]
+        for side in sides:
+            for rows in side.values():
+                self._normalizer.learn(rows)
+        keys = [
+            {node: list(map(self._normalizer.key, rows)) for node, rows in side.items()}
+            for side in sides
+        ]
+        earlier, self._differences, self.rows = self._differences, {}, 0
+        matched = set()
+        for nodes in product(first, second):
+            counts = [Counter(keys[side][node]) for side, node in enumerate(nodes)]
+            self.rows = max(self.rows, (counts[0] & counts[1]).total())
+            for side, node in enumerate(nodes):
+                for row, value in zip(keys[side][node], sides[side][node], strict=True):
+                    surplus = counts[side][row] - counts[1 - side][row]
+                    if surplus > 0:
+                        key = _Key(nodes, side, row)
+                        new = Difference(side, nodes, value, now)
+                        self._differences[key] = earlier.get(key, new)
+                    elif surplus == 0:
+                        matched.add((nodes, row))
+        return matched
+
+    def _projected(self, rows: Sequence[Any]) -> list[Any]:
+        """Reduce rows to the fields of the second call, and a single field to its value."""
+        found = [_project(row, self._columns) for row in rows]
+        return [] if found == [None] else found
+
+
+def _rows(value: Any) -> list[Any]:
+    """Return a result as a collection. A single value is one row, and none is no row."""
+    rows = value if isinstance(value, list | tuple | set | frozenset) else [value]
+    return list(map(as_record, rows))
+
+
+def _project(row: Any, columns: Mapping[str, None]) -> Any:
+    if isinstance(row, list | tuple) and len(row) == len(columns) > 1:
+        return dict(zip(columns, row, strict=True))
+    if not isinstance(row, Mapping):
+        return row
+    # A record with none of the columns must not become an empty one, which equals a row of nulls.
+    if any(name in row for name in columns):
+        row = {name: row.get(name) for name in columns}
+    return as_record(next(iter(row.values()))) if len(row) == 1 else row

@@ -1,0 +1,111 @@
+"""Verdict and evidence of `CALL agrees with CALL`, from the final state of its comparisons."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from planc_runtime.checkers.counterexample import counterexample_data
+from planc_runtime.checkers.cross_service.agreement import Comparison, Values
+from planc_runtime.checkers.cross_service.evidence import counted, faults_around, operation_line
+from planc_runtime.history.operation import Operation
+from planc_runtime.history.verdict import FaultWindow, Result, Verdict
+from planc_runtime.plan.value_formatting import show
+
+_LISTED = 200
+"""The maximum number of keys, or of rows on each side, in the evidence."""
+_FIRST = 10
+"""The number of rows of each side that precede the rest, so that a terminal shows both sides."""
+_DOUBTS = {
+    "unreadable": "could not be read at the deadline",
+    "changing": "kept changing without agreeing; compare them after the load, and omit fields "
+    "that change by themselves",
+    "late": "were read too slowly to show that they agreed in time; raise the bound",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Subject:
+    """One key, or the whole collections."""
+
+    calls: tuple[str, str]
+    """The descriptions of the two calls, with their arguments."""
+    comparison: Comparison
+    operation: Operation | None = None
+    """The latest operation that led to these arguments."""
+
+
+def agreement_verdict(
+    subjects: Sequence[Subject], within: float, faults: Sequence[FaultWindow], *, keyed: bool
+) -> Verdict:
+    """Return the verdict. `keyed` is true if the statement has `for each`."""
+    total = counted(len(subjects), "key")
+    if not subjects:
+        return Verdict(Result.INCONCLUSIVE, "`for each` selected nothing to compare")
+    if failed := [each for each in subjects if each.comparison.state == "differs"]:
+        if keyed:
+            measured = f"{len(failed):,} of {total} differed for {within:g} s"
+        else:
+            rows = counted(len(failed[0].comparison.differences), "row")
+            measured = f"{rows} remained on only one side for {within:g} s"
+        lines = [line for each in failed[:_LISTED] for line in _lines(each, faults, keyed)]
+        return Verdict(Result.FAILED, measured, evidence=lines, data=_data(failed))
+    for state, reason in _DOUBTS.items():
+        if found := [each for each in subjects if each.comparison.state == state]:
+            scope = f"for {len(found):,} of {total}, " if keyed else ""
+            lines = [each.comparison.error or _results(each) for each in found[:_FIRST]]
+            return Verdict(Result.INCONCLUSIVE, f"{scope}the results {reason}", evidence=lines)
+    rows = sum(each.comparison.rows for each in subjects)
+    if not rows:
+        scope = f" for {total}" if keyed else ""
+        return Verdict(Result.INCONCLUSIVE, f"both calls returned nothing{scope}")
+    if not keyed:
+        return Verdict(Result.PASSED, f"the results agreed on {counted(rows, 'row')}")
+    empty = sum(not each.comparison.rows for each in subjects)
+    absent = f", of which {empty:,} had no value on either side" if empty else ""
+    return Verdict(Result.PASSED, f"the results agreed for {total}{absent}")
+
+
+def _lines(subject: Subject, faults: Sequence[FaultWindow], keyed: bool) -> Iterator[str]:
+    comparison = subject.comparison
+    differences = comparison.differences
+    since = min(each.since for each in differences)
+    period = f"from {since:.3f} s to {comparison.read_at:.3f} s"
+    if keyed:
+        yield f"{_results(subject)}; they differed {period}"
+        if subject.operation is not None:
+            yield f"  after {operation_line(subject.operation, faults)}"
+            return
+    else:
+        sides = [[each for each in differences if each.side == side] for side in (0, 1)]
+        for part in (slice(_FIRST), slice(_FIRST, _LISTED)):
+            for each in (*sides[0][part], *sides[1][part]):
+                node, other = each.nodes[each.side], each.nodes[1 - each.side]
+                where = (f" on {node}" if node else "") + (f", not on {other}" if other else "")
+                yield f"only in {subject.calls[each.side]}{where}: {show(each.row)}"
+    yield f"  {period}: {faults_around(since, comparison.read_at or since, faults)}"
+
+
+def _results(subject: Subject) -> str:
+    first, second = (
+        f"{call} returned {_shown(values)}"
+        for call, values in zip(subject.calls, subject.comparison.values, strict=True)
+    )
+    return f"{first}, and {second}"
+
+
+def _shown(values: Values) -> str:
+    return ", ".join(
+        show(value) + (f" on {node}" if node else "") for node, value in values.items()
+    )
+
+
+def _data(failed: Sequence[Subject]) -> dict[str, Any]:
+    operations = [e.operation for e in failed[:_LISTED] if e.operation and e.operation.index >= 0]
+    data: dict[str, Any] = {"violations": {"differs": len(failed)}}
+    if operations:
+        indices = {each.index for each in operations}
+        data["operations"] = sorted(indices)
+        data["evidence"] = counterexample_data(operations, indices, mark="differs")
+    return data

@@ -1,0 +1,177 @@
+"""Verdict and evidence of `every acknowledged OPERATION appears ...`, from a checker's findings."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any, get_args
+
+from planc_runtime.checkers.counterexample import counterexample_data
+from planc_runtime.checkers.cross_service.appearances import (
+    Findings,
+    Kind,
+    Request,
+    Rule,
+    Snapshot,
+    Violation,
+    check_appearances,
+)
+from planc_runtime.checkers.cross_service.evidence import counted, operation_line
+from planc_runtime.checkers.operation_formatting import value_text
+from planc_runtime.history.operation import Outcome
+from planc_runtime.history.verdict import FaultWindow, Result, Verdict
+
+_FIRST = 6
+"""The number of violations of each kind that come first, so that a terminal shows all kinds."""
+_LISTED = 200
+"""The maximum number of violations of each kind in the evidence."""
+_EXAMPLES = 3
+
+
+def appearance_verdict(
+    requests: Sequence[Request],
+    snapshots: Sequence[Snapshot],
+    rule: Rule,
+    faults: Sequence[FaultWindow] = (),
+    error: str = "",
+) -> Verdict:
+    """Return the verdict. `error` is the reason why no snapshot is final, if none is."""
+    findings = check_appearances(requests, snapshots, rule)
+    if findings.violations or (findings.unexplained and rule.nothing_else):
+        return _failure(findings, rule, faults)
+    if doubt := _doubt(findings, requests, snapshots, rule, faults, error):
+        return Verdict(Result.INCONCLUSIVE, doubt[0], evidence=doubt[1:])
+    refused = sum(each.operation.outcome is Outcome.FAIL for each in requests)
+    unknown = len(requests) - refused - sum(each.acknowledged for each in requests)
+    parts = [
+        f"{findings.found:,} of {counted(findings.required, 'acknowledged operation')} appeared"
+    ]
+    if findings.complete_at is not None:
+        parts[0] += f" within {findings.complete_at - rule.since:.3f} s"
+    parts += ["none twice"] if rule.at_most_once else []
+    parts += [f"none of {refused:,} refused"] if refused else []
+    measured = ", ".join(parts)
+    if unknown:
+        measured += f"; {unknown:,} had an unknown outcome"
+    if findings.other_rows:
+        rows = counted(len(findings.other_rows), "other row")
+        measured += f"; ignored {rows}" if findings.unexplained else f", which may explain {rows}"
+    return Verdict(Result.PASSED, measured, data={"acknowledged": findings.required})
+
+
+def _failure(findings: Findings, rule: Rule, faults: Sequence[FaultWindow]) -> Verdict:
+    by_kind: dict[str, list[Violation]] = {kind: [] for kind in get_args(Kind)}
+    for each in sorted(findings.violations, key=lambda v: v.requests[0].operation.invoked):
+        by_kind[each.kind].append(each)
+    counts = {kind: len(found) for kind, found in by_kind.items()}
+    counts["unexplained"] = 0
+    notes = []
+    if findings.unexplained and rule.nothing_else:
+        counts["unexplained"] = max(1, len(findings.other_rows) - findings.explainable)
+        notes.append(f"unexplained: {_other_rows(findings)}")
+    elif findings.other_rows and not findings.found:
+        notes.append(f"{_other_rows(findings)}; check that the query returns the id after `by`")
+    shown = [each for found in by_kind.values() for each in found[:_FIRST]]
+    rest = [each for found in by_kind.values() for each in found[_FIRST:_LISTED]]
+    lines = [_line(each, faults) for each in shown] + notes + [_line(e, faults) for e in rest]
+    lines += [f"and {n - _LISTED:,} more {k}" for k in by_kind if (n := counts[k]) > _LISTED]
+    measured = ", ".join(f"{number:,} {kind}" for kind, number in counts.items() if number)
+    data: dict[str, Any] = {"acknowledged": findings.required, "violations": counts}
+    if shown:
+        data |= _counterexample([*shown, *rest])
+    measured += f" ({counted(findings.required, 'operation')} acknowledged)"
+    return Verdict(Result.FAILED, measured, evidence=lines, data=data)
+
+
+def _counterexample(violations: Sequence[Violation]) -> dict[str, Any]:
+    """Return the data of the report's diagram. Calls that the history omits are not part of it."""
+    marks = {
+        request.operation.index: (request.operation, each.kind.split()[0])
+        for each in violations
+        for request in _blamed(each)
+        if request.operation.index >= 0
+    }
+    if not marks:
+        return {}
+    operations = [operation for operation, _ in marks.values()]
+    evidence = counterexample_data(operations, marks.keys(), mark=next(iter(marks.values()))[1])
+    for each in evidence["operations"]:
+        each["mark"] = marks[each["id"]][1]
+    return {"operations": sorted(marks), "evidence": evidence}
+
+
+def _blamed(violation: Violation) -> list[Request]:
+    missing = violation.kind == "missing"
+    return [each for each in violation.requests if each.acknowledged or not missing][:_EXAMPLES]
+
+
+def _line(violation: Violation, faults: Sequence[FaultWindow]) -> str:
+    snapshot, requests = violation.snapshot, _blamed(violation)
+    rows = counted(violation.count, "row") if violation.count else "no row"
+    seen = f"{rows}{f' on {snapshot.node}' if snapshot.node else ''} at {snapshot.ended:.3f} s"
+    if violation.last_seen is not None and not violation.count:
+        seen += f", but present at {violation.last_seen:.3f} s"
+    operations = "; also ".join(operation_line(each.operation, faults) for each in requests)
+    return f"{violation.kind} ({seen}): {operations}"
+
+
+def _other_rows(findings: Findings) -> str:
+    examples = ", ".join(map(value_text, findings.other_rows[-_EXAMPLES:]))
+    text = f"the query returned {counted(len(findings.other_rows), 'row')} of no known operation"
+    text += f", such as {examples}"
+    if possible := findings.explainable:
+        text += f"; {counted(possible, 'operation')} without a result can explain one each"
+    return text
+
+
+def _doubt(
+    findings: Findings,
+    requests: Sequence[Request],
+    snapshots: Sequence[Snapshot],
+    rule: Rule,
+    faults: Sequence[FaultWindow],
+    error: str,
+) -> list[str]:
+    """Return why a check without violations is not a pass, followed by the evidence."""
+
+    def lines(some: Sequence[Request]) -> list[str]:
+        return [operation_line(each.operation, faults) for each in some[:_EXAMPLES]]
+
+    if not findings.required:
+        sent = f"none of {counted(len(requests), 'operation')}" if requests else "no operation"
+        return [f"{sent} had been acknowledged when the check began", *lines(requests)]
+    if not any(each.final for each in snapshots):
+        when = "could not be read at the deadline" if snapshots else "could never be read"
+        return [f"the query {when}: {error}"]
+    if findings.unidentified:
+        return [
+            f"{counted(len(findings.unidentified), 'acknowledged operation')} had no id",
+            *lines(findings.unidentified),
+            "check the operation's `returns` and the expression after `by`",
+        ]
+    if findings.ambiguous:
+        group = findings.ambiguous[0]
+        return [
+            f"the ids are not unique: {len(group):,} operations have {value_text(group[0].id)}",
+            *lines(group),
+            "identify operations by a parameter with the role `value`, or write `per` instead of "
+            "`by` if operations with one id must produce one row",
+        ]
+    if findings.late:
+        late = counted(len(findings.late), "operation")
+        return [
+            f"the query was too slow to show whether {late} appeared before the deadline",
+            *lines(findings.late),
+        ]
+    if not findings.found:
+        return [
+            f"none of {counted(findings.required, 'acknowledged operation')} appeared",
+            *([_other_rows(findings)] if findings.other_rows else []),
+        ]
+    forbids_more = rule.at_most_once or any(e.operation.outcome is Outcome.FAIL for e in requests)
+    if findings.unexplained and rule.ids_from_results and forbids_more:
+        return [
+            _other_rows(findings),
+            "with ids from responses, such a row may be a duplicate or a refused operation",
+            "exclude older rows from the query, and add `and nothing else` to make this a failure",
+        ]
+    return []

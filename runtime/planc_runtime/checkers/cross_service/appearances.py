@@ -1,0 +1,223 @@
+"""Checker of `every acknowledged OPERATION appears exactly once`, and of its weaker forms.
+
+It counts the ids in each snapshot of a query, so its cost is linear in operations and rows. A
+duplicate or a refused operation is a violation in any snapshot. A missing operation is one only in
+the snapshot that began at the deadline.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Hashable, Sequence
+from dataclasses import dataclass, field
+from typing import Any, Literal
+
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.cross_service.evidence import tolerance
+from planc_runtime.checkers.cross_service.row_values import Normalizer
+from planc_runtime.history.operation import Operation, Outcome
+
+Kind = Literal["missing", "duplicated", "refused but present"]
+
+
+@dataclass(frozen=True, slots=True)
+class Request:
+    """An operation and the id by which a query shows it."""
+
+    operation: Operation
+    acknowledged: bool
+    id: Any = None
+    """None if the id is not known, because it comes from a response that did not arrive."""
+
+    def acknowledged_by(self, time: float) -> bool:
+        end = self.operation.completed
+        return self.acknowledged and end is not None and end <= time
+
+    def refused_by(self, time: float) -> bool:
+        end = self.operation.completed
+        return self.operation.outcome is Outcome.FAIL and end is not None and end <= time
+
+
+@dataclass(frozen=True, slots=True)
+class Snapshot:
+    """The ids that one execution of the query returned."""
+
+    began: float
+    ended: float
+    ids: Sequence[Any]
+    node: str = ""
+    """The node that was queried, if the query names several."""
+    final: bool = False
+    """True if it began at or after the deadline, and every node responded."""
+
+
+@dataclass(frozen=True, slots=True)
+class Rule:
+    since: float
+    """The operations that were acknowledged by this time must appear."""
+    within: float
+    at_least_once: bool = True
+    at_most_once: bool = True
+    shared_ids: bool = False
+    """True if the operations with one id are attempts of a single request (`per`)."""
+    nothing_else: bool = False
+    ids_from_results: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Violation:
+    kind: Kind
+    requests: Sequence[Request]
+    """The operations with the id."""
+    snapshot: Snapshot
+    """The first snapshot that proves the violation."""
+    count: int = 0
+    last_seen: float | None = None
+    """The time at which a missing id was last returned, if it ever was."""
+
+
+@dataclass(slots=True)
+class Findings:
+    violations: list[Violation] = field(default_factory=list)
+    required: int = 0
+    """The number of operations that were acknowledged when the check began."""
+    found: int = 0
+    """The number of those that appeared."""
+    late: list[Request] = field(default_factory=list)
+    """The operations that only a slow query returned, so that they may have missed the deadline."""
+    ambiguous: list[Sequence[Request]] = field(default_factory=list)
+    """The groups of operations that share an id although the plan says that ids are unique."""
+    unidentified: list[Request] = field(default_factory=list)
+    """The acknowledged operations without an id."""
+    other_rows: list[Any] = field(default_factory=list)
+    """The ids that belong to no known operation, from the snapshot with the most significant."""
+    unexplained: bool = False
+    """True if the operations without an id cannot account for `other_rows`."""
+    explainable: int = 0
+    """The number of operations without an id that may have produced one of `other_rows`."""
+    complete_at: float | None = None
+    """The time by which every required operation had appeared."""
+
+
+def check_appearances(
+    requests: Sequence[Request], snapshots: Sequence[Snapshot], rule: Rule
+) -> Findings:
+    """Compare operations with the snapshots of a query, which are in order of time."""
+    return _Checker(requests, snapshots, rule).check()
+
+
+class _Checker:
+    def __init__(
+        self, requests: Sequence[Request], snapshots: Sequence[Snapshot], rule: Rule
+    ) -> None:
+        self._rule = rule
+        self._snapshots = snapshots
+        self._normalizer = Normalizer()
+        self._normalizer.learn(each.id for each in requests)
+        for ids in {id(each.ids): each.ids for each in snapshots}.values():
+            self._normalizer.learn(ids)
+        self._groups: dict[Hashable, list[Request]] = {}
+        self._anonymous: list[Request] = []
+        for each in requests:
+            if each.id is None:
+                self._anonymous.append(each)
+            else:
+                self._groups.setdefault(self._normalizer.key(each.id), []).append(each)
+        self._required = {
+            key: count
+            for key, group in self._groups.items()
+            if (count := sum(each.acknowledged_by(rule.since) for each in group))
+        }
+        self._violations: dict[tuple[Kind, Hashable], Violation] = {}
+        self._first_seen: dict[str, dict[Hashable, float]] = {}
+        self._last_seen: dict[str, dict[Hashable, float]] = {}
+        self._findings = Findings()
+
+    def check(self) -> Findings:
+        findings, rule = self._findings, self._rule
+        ids: Sequence[Any] | None = None
+        keys: list[Hashable] = []
+        counts = Counter[Hashable]()
+        for snapshot in self._snapshots:
+            # Snapshots share their list for as long as the query returns the same rows.
+            if snapshot.ids is not ids:
+                ids, keys = snapshot.ids, list(map(self._normalizer.key, snapshot.ids))
+                counts = Counter(keys)
+            self._check_other_rows(snapshot, keys, self._check_present(snapshot, counts))
+            if snapshot.final and rule.at_least_once:
+                self._check_missing(snapshot, counts)
+        findings.violations = list(self._violations.values())
+        findings.unidentified = [each for each in self._anonymous if each.acknowledged]
+        findings.required = sum(self._required.values())
+        findings.required += sum(each.acknowledged_by(rule.since) for each in self._anonymous)
+        findings.found = sum(
+            count
+            for key, count in self._required.items()
+            if any(key in seen for seen in self._first_seen.values())
+        )
+        if not rule.shared_ids:
+            findings.ambiguous = [
+                group
+                for group in self._groups.values()
+                if len(group) > 1 and any(e.operation.outcome is not Outcome.FAIL for e in group)
+            ]
+        return findings
+
+    def _check_present(self, snapshot: Snapshot, counts: Counter[Hashable]) -> set[Hashable]:
+        """Find the duplicates and the refused operations. Return the ids of no operation."""
+        first_seen = self._first_seen.setdefault(snapshot.node, {})
+        last_seen = self._last_seen.setdefault(snapshot.node, {})
+        others = set()
+        for key, count in counts.items():
+            sent = [e for e in self._groups.get(key, ()) if e.operation.invoked <= snapshot.ended]
+            if not sent:
+                others.add(key)
+                continue
+            first_seen.setdefault(key, snapshot.ended)
+            last_seen[key] = snapshot.ended
+            # A row may be visible, and be removed again, before its operation is refused.
+            possible = sum(not each.refused_by(snapshot.began) for each in sent)
+            if not possible:
+                self._report(key, Violation("refused but present", sent, snapshot, count))
+            elif self._rule.at_most_once and count > (1 if self._rule.shared_ids else possible):
+                self._report(key, Violation("duplicated", sent, snapshot, count))
+        return others
+
+    def _check_other_rows(
+        self, snapshot: Snapshot, keys: Sequence[Hashable], others: set[Hashable]
+    ) -> None:
+        findings = self._findings
+        if not others or findings.unexplained:
+            return
+        rows = [row for row, key in zip(snapshot.ids, keys, strict=True) if key in others]
+        possible = sum(
+            each.operation.invoked <= snapshot.ended and not each.refused_by(snapshot.began)
+            for each in self._anonymous
+        )
+        repeated = self._rule.at_most_once and len(rows) > len(others)
+        findings.unexplained = repeated or len(others) > possible
+        findings.other_rows, findings.explainable = rows, possible
+
+    def _check_missing(self, snapshot: Snapshot, counts: Counter[Hashable]) -> None:
+        rule, findings = self._rule, self._findings
+        latest = rule.since + rule.within + tolerance(rule.within)
+        for key in self._required:
+            group, count = self._groups[key], counts[key]
+            if count < self._rows_needed(group):
+                seen = self._last_seen[snapshot.node].get(key)
+                self._report(key, Violation("missing", group, snapshot, count, seen))
+                continue
+            first = self._first_seen[snapshot.node][key]
+            findings.complete_at = max(first, findings.complete_at or first)
+            if first > latest:
+                findings.late.append(group[0])
+
+    def _rows_needed(self, group: Sequence[Request]) -> int:
+        """Return 1, unless the service has issued one id for different requests."""
+        rule = self._rule
+        if len(group) == 1 or rule.shared_ids or not rule.ids_from_results:
+            return 1
+        return len({canonical(e.operation.args) for e in group if e.acknowledged_by(rule.since)})
+
+    def _report(self, key: Hashable, violation: Violation) -> None:
+        self._violations.setdefault((violation.kind, key), violation)

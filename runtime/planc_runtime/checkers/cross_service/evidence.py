@@ -1,0 +1,57 @@
+"""Formatting of operations and their faults for the evidence of an invariant across services."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from planc_runtime.checkers.operation_formatting import value_text
+from planc_runtime.history.operation import Operation, Outcome
+from planc_runtime.history.verdict import FaultWindow
+
+_NAMED_FAULTS = 3
+
+
+def tolerance(within: float) -> float:
+    """Return how long after a deadline the read that begins at the deadline may complete."""
+    return max(0.25, within / 10)
+
+
+def counted(number: int, noun: str) -> str:
+    return f"{number:,} {noun}{'' if number == 1 else 's'}"
+
+
+def operation_line(operation: Operation, faults: Sequence[FaultWindow]) -> str:
+    """Describe an operation with its times, its outcome and the faults that were active."""
+    call = f"{operation.called}({', '.join(map(value_text, operation.args))})"
+    result = "" if operation.value is None else f" = {value_text(operation.value)}"
+    node = f" to {operation.node}" if operation.node else ""
+    end = operation.completed
+    error = f" ({operation.error})" if operation.error else ""
+    if end is None:
+        outcome = "still in flight"
+    elif operation.succeeded:
+        outcome = f"acknowledged{error} at {end:.3f} s"
+    elif operation.outcome is Outcome.FAIL:
+        outcome = f"refused{error} at {end:.3f} s"
+    else:
+        outcome = f"outcome unknown{error} at {end:.3f} s"
+    around = faults_around(operation.invoked, operation.invoked if end is None else end, faults)
+    return f"{call}{result}, sent{node} at {operation.invoked:.3f} s, {outcome}; {around}"
+
+
+def faults_around(start: float, end: float, faults: Sequence[FaultWindow]) -> str:
+    """Name the faults that overlap an interval or, if there is none, the nearest ones."""
+    active = [f for f in faults if f.start <= end and (f.end is None or start <= f.end)]
+    if active:
+        names = ", ".join(f"`{each.name}`" for each in active[:_NAMED_FAULTS])
+        more = f" and {len(active) - _NAMED_FAULTS} more" if len(active) > _NAMED_FAULTS else ""
+        return f"during {names}{more}"
+    # Work that a service does in the background is lost to a fault that follows the response.
+    if later := [each for each in faults if each.start > end]:
+        first = min(later, key=lambda each: each.start)
+        return f"no fault was active, and `{first.name}` began {first.start - end:.3f} s later"
+    if faults:
+        last = max(faults, key=lambda each: each.end or 0.0)
+        since = start - (last.end or 0.0)
+        return f"no fault was active, and `{last.name}` had ended {since:.3f} s before"
+    return "no fault was active"

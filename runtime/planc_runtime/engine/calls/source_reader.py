@@ -1,0 +1,85 @@
+"""Reader of the data that an invariant across services observes through a call."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from planc_runtime.engine.calls.executor import CallExecutor
+from planc_runtime.engine.calls.fanout import Fanout
+from planc_runtime.errors import Inconclusive, StepFailed
+from planc_runtime.history.http_not_found import NOT_FOUND
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.plan.actions import Step
+from planc_runtime.plan.requests import NOTHING
+from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.undecodable_body import Undecodable
+from planc_vocabulary.protocols import get_protocol
+
+
+@dataclass(frozen=True, slots=True)
+class Unreadable:
+    """The result of a call that returned no data."""
+
+    reason: str
+    absent: bool = False
+    """True if the response said that the key does not exist."""
+
+
+@dataclass(frozen=True, slots=True)
+class SourceReader:
+    """Makes calls that the history does not record, so that other checks are not affected."""
+
+    fanout: Fanout
+    executor: CallExecutor
+
+    async def read(self, step: Step) -> dict[str, Any]:
+        """Return the value, or `Unreadable`, for each node that a step names."""
+        try:
+            return await self.fanout.on_each_node(step, self._read_one)
+        except (StepFailed, Inconclusive, Missing) as error:
+            return {"": Unreadable(error.message)}
+
+    async def _read_one(self, step: Step) -> Any:
+        first, *rest = step.arguments
+        try:
+            if step.kind == "call":
+                return await self._call(step)
+            if step.kind == "exec":
+                result = await self.executor.exec(first, step.options["on"], must=True)
+                return _default_value(result, "output")
+            options = {"headers": None, "json": NOTHING, "body": None, "timeout": None}
+            fields = await self.executor.http(
+                first, rest[0], must=False, **{**options, **step.options}
+            )
+        except StepFailed as error:
+            return Unreadable(error.message)
+        if not 200 <= (status := fields["status"]) < 300:
+            return Unreadable(f"{step.describe()} answered {status}", str(status) in NOT_FOUND)
+        return _default_value(fields, "json")
+
+    async def _call(self, step: Step) -> Any:
+        client, name, *arguments = step.arguments
+        on, origin = step.options["on"], step.options.get("origin")
+        reply = await self.executor.observe(client, name, arguments, on, origin)
+        if reply.outcome is not Outcome.OK:
+            node = f" on {reply.node}" if reply.node else ""
+            reason = f"{step.describe()}{node} ended {reply.outcome.value}: {reply.error}"
+            return Unreadable(reason, reply.error in NOT_FOUND or reply.error == "absent")
+        fields = get_protocol(client.over).answer
+        if client.operations[name].returns is not None or reply.value is not None or not fields:
+            return reply.value
+        return _default_value(reply.fields, fields[0])
+
+
+def _default_value(fields: Mapping[str, Any], name: str) -> Any:
+    """Return the data of a response for which the plan has no `returns`."""
+    value = fields.get(name)
+    if isinstance(value, Undecodable):
+        return Unreadable(value.describe())
+    if name == "output" and isinstance(value, str):
+        return [line for line in value.splitlines() if line]
+    if name == "json" and value is None and fields.get("text", "").strip() not in ("", "null"):
+        return fields["text"]
+    return value

@@ -1,0 +1,249 @@
+"""Polling loops of the invariants across services: `appears` and `agrees with`.
+
+Both watch for the whole bound, because a duplicate or a stale value can follow a good result. The
+pauses grow with the bound, so the number of polls is limited.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Hashable, Iterator, Mapping
+from dataclasses import dataclass, replace
+from typing import Any
+
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.cross_service.agreement import Comparison
+from planc_runtime.checkers.cross_service.agreement_verdict import Subject, agreement_verdict
+from planc_runtime.checkers.cross_service.appearance_verdict import appearance_verdict
+from planc_runtime.checkers.cross_service.appearances import Request, Rule, Snapshot
+from planc_runtime.engine.calls.source_reader import SourceReader, Unreadable
+from planc_runtime.engine.nodes.template_rendering import number
+from planc_runtime.engine.overload.detector import OverloadMonitor
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.task_groups import run_concurrently
+from planc_runtime.engine.verdicts.cross_service_values import (
+    bind,
+    ids_in,
+    is_acknowledged,
+    names_of,
+)
+from planc_runtime.errors import StepFailed
+from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.history.operation import Operation
+from planc_runtime.history.verdict import FaultWindow, Result, Verdict
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.plan.actions import Step
+from planc_runtime.plan.compound_expr import deep_value
+from planc_runtime.plan.cross_service import Agrees, Appears, Operations
+from planc_runtime.plan.nodeset import NodeSet
+from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.value_formatting import show
+from planc_runtime.plan.value_range_checks import check_limit
+from planc_vocabulary import limits
+
+_POLLS = 10
+"""The number of the longest pauses that fit into the bound."""
+_FIRST_PAUSES = (1 / 8, 1 / 4, 1 / 2)
+"""The first pauses, as fractions of the longest."""
+_ATTEMPTS = 3
+"""The number of attempts of the query after the deadline."""
+_CONCURRENCY = 4
+_FEW_KEYS = 50
+"""With more keys than this, those that agree are not read again before the deadline."""
+
+
+@dataclass(frozen=True, slots=True)
+class CrossServiceChecks:
+    context: EvalContext
+    oplog: OperationLog
+    phases: RunPhases
+    faults: ActiveFaults
+    overload: OverloadMonitor
+    reader: SourceReader
+
+    async def check(self, wanted: Appears | Agrees) -> Verdict:
+        within = check_limit(limits.TIME_BOUND, number(wanted.within, self.context.scope()))
+        since = self.context.now()
+        selection = wanted.operations if isinstance(wanted, Appears) else wanted.each
+        if isinstance(selection, Operations) and self._workloads(selection) & self.oplog.forked:
+            reason = "the operations of a workload with `processes` are known only after its run"
+            verdict = Verdict(Result.INCONCLUSIVE, f"{reason}; move the check after the block")
+        elif isinstance(wanted, Appears):
+            verdict = await self._appears(wanted, since, within)
+        else:
+            verdict = await self._agrees(wanted, since, within)
+        kinds = {kind for kind, count in verdict.data.get("violations", {}).items() if count}
+        # Only these violations can be the result of a service that was short of CPU time.
+        if kinds in ({"missing"}, {"differs"}) and (delay := self.overload.explain_delay(since)):
+            measured = f"{verdict.measured}, {delay}"
+            verdict = replace(verdict, result=Result.INCONCLUSIVE, measured=measured)
+        return verdict
+
+    # --- appears --------------------------------------------------------------------------------
+
+    async def _appears(self, wanted: Appears, since: float, within: float) -> Verdict:
+        rule = Rule(
+            since,
+            within,
+            wanted.at_least_once,
+            wanted.at_most_once,
+            wanted.shared_ids,
+            wanted.nothing_else,
+            wanted.ids_from_results,
+        )
+        snapshots, error = await self._snapshots(wanted, since + within, within)
+        # Operations that were in flight may have completed during the polls.
+        requests = [self._request(wanted, each) for each in self._operations(wanted.operations)]
+        return appearance_verdict(requests, snapshots, rule, self._faults(), error)
+
+    async def _snapshots(
+        self, wanted: Appears, deadline: float, within: float
+    ) -> tuple[list[Snapshot], str]:
+        """Poll the query until one poll at the deadline succeeds. Also return the last error."""
+        snapshots: list[Snapshot] = []
+        latest: dict[str, list[Any]] = {}
+        attempts, is_due, pauses = 0, False, _pauses(within)
+        while True:
+            began = self.context.now()
+            is_due = is_due or began >= deadline
+            results = await self.reader.read(wanted.query)
+            ended = self.context.now()
+            found = {node: ids_in(value, wanted.id) for node, value in results.items()}
+            errors = [each.reason for each in found.values() if isinstance(each, Unreadable)]
+            for node, ids in found.items():
+                if not isinstance(ids, Unreadable):
+                    if ids != latest.get(node):
+                        latest[node] = ids
+                    final = is_due and not errors
+                    snapshots.append(Snapshot(began, ended, latest[node], node, final))
+            attempts += is_due
+            if is_due and (not errors or attempts >= _ATTEMPTS):
+                return snapshots, "; ".join(errors)
+            pause, left = next(pauses), deadline - self.context.now()
+            await asyncio.sleep(_retry_pause(within) if is_due else max(0.0, min(pause, left)))
+            is_due = is_due or left <= pause
+
+    def _request(self, wanted: Appears, operation: Operation) -> Request:
+        scope = self.context.scope(names=names_of(operation, wanted.operations))
+        try:
+            found = deep_value(wanted.id, scope)
+        except Missing:
+            found = None
+        return Request(operation, is_acknowledged(operation, wanted.operations.client), found)
+
+    # --- agrees ---------------------------------------------------------------------------------
+
+    async def _agrees(self, wanted: Agrees, since: float, within: float) -> Verdict:
+        calls: dict[Hashable, tuple[Step, Step, Operation | None]] = {}
+        for names, operation in self._bindings(wanted):
+            scope, used = self.context.scope(names=names), list[Any]()
+            try:
+                first, second = (bind(e, names, scope, used) for e in (wanted.first, wanted.second))
+            except Missing as missing:
+                if operation is not None and not operation.succeeded:
+                    continue  # It has no result, so there is nothing to look up.
+                reason = f"the arguments of the calls are not known: {missing.message}"
+                return Verdict(Result.INCONCLUSIVE, reason)
+            calls[canonical([show(e) if isinstance(e, NodeSet) else e for e in used])] = (
+                first,
+                second,
+                operation,
+            )
+        pending = [
+            (first, second, Subject((_name(first), _name(second)), Comparison(since, within), last))
+            for first, second, last in calls.values()
+        ]
+        subjects = [subject for _, _, subject in pending]
+        pauses = _pauses(within)
+        while pending:
+            every = len(subjects) <= _FEW_KEYS or self.context.now() >= since + within
+            queue = iter([each for each in pending if every or _is_unsettled(each[2].comparison)])
+            await run_concurrently(self._compare(queue) for _ in range(_CONCURRENCY))
+            pending = [each for each in pending if each[2].comparison.state == "open"]
+            if pending:
+                left = min(each[2].comparison.due for each in pending) - self.context.now()
+                pause = min(next(pauses), left) if left > 0 else 0.0
+                await asyncio.sleep(max(pause, _retry_pause(within) / 4))
+        keyed = wanted.each is not None
+        return agreement_verdict(subjects, within, self._faults(), keyed=keyed)
+
+    async def _compare(self, queue: Iterator[tuple[Step, Step, Subject]]) -> None:
+        for first, second, subject in queue:
+            began = self.context.now()
+            sides = [await self.reader.read(first), await self.reader.read(second)]
+            failed = [e for side in sides for e in side.values() if isinstance(e, Unreadable)]
+            if errors := [each.reason for each in failed if not each.absent]:
+                subject.comparison.failed(began, errors[0])
+                continue
+            values = (
+                {node: None if isinstance(e, Unreadable) else e for node, e in side.items()}
+                for side in sides
+            )
+            subject.comparison.update(began, self.context.now(), *values)
+
+    def _bindings(self, wanted: Agrees) -> Iterator[tuple[Mapping[str, Any], Operation | None]]:
+        """Yield the variables of each comparison, with the operation that they come from."""
+        if wanted.each is None:
+            yield {}, None
+        elif isinstance(wanted.each, Operations):
+            for each in self._operations(wanted.each):
+                if not wanted.each.acknowledged or is_acknowledged(each, wanted.each.client):
+                    yield names_of(each, wanted.each), each
+        else:
+            yield from (({wanted.name: value}, None) for value in self._values(wanted.each))
+
+    def _values(self, expression: Any) -> list[Any]:
+        found = deep_value(expression, self.context.scope())
+        if isinstance(found, NodeSet):
+            return list(found.one_by_one())
+        if not isinstance(found, list | tuple):
+            raise StepFailed(f"`for each` needs a list or nodes, but got {show(found)}")
+        return list(found)
+
+    # --- the run --------------------------------------------------------------------------------
+
+    def _workloads(self, selection: Operations) -> set[str]:
+        return {
+            each.name
+            for each in self.phases.workloads
+            if each.client is selection.client and selection.workload in (None, each)
+        }
+
+    def _operations(self, selection: Operations) -> list[Operation]:
+        """Return the selected operations of workloads and calls, in order of invocation."""
+        names = self._workloads(selection)
+        found = [o for o in self.oplog.history if o.workload in names and o.f == selection.name]
+        if selection.workload is None:
+            found += self.oplog.calls.get((selection.client, selection.name), ())
+        return sorted(found, key=lambda each: each.invoked)
+
+    def _faults(self) -> list[FaultWindow]:
+        """Return the faults that were applied, including those without a duration."""
+        windows = {(each.name, each.start): each for each in self.faults.windows()}
+        records = (each.record for each in self.faults.all if each.kind not in ("start", "resume"))
+        return [
+            windows.get((each.name, each.start), FaultWindow(each.name, each.start, each.start))
+            for each in records
+            if each.hold is not InjectionStatus.SKIPPED
+        ]
+
+
+def _pauses(within: float) -> Iterator[float]:
+    longest = within / _POLLS
+    yield from (longest * fraction for fraction in _FIRST_PAUSES)
+    while True:
+        yield longest
+
+
+def _retry_pause(within: float) -> float:
+    return min(0.2, within / _POLLS)
+
+
+def _is_unsettled(comparison: Comparison) -> bool:
+    return comparison.read_at is None or bool(comparison.differences)
+
+
+def _name(step: Step) -> str:
+    return step.describe().removeprefix("call ")

@@ -1,0 +1,94 @@
+"""Extraction of ids and arguments from operations and rows, for invariants across services."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Any
+
+from planc_runtime.checkers.cross_service.row_values import as_record
+from planc_runtime.engine.calls.source_reader import Unreadable
+from planc_runtime.history.operation import Operation, Outcome
+from planc_runtime.plan.actions import Step
+from planc_runtime.plan.compound_expr import Items, Record, Text
+from planc_runtime.plan.cross_service import RESULT, Operations
+from planc_runtime.plan.entities import Client
+from planc_runtime.plan.expr import Expr, Field, NamedValue, Var, subexpressions
+from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.value_formatting import show
+
+_ACCEPTED = "202"
+
+
+def is_acknowledged(operation: Operation, client: Client) -> bool:
+    """Return whether an operation was acknowledged. 202 promises the effect that is checked."""
+    accepted = operation.succeeded and operation.error == _ACCEPTED
+    promised = accepted and not {_ACCEPTED, "2xx"}.intersection(client.unknown_on)
+    return promised or operation.outcome is Outcome.OK
+
+
+def names_of(operation: Operation, selection: Operations) -> dict[str, Any]:
+    """Return the variables of an operation. One without a result has no variable for it."""
+    names = dict(zip(selection.parameters, operation.args, strict=False))
+    return names if operation.value is None else {RESULT: operation.value, **names}
+
+
+def ids_in(result: Any, identity: Any) -> list[Any] | Unreadable:
+    """Return the id of each row of a query's result, in the form that `identity` has."""
+    if isinstance(result, Unreadable):
+        return result
+    if result is None:
+        return []
+    if not isinstance(result, list | tuple | set | frozenset):
+        return Unreadable(f"it returned {show(result)}, not a list; select one with `returns`")
+    try:
+        return [_id_of(row, identity) for row in result]
+    except LookupError as error:
+        return Unreadable(str(error.args[0]))
+
+
+def _id_of(row: Any, identity: Any) -> Any:
+    if isinstance(identity, Record):
+        record = as_record(row)
+        if not isinstance(record, Mapping) or not all(name in record for name in identity.fields):
+            raise LookupError(f"the row {show(row)} lacks a field of `{identity.describe()}`")
+        return {name: record[name] for name in identity.fields}
+    name = identity.name if isinstance(identity, Var) else None
+    name = identity.key if isinstance(identity, Field) and isinstance(identity.key, str) else name
+    record = as_record(row)
+    if isinstance(record, Mapping) and name in record:
+        return record[name]
+    if not isinstance(row, Mapping):
+        return row
+    if isinstance(identity, Items):
+        return list(row.values())
+    if len(row) == 1:
+        return next(iter(row.values()))
+    raise LookupError(
+        f"the row {show(row)} has several fields; return only the id, or name its field as in "
+        f"`by {{ {next(iter(row), 'FIELD')}: {identity.describe()} }}`"
+    )
+
+
+def bind(step: Step, names: Mapping[str, Any], scope: Scope, used: list[Any]) -> Step:
+    """Replace the expressions of a step that use variables of `for each` by their values.
+
+    The values are appended to `used`. Raises Missing if one cannot be evaluated.
+    """
+
+    def bound(part: Any) -> Any:
+        if isinstance(part, Text):
+            # A URL encodes each interpolated value separately.
+            return Text(tuple(map(bound, part.pieces)))
+        if isinstance(part, Expr):
+            variables = (each.name for each in subexpressions(part) if isinstance(each, Var))
+            if not any(name in names or name == RESULT for name in variables):
+                return part
+            used.append(value := part.value(scope))
+            return NamedValue(value)
+        if isinstance(part, dict):
+            return {key: bound(item) for key, item in part.items()}
+        return part
+
+    arguments = tuple(map(bound, step.arguments))
+    return replace(step, arguments=arguments, options=bound(dict(step.options)))
