@@ -28,6 +28,7 @@ def after_ready(body: SettingsBlock, scope: Scope) -> m.AfterReady | None:
             )
     steps = tuple(each for each in line.body if isinstance(each, _STEPS))
     inner = scope.inner({"node": Local("loop", "nodes", line.span)})
+    inner.in_after_ready = True
     resolved = StatementResolver(body.resolver).block(
         steps, inner, StatementContext("action", block="after ready")
     )

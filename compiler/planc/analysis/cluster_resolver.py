@@ -56,7 +56,7 @@ class _ClusterResolver:
                 "add `nodes 3 of SERVICE`",
             )
         retransmit = self.body.setting("retransmit")
-        return m.Cluster(
+        cluster = m.Cluster(
             span=self.node.span,
             key=self.key,
             name=self.node.name.id,
@@ -68,13 +68,31 @@ class _ClusterResolver:
             )
             if retransmit
             else None,
-            after_ready=after_ready(self.body, self.scope),
             depends=dependencies(self.body, self.node.name.id, self.scope),
             aliases=aliases(self.body),
             node_names=tuple(self.names),
             node_services=tuple(self.services[name] for name in self.names),
             counted=self.counted,
         )
+        return cluster.changed(after_ready=self.after_ready(cluster))
+
+    def after_ready(self, cluster: m.Cluster) -> m.AfterReady | None:
+        """Resolve the steps, which can name the cluster itself and its nodes."""
+        scope = self.scope.inner()
+        scope.nodes = {
+            name: [self.key]
+            for name in cluster.node_names
+            if (symbol := scope.file.find(name)) is None or symbol.kind == "service"
+        }
+        unfinished, key = (
+            self.resolver.names.unfinished,
+            (self.key, self.problems.open_declarations),
+        )
+        unfinished[key] = cluster
+        try:
+            return after_ready(self.body, scope)
+        finally:
+            del unfinished[key]
 
     # --- nodes ----------------------------------------------------------------------------------
 

@@ -125,17 +125,21 @@ class ExpressionResolver(ResolverBase):
     def peers(
         self, node: n.PeersText, template: n.Text, separator: str, scope: Scope
     ) -> m.Expression:
-        if scope.find("node") is None or scope.find("param") is None:
+        in_steps = any(each.in_after_ready for each in scope.chain())
+        if not in_steps and (scope.find("node") is None or scope.find("param") is None):
             self.problems.report(
                 "peers-outside-service",
                 node.span,
-                "`peers` lists the nodes of a node's cluster, so it is allowed only in a service",
+                "`peers` lists the nodes of a node's cluster, so it is allowed only in a service "
+                "and in `after ready`",
             )
             return self.placeholder(node.span)
         peer_fields = {word: Local("word", "any") for word in PEER_WORDS}
         inner = scope.inner({**peer_fields, "port": scope.find("port") or Local("word")})
         resolved = self.template(template, inner)
-        return m.PeersTemplate(span=node.span, type="text", template=resolved, separator=separator)
+        return m.PeersTemplate(
+            span=node.span, type="text", template=resolved, separator=separator, split=in_steps
+        )
 
     def element(self, span: Span, value: n.Expr, index: n.Expr, scope: Scope) -> m.Expression:
         owner, resolved_index = self.analyse(value, scope), self.analyse(index, scope)

@@ -33,6 +33,9 @@ class NameResolver:
         """The name prefixes (`n` or a label) of node groups whose count is unknown."""
         self.sizes: dict[str, int] = {}
         """The size of each `let` of a file, by its key."""
+        self.unfinished: dict[tuple[str, int], m.Cluster] = {}
+        """A cluster whose `after ready` is being resolved, by its key and the depth of the
+        analysis. Those steps can name it, but the declarations that they use cannot."""
 
     def name(self, node: n.Name, scope: Scope) -> m.Expression:
         local = scope.find(node.id)
@@ -125,7 +128,7 @@ class NameResolver:
     def reference(self, symbol: Symbol, span: Span) -> m.Expression:
         """Return a reference whose type is the declaration's kind, or the type of a `let`."""
         kind = symbol.kind
-        model = symbol.model
+        model = self._model_of(symbol)
         if kind == "fault":
             self.problems.report(
                 "fault-as-value",
@@ -197,7 +200,10 @@ class NameResolver:
 
     def model(self, key: str) -> m.Declaration | None:
         symbol = self.registry.get(key)
-        return symbol.model if symbol else None
+        return self._model_of(symbol) if symbol else None
+
+    def _model_of(self, symbol: Symbol) -> m.Declaration | None:
+        return self.unfinished.get((symbol.key, self.problems.open_declarations)) or symbol.model
 
     def is_complete(self, key: str) -> bool:
         """Return whether a declaration has no syntax errors, so that nothing in it was lost."""

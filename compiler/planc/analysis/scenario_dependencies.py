@@ -88,8 +88,11 @@ def bare_nodes(
                 ).append(cluster.key)
     for owners in direct_nodes.values():
         owners.sort(key=keys.index)
+    # A service is never a value in a scenario, so a node can share its name.
     return {
-        name: owners for name, owners in indirect_nodes.items() if file.find(name) is None
+        name: owners
+        for name, owners in indirect_nodes.items()
+        if (symbol := file.find(name)) is None or symbol.kind == "service"
     } | direct_nodes
 
 

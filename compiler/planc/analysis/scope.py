@@ -52,6 +52,7 @@ class Scope:
     """The node names that need no qualifier, each with the keys of the clusters that have it."""
     has_sides: bool = False
     """Whether this is a fault with several sides, in which `others` is a keyword."""
+    in_after_ready: bool = False
 
     def inner(self, names: Mapping[str, Local] | None = None) -> Scope:
         return Scope(self.file, dict(names or {}), self)

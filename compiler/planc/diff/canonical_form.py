@@ -50,6 +50,8 @@ _UNORDERED = {
     "sources",
     "choices",
     "workloads",
+    "depends",
+    "aliases",
 }
 _BLOCKS = ("body", "otherwise")
 _MIRRORED = {">": "<", ">=": "<="}

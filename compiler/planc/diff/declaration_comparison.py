@@ -95,6 +95,9 @@ def compare_clusters(differ: Differ, old: m.Cluster, new: m.Cluster, scope: Scop
     if set(services[0]) != set(services[1]):
         differ.add(DIFFERENT, "cluster", f"the services of {name}", old.members, new.members)
     compare_mapping(differ, "cluster", f"the settings of {name}", old, new, "settings")
+    for field, word in (("depends", "depends on"), ("aliases", "alias")):
+        if not differ.same(getattr(old, field), getattr(new, field), scope):
+            compare_attribute(differ, "cluster", f"`{word}` of {name}", old, new, field)
     compare_links(differ, old, new)
     if not differ.same(old.after_ready, new.after_ready, scope):
         compare_attribute(differ, "cluster", f"`after ready` of {name}", old, new, "after_ready")
@@ -260,11 +263,31 @@ def compare_services(differ: Differ, old: m.Service, new: m.Service) -> None:
         compare_named_items(
             differ, "service", f"`{field.removesuffix('s')}` of {name}", old, new, field
         )
+    compare_lifecycles(differ, old, new)
     compare_planted_bugs(differ, old, new)
     verdict = by_size(old.mortal, new.mortal, WEAKER)
     texts = tuple("allowed" if each.mortal else "not allowed" for each in (old, new))
     subject = f"unexpected exits of the nodes of {name}"
     differ.add(verdict, "mortal", subject, old, new, texts=(texts[0], texts[1]))
+
+
+def compare_lifecycles(differ: Differ, old: m.Service, new: m.Service) -> None:
+    """Compare `job` and `restart`. A policy that restarts more often tolerates more exits."""
+    compare_attribute(differ, "service", f"`job` of `{new.name}`", old, new, "job")
+    (before, old_text), (after, new_text) = _tolerated_exits(old), _tolerated_exits(new)
+    subject = f"`restart` of `{new.name}`"
+    verdict = by_size(before, after, WEAKER)
+    differ.add(verdict, "mortal", subject, old, new, texts=(old_text, new_text))
+
+
+def _tolerated_exits(service: m.Service) -> tuple[float, str]:
+    """Return a rank of the exits that a restart policy tolerates, and the policy's text."""
+    policy = service.restart
+    if policy is None or policy.when == "no":
+        return 0, "no"
+    if policy.limit is not None:
+        return 1 - 1 / (policy.limit + 1), f"{policy.when} at most {policy.limit} times"
+    return (1 if policy.when == "on-failure" else 2), policy.when
 
 
 def compare_readiness(differ: Differ, old: m.Service, new: m.Service) -> None:

@@ -126,8 +126,11 @@ class Actions:
             "for_each", Constant(node.name), self.exprs.lower(node.values), Lambda(name, body)
         )
 
-    def after_ready(self, node: m.AfterReady | None) -> list[Argument]:
-        """Return the `after_ready` argument, which is a function of the first node."""
+    def after_ready(self, node: m.AfterReady | None, cluster: str = "") -> list[Argument]:
+        """Return the `after_ready` argument, which is a function of the first node.
+
+        `cluster` is the key of the cluster that declares the steps.
+        """
         if node is None:
             return []
         local = (
@@ -136,7 +139,7 @@ class Actions:
             else self.exprs.module.inside(m.references(node))
         )
         name = local.bind("node", "node")
-        inner = Actions(Expressions(self.exprs.module, local), self.marks)
+        inner = Actions(Expressions(self.exprs.module, local, cluster), self.marks)
         steps = [
             Argument(inner.lower(each), comment=self.marks.comment(each)) for each in node.body
         ]

@@ -138,7 +138,7 @@ class Declarations:
         ]
         args += self.list_argument("depends", depends)
         args += [keyword("aliases", strings(node.aliases))] if node.aliases else []
-        return args + self.actions.after_ready(node.after_ready)
+        return args + self.actions.after_ready(node.after_ready, node.key)
 
     def nodes(self, member: m.Nodes) -> Call:
         options = constants(

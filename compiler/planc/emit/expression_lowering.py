@@ -67,9 +67,11 @@ class Expressions:
     the runtime when the test runs.
     """
 
-    def __init__(self, module: Names, local: Names | None = None) -> None:
+    def __init__(self, module: Names, local: Names | None = None, enclosing: str = "") -> None:
         self.module = module
         self.local = local
+        self.enclosing = enclosing
+        """The key of the cluster that is being declared, whose variable is not assigned yet."""
 
     def maybe(self, expression: m.Expression | None) -> Code:
         return self.lower(expression) if expression is not None else Constant(None)
@@ -102,8 +104,9 @@ class Expressions:
                 return self.operator(expression)
             case m.Template(parts=parts):
                 return planc("text", *(self.part(part) for part in parts))
-            case m.PeersTemplate(template=template, separator=separator):
-                return planc("peers", self.lower(template), Constant(separator))
+            case m.PeersTemplate(template=template, separator=separator, split=split):
+                option = [keyword("split", Constant(True))] if split else []
+                return planc("peers", self.lower(template), Constant(separator), *option)
             case m.ListOf(items=items):
                 return self.items(items, wrapped=not all(map(is_plain, items)))
             case m.RecordOf(fields=fields):
@@ -122,6 +125,8 @@ class Expressions:
     def reference(self, reference: m.Reference) -> Code:
         if reference.means == "history":
             return planc("history")
+        if reference.key and reference.key == self.enclosing:
+            return planc("cluster", Constant(reference.name))
         if reference.key:
             found = self.local.find(reference.key) if self.local else None
             return Variable(found or self.module.allocate(reference.key, reference.name))

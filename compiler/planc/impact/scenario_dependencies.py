@@ -104,7 +104,7 @@ def _dependencies_of(
         words_of(texts) | closures[0].words | closures[1].words,
         frozenset(built),
         next(filter(None, (*programs, *(each.starts for each in closures))), ""),
-        scenario.mortal or any(each.mortal for each in services),
+        scenario.mortal or any(each.mortal or each.restart for each in services),
     )
 
 

@@ -108,6 +108,8 @@ class PeersTemplate(TypedExpression):
     kind: Literal["peers"] = "peers"
     template: Expression
     separator: str
+    split: bool = False
+    """Whether a command gets one argument per node if the separator is a space."""
 
 
 class ListOf(TypedExpression):

@@ -80,7 +80,9 @@ class _PlanDescriber(StatementDescriber):
             where = f" in zone {each.zone}" if each.zone else ""
             spare = "spare " if each.spare else ""
             noun = "node" if count == "1" else "nodes"
-            members.append(f"{count} {spare}{noun} of `{each.service.name}`{where}")
+            service = self.plan.declaration(each.service.key)
+            lifecycle = _lifecycle(service) if isinstance(service, m.Service) else ""
+            members.append(f"{count} {spare}{noun} of `{each.service.name}`{lifecycle}{where}")
         description = f"The cluster `{cluster.name}` has {join_words(members)}"
         if cluster.links is not None:
             links = cluster.links
@@ -89,6 +91,11 @@ class _PlanDescriber(StatementDescriber):
             description += (
                 f"; without faults, its network has a delay of {seconds(links.delay)}{jitter}{loss}"
             )
+        if cluster.depends:
+            waits = [f"`{e.cluster.name}` {_CONDITIONS[e.condition]}" for e in cluster.depends]
+            description += f". It starts when {join_words(waits)}"
+        if cluster.aliases:
+            description += f". It is also named {join_words([f'`{e}`' for e in cluster.aliases])}"
         keys = dict.fromkeys(each.service.key for each in cluster.members if not each.spare)
         for owner in (*map(self.plan.declaration, keys), cluster):
             if isinstance(owner, m.Service | m.Cluster) and owner.after_ready:
@@ -157,3 +164,17 @@ class _PlanDescriber(StatementDescriber):
                     for each in scenario.catches]  # fmt: skip
             description.append(f"It would catch a system with the bug {join_words(bugs, 'or')}.")
         return description
+
+
+_CONDITIONS = {"started": "has started", "ready": "is ready", "completed": "has completed"}
+
+
+def _lifecycle(service: m.Service) -> str:
+    """Describe `job` and `restart` in parentheses, or return "" without them."""
+    notes = ["a job"] if service.job else []
+    if (policy := service.restart) and policy.when != "no":
+        limit = f", at most {policy.limit} times" if policy.limit else ""
+        notes.append(
+            f"restarted after {'a failure' if policy.when == 'on-failure' else 'any exit'}{limit}"
+        )
+    return f" ({'; '.join(notes)})" if notes else ""

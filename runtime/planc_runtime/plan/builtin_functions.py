@@ -338,6 +338,7 @@ class Peers(Expr):
 
     template: Any
     separator: Any
+    split: bool = False
 
     def value(self, scope: Scope) -> str:
         texts = (as_text(value_of(self.template, each)) for each in self.scopes(scope))
@@ -356,11 +357,13 @@ class Peers(Expr):
     def gives_options(self) -> bool:
         """True if the template yields command options, as in `{peers "--join {ip}" join " "}`.
 
-        Options are split into separate arguments. Any other expansion stays a single argument.
+        Options are split into separate arguments. So is any expansion with `split` and a space as
+        its separator. Any other expansion stays a single argument.
         """
         first = self.template.pieces[0] if isinstance(self.template, Text) else self.template
         space_separated = isinstance(self.separator, str) and self.separator.isspace()
-        return space_separated and isinstance(first, str) and first.startswith("-")
+        is_option = isinstance(first, str) and first.startswith("-")
+        return space_separated and (is_option or self.split)
 
     def describe(self) -> str:
         return "peers ..."
@@ -382,6 +385,6 @@ def _ports_in(operand: Any) -> Iterator[str]:
             yield from _ports_in(part)
 
 
-def peers(template: Any, separator: Any = ",") -> Expr:
+def peers(template: Any, separator: Any = ",", split: bool = False) -> Expr:
     """Expand a template for each node of the cluster. It can use name, ip, port and index."""
-    return Peers(template, separator)
+    return Peers(template, separator, split)
