@@ -47,11 +47,14 @@ class Config:
         lint: Mapping[str, Sequence[str]] | None = None,
         removed: Mapping[str, tuple[int, str]] | None = None,
         hunt: Mapping[str, Any] | None = None,
+        pytest: str = "project",
     ) -> None:
         self.plans = plans
         self.generated = generated
         self.reports = reports
         self.backend = backend
+        self.pytest = pytest
+        """With "isolated", runs ignore the project's pytest settings and conftest.py files."""
         self.backends = backends or {}
         """Options per backend name."""
         self.running = running or {}

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Any
+from typing import Annotated, Any, Literal
 
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field
 
@@ -145,6 +145,7 @@ class File(RunSettings):
     generated: Folder = "generated"
     reports: Folder = "reports"
     backend: NonEmptyString = "sim"
+    pytest: Literal["project", "isolated"] = "project"
     backends: dict[NonEmptyString, dict[str, Any]] = Field(default_factory=dict)
     lint: Lint = Lint()
     hunt: HuntSettings = HuntSettings()

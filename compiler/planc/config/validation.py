@@ -56,6 +56,8 @@ def _settings(
 ) -> dict[str, Any]:
     """Return the settings that the file sets. Run settings keep their original form."""
     settings: dict[str, Any] = {name: getattr(validated, name) for name in PLAIN if name in data}
+    if "pytest" in data:
+        settings["pytest"] = validated.pytest
     if validated.backends:
         settings["backends"] = validated.backends
     if "lint" in data:

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from planc.config import load_config
 from planc_runtime.session_request import REQUEST_OPTION, SessionRequest
 
 
@@ -47,6 +48,8 @@ class RunRequest(SessionRequest):
         if self.isolated:
             # The project's `addopts` may name options of the disabled plug-ins.
             options += ["-p", "planc_runtime.pytest_plugin", "-o", "addopts="]
+        if load_config(self.root).pytest == "isolated":
+            options += ["-c", os.devnull, "--rootdir=.", "--noconftest"]
         # The paths are relative, because pytest may read a part of the root's path as a test name.
         modules = [os.path.relpath(module, self.root) for module in self.modules]
         return [*options, *modules, *self.pytest_args]
