@@ -22,6 +22,7 @@ class Load:
     """A `run` statement without its faults."""
 
     workloads: tuple[n.Name, ...]
+    """Empty for a stack that no scenario sends load to."""
     seconds: float | None
     """None if the load ends after a number of operations."""
     rate: n.Expr | None
@@ -90,6 +91,10 @@ class BaseScenario:
     def clusters(self) -> list[n.Cluster]:
         """The clusters that the plan or the scenario declares, without those of libraries."""
         return [e for e in (*self.declarations, *self.settings) if isinstance(e, n.Cluster)]
+
+    @property
+    def is_stack(self) -> bool:
+        return any(model.in_stack for model in self.fault_models)
 
     @property
     def has_checks(self) -> bool:

@@ -21,6 +21,7 @@ from planc.hunt.fault_model import (
     clusters_of,
     collect_tested_faults,
     faults_of,
+    is_stack,
     services_of,
 )
 from planc.hunt.fault_schedule import ScheduledFault
@@ -28,7 +29,9 @@ from planc.hunt.invariant_collector import ServiceInvariants
 from planc.hunt.plan_printer import FINDING_TITLE_PREFIX
 from planc.hunt.statement_filter import (
     holds_under_any_faults,
+    is_cross_service_check,
     is_history_check,
+    is_recovery_check,
     retained_parts,
     select_statements,
 )
@@ -88,6 +91,7 @@ def load_base_scenarios(
         if path in models
         for base in _PlanLoader(facts, models[path]).base_scenarios(backend)
     ]
+    bases = [base for base in bases if base.target_load.workloads] or bases
     variants = collect_cluster_variants(authored, trees, sources)
     services = (e for plan in authored for e in plan.declarations if isinstance(e, m.Service))
     params = frozenset(name for service in services for name, _ in service.params)
@@ -129,10 +133,12 @@ class _PlanLoader:
             excluded = backend in dict(scenario.skip_on)
             if excluded or backend not in (scenario.only_on or (backend,)):
                 continue
-            if not any(isinstance(each, n.Run) for each in node.body):
+            has_load = any(isinstance(each, n.Run) for each in node.body)
+            if not has_load and not is_stack(clusters_of(self._plan, scenario)):
                 continue
             for plain, plan in self._expand(node, scenario):
-                base = self._base_scenario(plain, plan, plan.scenarios[index])
+                loaded = plain if has_load else _with_idle_period(plain)
+                base = self._base_scenario(loaded, plan, plan.scenarios[index])
                 if base.fault_models:
                     yield base
 
@@ -160,7 +166,7 @@ class _PlanLoader:
         target = max(
             runs, key=lambda e: (bool(e.body), seconds_of(e.duration) or COUNTED_LOAD_SECONDS)
         )
-        steps = _Steps(node, invariants, has_faults)
+        steps = _Steps(node, invariants, has_faults, is_stack(clusters))
         for statement in selected:
             steps.add(statement, is_target=statement is target)
         own_clusters = [each for each in node.body if isinstance(each, n.Cluster)]
@@ -253,13 +259,14 @@ class _Steps:
     """Converts the selected statements of a scenario into the steps of a base scenario."""
 
     def __init__(
-        self, scenario: n.Scenario, invariants: Container[n.Node], has_faults: bool
+        self, scenario: n.Scenario, invariants: Container[n.Node], has_faults: bool, in_stack: bool
     ) -> None:
         self.steps: list[Step] = []
         self.target_index = 0
         self.inferred_checks: list[n.Node] = []
         self._invariants = invariants
         self._has_faults = has_faults
+        self._in_stack = in_stack
         self._variables = {each.name.id for each in scenario.body if isinstance(each, n.Let)}
 
     def add(self, statement: n.Node, *, is_target: bool) -> None:
@@ -267,6 +274,8 @@ class _Steps:
             self.target_index = len(self.steps)
         if isinstance(statement, n.Run):
             self.steps.append(self._load(statement))
+        elif is_cross_service_check(statement):
+            self.steps.append(_with_longer_bound(statement))
         elif is_history_check(statement) or not any(isinstance(e, Load) for e in self.steps):
             self.steps.append(statement)
         else:
@@ -291,7 +300,10 @@ class _Steps:
     def _with_recovery_time(self, statement: n.Node) -> n.Node:
         """Adapt a statement after the load, so that the nodes have time to recover."""
         holds = holds_under_any_faults(statement, self._variables, self._has_faults)
+        holds = holds or (self._in_stack and is_recovery_check(statement))
         match statement:
+            case n.Eventually(within=n.Name()) if holds and self._in_stack:
+                return statement
             case n.Eventually() | n.WaitUntil():
                 if not holds:
                     return _SETTLE
@@ -305,6 +317,25 @@ class _Steps:
         return n.Eventually(
             GENERATED, quantity(round(max(within, _MIN_RECOVERY_SECONDS)), "s"), condition
         )
+
+
+def _with_idle_period(scenario: n.Scenario) -> n.Scenario:
+    """Insert a `run` without workloads before the checks, as the time for generated faults."""
+    body = scenario.body
+    checks = (at for at, each in enumerate(body) if isinstance(each, n.Expect | n.Eventually))
+    at = next(checks, len(body))
+    idle = n.Run(GENERATED, (), quantity(_DEFAULT_LOAD_SECONDS, "s"), None, ())
+    return with_fields(scenario, body=(*body[:at], idle, *body[at:]))
+
+
+def _with_longer_bound(check: n.Node) -> n.Node:
+    """Give an invariant across services the time that services need to recover from any fault."""
+    assert isinstance(check, n.Expect)
+    assert isinstance(check.expectation, n.ExpectAppears | n.ExpectAgrees)
+    if (seconds_of(check.expectation.within) or _MIN_RECOVERY_SECONDS) >= _MIN_RECOVERY_SECONDS:
+        return check
+    within = quantity(round(_MIN_RECOVERY_SECONDS), "s")
+    return with_fields(check, expectation=with_fields(check.expectation, within=within))
 
 
 def _has_keyword(node: n.Node, *keywords: str) -> bool:

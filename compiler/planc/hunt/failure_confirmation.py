@@ -19,6 +19,8 @@ REPLAYS = 10
 _REAL_SHRINK_RUNS = 12
 """The limit on shrinking runs on real servers, where each run takes real time."""
 _REAL_RECHECKS = 3
+_STACK_REPLAYS = 3
+"""A real stack is slow to start, so its replays end after this many, once one has failed."""
 
 
 @dataclass(frozen=True)
@@ -65,7 +67,10 @@ class Confirmer:
         path = self.store.reserve_path(trial, violation)
         draft = self.store.format(trial, violation, path)
         failures: list[TrialResult] = []
-        for _ in range(REPLAYS):
+        enough = _STACK_REPLAYS if trial.base.is_stack and not self.deterministic else REPLAYS
+        runs = 0
+        while runs < (enough if failures else REPLAYS):
+            runs += 1
             if (result := self.run(trial, draft.plan)).reproduced(violation):
                 failures.append(result)
             elif self.deterministic:
@@ -74,5 +79,5 @@ class Confirmer:
             return None
         # The finding describes the shrunk schedule, not the original one.
         violation = failures[0].reproduced(violation) or violation
-        rate = [] if self.deterministic else [f"It failed in {len(failures)} of {REPLAYS} runs."]
+        rate = [] if self.deterministic else [f"It failed in {len(failures)} of {runs} runs."]
         return self.store.format(trial, violation, path, [*failures[0].timeline, *rate])

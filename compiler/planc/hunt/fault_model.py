@@ -82,6 +82,10 @@ class FaultModel:
     epoch_fields: tuple[str, ...] = ()
     """Status fields that change when another node becomes the leader."""
     params: frozenset[str] = frozenset()
+    in_stack: bool = False
+    """Whether the cluster is a service of a stack, which has its own kind of schedule."""
+    dependencies: tuple[str, ...] = ()
+    """The clusters of the stack that it connects to."""
 
     @property
     def has_leader(self) -> bool:
@@ -116,8 +120,10 @@ def build_fault_models(
 
     `tested` is the result of `collect_tested_faults`, and `config` is `hunt` of planc.yaml.
     """
-    clusters = clusters_of(plan, scenario)
-    all_nodes = [node for cluster in clusters for node in cluster.node_names]
+    everything = clusters_of(plan, scenario)
+    all_nodes = [node for cluster in everything for node in cluster.node_names]
+    clusters = [cluster for cluster in everything if not _is_job(plan, cluster)]
+    in_stack = is_stack(everything)
     nodes = {
         cluster.name: tuple(
             f"{cluster.name}.{node}" if all_nodes.count(node) > 1 else node
@@ -131,6 +137,9 @@ def build_fault_models(
         tolerated, *others = (infer_tolerated(tested.get(e.key, FaultKinds())) for e in services)
         for other in others:
             tolerated &= other
+        if in_stack:
+            # Every deployment restarts a service.
+            tolerated |= FaultKinds(frozenset({"restart"}))
         tolerated = _apply_config(tolerated, config.get("faults", ()), config.get("without", ()))
         yield FaultModel(
             cluster=cluster.name,
@@ -143,7 +152,25 @@ def build_fault_models(
             ),
             time_scales=time_scales,
             params=frozenset(name for each in services for name, _ in each.params),
+            in_stack=in_stack,
+            dependencies=tuple(dict.fromkeys(_dependencies(plan, cluster))),
         )
+
+
+def is_stack(clusters: Sequence[m.Cluster]) -> bool:
+    """Return whether clusters are services that depend on each other."""
+    return any(cluster.depends for cluster in clusters)
+
+
+def _is_job(plan: m.Plan, cluster: m.Cluster) -> bool:
+    return all(service.job for service in services_of(plan, [cluster]))
+
+
+def _dependencies(plan: m.Plan, cluster: m.Cluster) -> Iterator[str]:
+    """Yield the clusters that one depends on. A job is replaced by its own dependencies."""
+    for dependency in cluster.depends:
+        if isinstance(other := plan.find(dependency.cluster.key), m.Cluster):
+            yield from _dependencies(plan, other) if _is_job(plan, other) else (other.name,)
 
 
 def clusters_of(plan: m.Plan, scenario: m.Scenario) -> list[m.Cluster]:
@@ -237,7 +264,7 @@ def _is_cluster_wide(fault: m.FaultInjection) -> bool:
 def _expects_correctness(scenario: m.Scenario) -> bool:
     """Return whether a scenario checks its services, instead of showing a known weakness."""
     parts = list(m.walk(scenario))
-    if any(isinstance(each, m.Always | m.Never) for each in parts):
+    if any(isinstance(each, m.Always | m.Never | m.CrossServiceCheck) for each in parts):
         return True
     if negated := [each.negated for each in parts if isinstance(each, m.ExpectHistory)]:
         return not all(negated)

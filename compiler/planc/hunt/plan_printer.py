@@ -88,6 +88,8 @@ class _PlanPrinter:
         line += "" if milliseconds is None else f" for {self._time(int(milliseconds))}"
         line += f" at {text(load.rate)}" if load.rate else ""
         body = [*self._timeline(schedule), *map(text, load.invariants)]
+        if not load.workloads:
+            line = f"{'over' if body else 'wait'} {self._time(int(milliseconds or 0))}"
         yield from (f"{line} {{", *body, "}") if body else (line,)
 
     def _timeline(self, schedule: Schedule) -> Iterator[str]:

@@ -26,12 +26,15 @@ def select_statements(scenario: n.Scenario, has_faults: bool) -> list[n.Node]:
     selected: list[n.Node] = []
     # These variables were set before the load, or by a statement that is dropped.
     stale: set[str] = set()
+    dropped: set[str] = set()
     after_load = after_fault = False
     for statement in scenario.body:
         if isinstance(statement, n.Run):
             keep = after_load = True
         elif isinstance(statement, n.Wait) or is_history_check(statement):
             keep = True
+        elif is_cross_service_check(statement):
+            keep = after_load and dropped.isdisjoint(names_in(statement))
         elif isinstance(statement, n.Always | n.Never):
             keep = has_faults
         elif any(map(is_fault, walk(statement))):
@@ -50,6 +53,8 @@ def select_statements(scenario: n.Scenario, has_faults: bool) -> list[n.Node]:
             )
         if isinstance(statement, n.Let) and not (keep and after_load):
             stale.add(statement.name.id)
+        if isinstance(statement, n.Let) and not keep:
+            dropped.add(statement.name.id)
         if keep:
             selected.append(statement)
     return _without_unused(selected)
@@ -114,12 +119,37 @@ def _is_invariant(condition: n.Node | None, has_faults: bool) -> bool:
     return False
 
 
+def is_recovery_check(statement: n.Node) -> bool:
+    """Return whether a statement waits for a service to be ready, or to serve a call again."""
+    return isinstance(statement, n.Eventually) and _shows_recovery(statement.condition)
+
+
+def _shows_recovery(condition: n.Node) -> bool:
+    match condition:
+        case n.Binary(op="and", left=left, right=right):
+            return _shows_recovery(left) and _shows_recovery(right)
+        case n.Call(function=n.Name(id="ready")):
+            return True
+        case n.CallOutcome(form="ok"):
+            return True
+        case n.CallOutcome(has=n.Binary(op="<", left=n.Name(id="code" | "status"))):
+            return True
+    return False
+
+
 def is_history_check(node: n.Node) -> bool:
     """Return whether a statement expects a property of the whole history."""
     match node:
         case n.Expect(expectation=n.ExpectHistory(negated=False, window=None)):
             return True
     return False
+
+
+def is_cross_service_check(node: n.Node) -> bool:
+    """Return whether a statement is an invariant across services. It holds under any faults."""
+    return isinstance(node, n.Expect) and isinstance(
+        node.expectation, n.ExpectAppears | n.ExpectAgrees
+    )
 
 
 def retained_parts(node: n.Node) -> tuple[n.Node, ...]:

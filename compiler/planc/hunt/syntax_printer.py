@@ -111,6 +111,8 @@ class SyntaxPrinter:
                 return f"links of {text(nodes)}"
             case n.Links(form="to", a=source, b=target) if target is not None:
                 return f"links {text(source)} -> {text(target)}"
+            case n.Links(form="between", a=one, b=other) if other is not None:
+                return f"links between {text(one)} and {text(other)}"
             case n.Fault():
                 return self._fault(node)
             case n.CallStatement(call=call):

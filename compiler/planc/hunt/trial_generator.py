@@ -24,6 +24,7 @@ from planc.hunt.fault_schedule_strategies import (
     generate_schedule,
 )
 from planc.hunt.parameter_variation import NODES, ParameterRange, resize_cluster, scale_workloads
+from planc.hunt.stack_schedules import stack_schedule
 from planc.hunt.syntax_node_helpers import GENERATED, call, name
 from planc.hunt.trial import Trial
 from planc.syntax import nodes as n
@@ -60,6 +61,8 @@ class TrialGenerator:
         sizes = {len(variant.fault_models[0].nodes) for variant in base.variants}
         sizes.update(int(size.value) for e in self._ranges if e.name == NODES for size in e.values)
         base = self._vary_cluster(base, random)
+        if base.is_stack:
+            return self._stack_trial(base, random)
         usable = [index for index, model in enumerate(base.fault_models) if model.usable_kinds]
         index = random.choice(usable or [0])
         strategies = applicable_strategies(
@@ -89,6 +92,20 @@ class TrialGenerator:
         load_duration = round_up_to_seconds(expected_end(schedule) + 2 * time_scale)
         return Trial(
             base=_vary_load(base, strategy, random),
+            schedule=schedule,
+            load_duration=None if base.is_counted else load_duration,
+            seed=random.randrange(SEED_RANGE),
+            invariants=base.invariants,
+            planted_bug=self._planted_bug,
+        )
+
+    def _stack_trial(self, base: BaseScenario, random: Random) -> Trial:
+        window = int(COUNTED_LOAD_SECONDS * 1000) if base.is_counted else _MAX_WINDOW
+        schedule = stack_schedule(random, base.fault_models, window)
+        schedule = sort_by_time(_merge_own_schedule(random, base, schedule, 1000))
+        load_duration = round_up_to_seconds(expected_end(schedule) + 2000)
+        return Trial(
+            base=base,
             schedule=schedule,
             load_duration=None if base.is_counted else load_duration,
             seed=random.randrange(SEED_RANGE),

@@ -1,0 +1,64 @@
+"""Generator of fault schedules for a stack: several clusters that depend on each other.
+
+A stack has no leader to aim at. Its bugs are in the handling of a dependency that fails, so each
+fault hits one service or the link to one of its dependencies. Stacks run in real time, and starting
+one is slow, so a schedule visits several different targets.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from random import Random
+
+from planc.hunt.fault_model import DOWN_KINDS, FaultModel
+from planc.hunt.fault_schedule import Schedule, ScheduledFault
+from planc.hunt.syntax_node_helpers import GENERATED, duration, name
+from planc.syntax import nodes as n
+
+_FAULTS = 5
+_DURATIONS = (1000, 2000, 3000)
+"""Milliseconds. The longer ones exceed the timeouts with which services usually call each other."""
+_DELAYS = (100, 300, 1000)
+_GAPS = (500, 1000, 2000)
+_SERVICE_KINDS = ("restart", "crash", "pause", "isolate", "cut")
+_LINK_KINDS = ("partition", "partition_one_way", "slow")
+
+
+def stack_schedule(random: Random, models: Sequence[FaultModel], window: int) -> Schedule:
+    """Generate faults that follow each other, and end within `window` milliseconds."""
+    pools = [list(_service_faults(random, models)), list(_link_faults(random, models))]
+    schedule: list[ScheduledFault] = []
+    at = 1000
+    while any(pools) and len(schedule) < _FAULTS and at < window:
+        pool = random.choice([each for each in pools if each])
+        fault = pool.pop(random.randrange(len(pool)))
+        length = 0 if fault.kind == "cut" else min(random.choice(_DURATIONS), window - at)
+        schedule.append(
+            ScheduledFault(at, length, (fault,), nodes_down=int(fault.kind in DOWN_KINDS))
+        )
+        at += length + random.choice(_GAPS)
+    return tuple(schedule)
+
+
+def _service_faults(random: Random, models: Sequence[FaultModel]) -> Iterator[n.Fault]:
+    for model in models:
+        for kind in _SERVICE_KINDS:
+            if kind in model.usable_kinds and (model.max_down or kind not in DOWN_KINDS):
+                yield n.Fault(GENERATED, kind, (name(random.choice(model.nodes)),))
+
+
+def _link_faults(random: Random, models: Sequence[FaultModel]) -> Iterator[n.Fault]:
+    by_name = {model.cluster: model for model in models}
+    for model in models:
+        for other in (by_name[each] for each in model.dependencies if each in by_name):
+            client, server = name(model.cluster), name(other.cluster)
+            for kind in _LINK_KINDS:
+                if kind not in model.usable_kinds & other.usable_kinds:
+                    continue
+                if kind == "slow":
+                    links = n.Links(GENERATED, "between", client, server)
+                    yield n.Fault(GENERATED, kind, (), links, duration(random.choice(_DELAYS)))
+                else:
+                    # In one direction, the requests arrive and the responses are lost.
+                    sides = (client, server) if kind == "partition" else (server, client)
+                    yield n.Fault(GENERATED, kind, sides)

@@ -1,0 +1,106 @@
+"""Hunts on services that depend on each other."""
+
+from __future__ import annotations
+
+import re
+import shutil
+from pathlib import Path
+from random import Random
+
+import pytest
+
+from planc.cli.main import main
+from planc.hunt.base_scenario_loader import load_base_scenarios
+from planc.hunt.plan_printer import print_plan
+from planc.hunt.trial import PlanFile
+from planc.hunt.trial_executor import compile_plan
+from planc.hunt.trial_generator import TrialGenerator
+from planc.project.project import Project
+
+STACK = """plan "A stack"
+use "systems/register.plan"
+service script {
+  python "once:main"
+  job
+}
+cluster db { nodes 1 of register as db }
+cluster migrate {
+  nodes 1 of script as migrate
+  depends on db
+}
+cluster api {
+  nodes 2 of register as api
+  depends on migrate completed
+}
+workload traffic on db {
+  client  kv
+  clients 2
+  rate    20/s
+}
+scenario "it works" {
+  LOAD
+  eventually within 5s ready(api)
+  eventually within 5s call kv.read("a") on db has code < 500
+  CHECK
+}
+"""
+
+
+@pytest.fixture
+def stack(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.chdir(tmp_path)
+    main(["init"])
+    shutil.rmtree("generated", ignore_errors=True)
+    Path("plans/once.py").write_text("async def main(node):\n    pass\n")
+
+    def write(load: str = "run traffic for 3s", check: str = "") -> None:
+        Path("plans/first.plan").write_text(STACK.replace("LOAD", load).replace("CHECK", check))
+
+    return write
+
+
+def trials(count: int) -> list[str]:
+    """Return the plans of some trials, each of which compiles."""
+    project = Project.find()
+    [base] = load_base_scenarios(project, ["plans/first.plan"])
+    generator = TrialGenerator(None, (), lambda _: None)
+    texts = [print_plan(generator.generate(base, Random(seed))) for seed in range(count)]
+    for text in texts[:8]:
+        compile_plan(project, PlanFile("plans/trial.plan", text), project.root / "test_trial.py")
+    return texts
+
+
+def test_faults_hit_services_and_their_links_but_no_job(stack) -> None:
+    stack()
+    faults = {e for text in trials(40) for e in re.findall(r"at \S+ +(.*?)(?: by | for |\n)", text)}
+    assert {
+        *("restart db", "restart api1", "pause api2", "crash db", "cut connections of db"),
+        *("partition api | db", "partition db -> api", "slow links between api and db"),
+    } <= faults
+    assert [fault for fault in faults if "migrate" in fault] == []
+
+
+def test_excluded_faults_are_not_injected(stack) -> None:
+    stack()
+    with Path("planc.yaml").open("a") as config:
+        config.write("hunt: {faults: [pause, restart], down: 0}\n")
+    assert {e for text in trials(10) for e in re.findall(r" at \S+ +(\w+)", text)} == {"pause"}
+
+
+def test_a_stack_without_load_must_recover(stack) -> None:
+    stack(load="")
+    [text] = trials(1)
+    assert re.search(r"over \d+s \{", text)
+    assert re.search(r"eventually within 30s +ready\(api\)", text)
+    assert "has code < 500" in text
+
+
+@pytest.mark.process
+@pytest.mark.nightly
+def test_a_finding_is_saved_and_replays(stack, capfd: pytest.CaptureFixture[str]) -> None:
+    stack(check="catches memory_only\n  expect history is linearizable")
+    hunt = ["hunt", "--plant", "memory_only", "--runs", "4", "--seed", "1", "-n", "1"]
+    assert main(hunt) == 1, capfd.readouterr()
+    [finding] = Path("plans").glob("history*.plan")
+    assert re.search(r"(crash|restart) db", finding.read_text())
+    assert main(["run", str(finding), "--plant", "memory_only"]) == 1, capfd.readouterr()
