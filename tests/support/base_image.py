@@ -125,7 +125,8 @@ def _accounts(users: Mapping[str, int]) -> dict[str, str]:
 
 
 def _fill(archive: tarfile.TarFile, members: Sequence[Path], texts: Mapping[str, str]) -> None:
-    for path in members:
+    replaced = {Path("/", name) for name in (*_DIRECTORIES, *texts)}
+    for path in (path for path in members if path not in replaced):
         entry = archive.gettarinfo(path)
         entry.uid, entry.gid, entry.uname, entry.gname = 0, 0, "", ""
         if not entry.isreg():

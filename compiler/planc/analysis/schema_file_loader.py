@@ -59,13 +59,11 @@ def schema_file(resolver: ResolverBase, node: n.Call) -> m.Expression:
         )
         return resolver.placeholder(node.span)
     try:
-        contents = _document(project.root / found.path)
+        document = load_document(project.root, found.path, tried)
+        contents = document.contents
         if not pointer and isinstance(contents, dict) and {"openapi", "swagger"} & set(contents):
             raise BadSchema("the file describes a whole API", _schema_hint(name, contents))
-        retrieve = partial(_load_referenced, project.root, tried)
-        schema, ignored = Document(contents, _PROJECT_BASE_URI + quote(found.path), retrieve).part(
-            pointer
-        )
+        schema, ignored = document.part(pointer)
         if direction := _direction(resolver, node):
             schema = for_direction(schema, direction)
         literal = _literal(schema, node.span)
@@ -81,6 +79,12 @@ def schema_file(resolver: ResolverBase, node: n.Call) -> m.Expression:
             "ignored-in-schema", span, message, help=help, severity=Severity.WARNING
         )
     return literal
+
+
+def load_document(root: Path, path: str, tried: set[str]) -> Document:
+    """Read a file of the project. `tried` collects the files that its references look up."""
+    retrieve = partial(_load_referenced, root, tried)
+    return Document(_document(root / path), _PROJECT_BASE_URI + quote(path), retrieve)
 
 
 def _direction(resolver: ResolverBase, node: n.Call) -> Direction | None:

@@ -69,8 +69,11 @@ class Document:
 
     def part(self, pointer: str) -> tuple[Shape, list[str]]:
         """Return the schema at a pointer, and the unknown keywords and formats that it ignores."""
+        return self.normalized(self.root.follow("$ref", f"#{pointer}") if pointer else self.root)
+
+    def normalized(self, target: Target) -> tuple[Shape, list[str]]:
+        """Like `part`, for a schema that was reached from `root`."""
         bundle = _Bundle()
-        target = self.root.follow("$ref", f"#{pointer}") if pointer else self.root
         found = bundle.whole(target, _Dialect().of(self.contents))
         return {"$schema": DRAFT, **found}, list(bundle.ignored)
 
