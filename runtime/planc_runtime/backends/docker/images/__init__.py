@@ -1,0 +1,1 @@
+"""The images of the `docker` backend: building, pulling and inspecting them."""

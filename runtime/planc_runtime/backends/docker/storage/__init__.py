@@ -1,0 +1,1 @@
+"""The storage of containers: volumes, private copies of bind mounts, secrets and configs."""

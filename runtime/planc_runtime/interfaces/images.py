@@ -1,0 +1,57 @@
+"""Optional interfaces of a backend that builds and pulls images, and of its nodes."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Protocol, runtime_checkable
+
+from planc_runtime.interfaces.node import Launch
+
+ImageProgress = Callable[[str, bool], None]
+"""Receives a line of progress, and whether it is a milestone and not a passing detail. It is
+called in any thread."""
+
+
+@dataclass(frozen=True, slots=True)
+class ProjectRun:
+    """The facts about a run that the preparation of images and mounts needs."""
+
+    id: str = ""
+    """Scenarios with the same id share their builds and pulls. The empty id shares nothing."""
+    state: Path | None = None
+    """A directory in which the processes of the run can coordinate."""
+    outputs: tuple[Path, ...] = ()
+    """The directories that planc writes, which are left out of build contexts and copies."""
+    progress: ImageProgress | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Healthcheck:
+    """The HEALTHCHECK of an image."""
+
+    argv: tuple[str, ...]
+    within: float
+    """Seconds after which the engine would declare a starting container unhealthy."""
+
+
+@runtime_checkable
+class PreparesContainers(Protocol):
+    """A world that runs `Launch.container`."""
+
+    async def prepare_containers(self, launches: Mapping[str, Launch], run: ProjectRun) -> None:
+        """Build and pull the images of nodes, by placement name. Raises CannotRun.
+
+        The ports that an image exposes are added to the placement of its nodes.
+        """
+
+
+@runtime_checkable
+class HasImageReadiness(Protocol):
+    """A node whose image can tell when it is ready, for a service without probe or ports."""
+
+    def healthcheck(self) -> Healthcheck | None: ...
+
+    async def wait_until_listening(self) -> None:
+        """Give a server a bounded time to open a port. It is no error if it opens none."""
