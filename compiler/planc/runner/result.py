@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 
 from planc.errors import UsageError
 from planc_runtime.results.progress_messages import (
+    ImageAdvanced,
     ScenarioAdvanced,
     ScenarioResult,
     ScenarioStarted,
@@ -51,6 +52,8 @@ class RunProgress:
     help: str = ""
     finished: bool = False
     wants_terminal: bool = False
+    notices: list[str] = field(default_factory=list)
+    """The starts and ends of image builds and pulls, which a display removes as it prints them."""
 
     def apply(self, line: str, now: float) -> ScenarioResult | None:
         """Apply a progress line, and return the result if it ends a scenario."""
@@ -63,6 +66,10 @@ class RunProgress:
             case ScenarioAdvanced() if message.id in self.running:
                 scenario = self.running[message.id]
                 scenario.phase, scenario.text = message.phase or scenario.phase, message.text
+            case ImageAdvanced():
+                self.notices += [message.text] * message.milestone
+                if message.id in self.running:
+                    self.running[message.id].text = message.text
             case ScenarioResult():
                 self.running.pop(message.id, None)
                 self.outcomes.append(message)

@@ -34,6 +34,8 @@ class Options:
     """The control to apply, with its settings."""
     survey: bool = False
     """True in every run of `planc mutate --controls`, with or without a control."""
+    run_id: str = ""
+    """The identity of the session, whose scenarios share their builds and pulls."""
 
     @property
     def plants(self) -> list[str]:

@@ -41,6 +41,8 @@ class Session:
     def __init__(self, config: pytest.Config) -> None:
         self._config = config
         self._is_worker = hasattr(config, "workerinput")
+        self.run_id: str = getattr(config, "workerinput", {}).get("testrunuid", os.urandom(8).hex())
+        """The same in all workers of one session."""
         self._progress_file: IO[str] | None = None
         self._scenarios: dict[str, ScenarioDeclaration] = {}
         self._begun = False
@@ -178,12 +180,17 @@ class Session:
 
     def listener(self, node_id: str) -> Callable[[dict[str, Any]], None] | None:
         """Return the callback for a scenario's events, or None if no progress is written."""
-        if self._is_worker or self._request.progress is None:
+        if self._request.progress is None:
             return None
         return lambda event: self._on_event(node_id, event)
 
     def _on_event(self, node_id: str, event: dict[str, Any]) -> None:
-        if event["kind"] == "scenario":
+        if event["kind"] == "image":
+            message = progress_messages.ImageAdvanced(node_id, event["text"], event["milestone"])
+            (self._emit_from_worker if self._is_worker else self._emit)(message)
+        elif self._is_worker:
+            return
+        elif event["kind"] == "scenario":
             self._emit(progress_messages.ScenarioAdvanced(node_id, event["phase"], "", event["t"]))
         elif event["kind"] == "step":
             self._emit(
@@ -251,6 +258,13 @@ class Session:
     def _emit(self, message: progress_messages.ProgressLine) -> None:
         self._write_line(progress_messages.encode(message))
 
+    def _emit_from_worker(self, message: progress_messages.ProgressLine) -> None:
+        """Write to the controller's file, because pytest-xdist forwards only the ends of tests."""
+        target = str(self._request.progress).replace("/dev/fd/", f"/proc/{os.getppid()}/fd/", 1)
+        if target != "-":
+            with suppress(OSError), open(target, "a", encoding="utf-8", opener=_no_wait) as file:
+                file.write(progress_messages.encode(message) + "\n")
+
     def _write_line(self, line: str) -> None:
         """Write and flush a progress line. A reader that has gone away must not end the run."""
         target = self._request.progress
@@ -268,6 +282,11 @@ class Session:
             self._progress_file.flush()
         except OSError:
             self._progress_file = None
+
+
+def _no_wait(path: str, flags: int) -> int:
+    """Open a file. A pipe without a reader is an error instead of blocking."""
+    return os.open(path, flags | os.O_NONBLOCK)
 
 
 def _tag_matcher(item: pytest.Item) -> Any:

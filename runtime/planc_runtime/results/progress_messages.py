@@ -48,6 +48,16 @@ class ScenarioAdvanced:
 
 
 @dataclass(frozen=True, slots=True)
+class ImageAdvanced:
+    """The build or pull of an image that a scenario waits for has advanced."""
+
+    id: str
+    text: str = ""
+    milestone: bool = False
+    """True at its start and its end, which are printed and not only displayed."""
+
+
+@dataclass(frozen=True, slots=True)
 class ScenarioResult:
     """The verdict of one scenario. The details are in the `summary.json` of its folder."""
 
@@ -127,6 +137,7 @@ ProgressLine = (
     SessionStarted
     | ScenarioStarted
     | ScenarioAdvanced
+    | ImageAdvanced
     | ScenarioResult
     | SessionError
     | TerminalRequested
@@ -136,6 +147,7 @@ _TYPES: dict[str, type[ProgressLine]] = {
     "session": SessionStarted,
     "begin": ScenarioStarted,
     "phase": ScenarioAdvanced,
+    "image": ImageAdvanced,
     "end": ScenarioResult,
     "trouble": SessionError,
     "terminal": TerminalRequested,

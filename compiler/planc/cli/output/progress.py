@@ -65,6 +65,8 @@ class LineDisplay:
 
     def tick(self, progress: RunProgress) -> None:
         self.expected = progress.expected
+        while progress.notices:
+            print(progress.notices.pop(0), flush=True)
 
     def leave(self) -> None:
         """Do nothing, because this display does not redraw."""
@@ -94,7 +96,10 @@ class LiveDisplay:
         if not self.live.is_started:
             return
         from rich.console import Group
+        from rich.text import Text
 
+        while progress.notices:
+            self.console.print(Text(progress.notices.pop(0), "bright_black"))
         now = time.monotonic()
         rows = [
             self._running(each.title, each.phase, each.text, now - each.since)

@@ -31,12 +31,16 @@ from planc_runtime.backends.docker.exec_api import ExecApi
 from planc_runtime.backends.docker.exit_events import ExitWatcher
 from planc_runtime.backends.docker.host_faults import DockerHostFaults
 from planc_runtime.backends.docker.host_image_builder import ensure_image
+from planc_runtime.backends.docker.images.store import ImageStore
 from planc_runtime.backends.docker.netns_client import ContainerNetwork, open_network
 from planc_runtime.backends.docker.netns_holder_containers import NetworkHolders
 from planc_runtime.backends.docker.node import DockerNode, HostFaultCalls
 from planc_runtime.backends.docker.node_commands import ContainerCommands
 from planc_runtime.backends.docker.ownership_labels import Labels
 from planc_runtime.backends.docker.reaper_client import Reaper, remove_orphans
+from planc_runtime.backends.docker.storage.bind_copies import BindCopies
+from planc_runtime.backends.docker.storage.scratch import Scratch
+from planc_runtime.backends.docker.storage.volumes import Volumes
 from planc_runtime.errors import CannotRun, NotSupported, PlancError
 from planc_runtime.interfaces.backend import (
     Damage,
@@ -47,6 +51,7 @@ from planc_runtime.interfaces.backend import (
 )
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, LinkRule, Pairs, ResourceRule
+from planc_runtime.interfaces.images import ProjectRun
 from planc_runtime.interfaces.node import Launch, Placement
 from planc_runtime.interfaces.node_commands import NODE_PROGRAMS, CommandResult, NodeCommand
 from planc_runtime.linux.host_faults.fault_rule_merging import State
@@ -71,6 +76,7 @@ class DockerWorld:
         self._reaper = reaper
         self._options = options
         self._run_labels = reaper.run_labels
+        self._images = ImageStore(engine, options)
         self._nodes: dict[str, DockerNode] = {}
         self._ports = itertools.count(_FIRST_PORT)
         self._faults = DockerHostFaults(self._send_state, settings.seed)
@@ -85,7 +91,8 @@ class DockerWorld:
         """Connect to the engine and start the test network. Raises CannotRun if either fails."""
         engine = EngineClient.connect()
         try:
-            world = cls(settings, engine, Reaper(engine, Labels.new()), options)
+            run_labels = Labels.new(settings.directory.absolute() / "data")
+            world = cls(settings, engine, Reaper(engine, run_labels), options)
         except BaseException:
             engine.close()
             raise
@@ -99,15 +106,20 @@ class DockerWorld:
     async def _set_up(self) -> None:
         for name in ("data", "logs"):
             _make(self._settings.directory / name)
-        await self._engine.request(remove_orphans, self._engine)
+        scratch = Scratch(self._run_labels)
+        copies = BindCopies(self._engine, scratch, self._run_labels)
+        self._volumes = Volumes(self._engine, scratch, copies)
         image = await self._engine.request(ensure_image, self._engine)
+        await self._engine.request(remove_orphans, self._engine)
         names = self._settings.directory.absolute() / "names"
         network = await open_network(
             self._engine, self._run_labels, image, names, self._settings.seed
         )
         self._network = network
         self._holders = NetworkHolders(self._engine, self._run_labels, image, network)
-        self._specs = SpecBuilder(self._settings, self._options, self._run_labels, image, names)
+        self._specs = SpecBuilder(
+            self._settings, self._run_labels, image, names, self._images, self._volumes
+        )
         api = ExecApi(self._engine.socket, lambda pid: network.rpc.request("kill_command", pid=pid))
         self._commands = ContainerCommands(
             self._engine, api, self._nodes, image, self._has_image, self._idle_spec
@@ -144,7 +156,7 @@ class DockerWorld:
             log=self._settings.directory.absolute() / "logs" / f"{name}.log",
             address6=address6,
         )
-        self._holders.begin(name)
+        self._holders.add(name)
         fault_calls = HostFaultCalls(self._send_state, self._forget)
         node = DockerNode(placement, self._engine, self._specs, self._holders, fault_calls)
         self._nodes[name] = node
@@ -152,6 +164,20 @@ class DockerWorld:
 
     def node(self, placement: Placement) -> DockerNode:
         return self._nodes[placement.name]
+
+    async def prepare_containers(self, launches: Mapping[str, Launch], run: ProjectRun) -> None:
+        """Provide the images, copies and networks of nodes; see `PreparesContainers`."""
+        containers = {name: launch.container for name, launch in launches.items()}
+        self._holders.begin(containers)
+        await self._images.prepare(launches.values(), run)
+        mounts = (mount for each in containers.values() if each for mount in each.mounts)
+        await self._volumes.prepare(mounts, run.outputs)
+        for name, launch in launches.items():
+            image, ports = await self._images.of(launch), self._nodes[name].placement.ports
+            if image is not None and isinstance(ports, dict):
+                ports |= {str(port): port for port in image.tcp_ports if port not in ports.values()}
+        # A server such as nginx resolves the names of its peers only when it starts.
+        await self._holders.ready(set(launches))
 
     def uses_image(self, service: str) -> bool:
         """Return whether the programs of a service come from an image instead of this host."""
@@ -184,8 +210,8 @@ class DockerWorld:
         if node.container is not None:
             spec = node.container.spec
         else:
-            holder = await self._holders.of(node.placement.name)
-            spec = self._specs.make(launch, node.placement, holder)
+            holder = await self._holders.of(node.placement.name, launch.container)
+            spec = await self._specs.make(launch, node.placement, holder)
         return launcher.idle(spec, self._settings.directory.absolute() / "names")
 
     async def impair(self, pairs: Pairs, rule: LinkRule) -> FaultHandle:
@@ -291,6 +317,7 @@ class DockerWorld:
     async def close(self) -> None:
         """Terminate all nodes and remove all containers, in bounded time."""
         try:
+            await self._images.close()
             await self._end_nodes()
             if self._network is not None:
                 await self._holders.close()

@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import contextlib
-import os
 import threading
 import time
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
@@ -35,6 +34,16 @@ class ContainerSpec:
     """The container whose network namespace this one shares."""
     watched: bool = False
     """True if the netns server intercepts its file system calls."""
+    user: str = ""
+    """The user, as the engine accepts it. The empty text is the user of the image."""
+    volumes: Mapping[str, Path] = field(default_factory=dict)
+    """The volumes and private copies that it may write to: paths of this host by mount point."""
+    init: bool = True
+    """Few programs expect to be pid 1, so an init process reaps orphans and forwards signals."""
+    config: Mapping[str, Any] = field(default_factory=dict)
+    """Further fields of the container's configuration in the engine's API."""
+    host_config: Mapping[str, Any] = field(default_factory=dict)
+    """Further fields of its `HostConfig`."""
 
 
 class Container:
@@ -52,11 +61,15 @@ class Container:
         from docker.errors import DockerException, ImageNotFound
 
         try:
-            made = await engine.request(_create, engine, spec)
+            async with contextlib.AsyncExitStack() as stack:
+                # The engine fills a fresh volume when it creates a container, without a lock.
+                for name in sorted({m["Source"] for m in spec.mounts if m["Type"] == "volume"}):
+                    await stack.enter_async_context(engine.volume_locks[name])
+                made = await engine.request(_create, engine, spec)
         except ImageNotFound:
             raise CannotRun(
-                f"node {spec.name!r}: the container engine has no image {spec.image!r}",
-                help=f"docker pull {spec.image}, or docker build",
+                f"node {spec.name!r}: the image {spec.image} was removed during the run",
+                help="run it again",
             ) from None
         except DockerException as error:
             raise CannotRun(
@@ -148,22 +161,27 @@ def status_of(code: int) -> int:
 
 
 def _create(engine: EngineClient, spec: ContainerSpec) -> Any:
-    from docker.types import LogConfig
-
-    return engine.client.containers.create(
-        spec.image,
-        entrypoint=[spec.argv[0]],
-        command=list(spec.argv[1:]),
-        environment=dict(spec.env),
-        # Few programs expect to be pid 1, so an init process reaps orphans and forwards signals.
-        init=True,
-        labels=dict(spec.labels),
-        log_config=LogConfig(type="none"),
-        mounts=list(spec.mounts),
-        network_mode=f"container:{spec.network}",
-        user=f"{os.getuid()}:{os.getgid()}",
-        working_dir=str(spec.folder),
-    )
+    settings = {
+        "Image": spec.image,
+        "Entrypoint": spec.argv[:1],
+        "Cmd": spec.argv[1:],
+        "Env": [f"{name}={value}" for name, value in spec.env.items()],
+        # planc runs the probes itself.
+        "Healthcheck": {"Test": ["NONE"]},
+        "Labels": dict(spec.labels),
+        "User": spec.user,
+        "WorkingDir": str(spec.folder),
+        **spec.config,
+        "HostConfig": {
+            "Init": spec.init,
+            "LogConfig": {"Type": "none"},
+            "Mounts": spec.mounts,
+            "NetworkMode": f"container:{spec.network}",
+            **spec.host_config,
+        },
+    }
+    created = engine.client.api.create_container_from_config(settings)
+    return engine.client.containers.prepare_model(created)
 
 
 def _write(output: Any, log: Path) -> None:

@@ -2,8 +2,8 @@
 description.
 
 A node whose service has no image runs from this host's own files, with the same programs at the
-same paths. That is why a plan for `local` also works on `docker`. A node with an image runs the
-plan's command unchanged, resolved on the image's PATH, and the image's entry point is ignored.
+same paths. That is why a plan for `local` also works on `docker`. For a node with an image, see
+`image_process`.
 """
 
 from __future__ import annotations
@@ -14,16 +14,18 @@ from pathlib import Path
 from typing import Any
 
 from planc_runtime.backend_support.launch import command_line
-from planc_runtime.backends.docker import host_image_builder
+from planc_runtime.backends.docker import container_options, host_image_builder
 from planc_runtime.backends.docker.capabilities import FILES, NEED_INTERCEPTION
-from planc_runtime.backends.docker.config import DockerConfig
 from planc_runtime.backends.docker.container import ContainerSpec
+from planc_runtime.backends.docker.image_process import image_process, own_user
+from planc_runtime.backends.docker.images.image import Image
+from planc_runtime.backends.docker.images.store import ImageStore
 from planc_runtime.backends.docker.ownership_labels import Labels
-from planc_runtime.errors import CannotRun
+from planc_runtime.backends.docker.storage.volumes import Volumes
 from planc_runtime.interfaces.backend import Settings
+from planc_runtime.interfaces.container import Container
 from planc_runtime.interfaces.node import Launch, Placement
 
-_ENTRY = ("python3", "-P", "-m", "planc_runtime.backend_support.launch.python_node_main")
 _SHIM = (
     "import sys; sys.path.insert(0, sys.argv.pop(1));"
     "from planc_runtime.backends.docker.seccomp_shim import main; main()"
@@ -42,37 +44,79 @@ class SpecBuilder:
     """A builder of the container settings for the nodes of one world."""
 
     def __init__(
-        self, settings: Settings, options: DockerConfig, run_labels: Labels, image: str, names: Path
+        self,
+        settings: Settings,
+        run_labels: Labels,
+        host_image: str,
+        names: Path,
+        images: ImageStore,
+        volumes: Volumes,
     ) -> None:
         self._settings = settings
-        self._options = options
         self._run_labels = run_labels
-        self._host_image = image
+        self._host_image = host_image
         self._names = names
+        self.images = images
+        self._volumes = volumes
+        self._nodes_with_files: set[str] = set()
+        """Only the first launch of a node has its files."""
 
-    def make(self, launch: Launch, placement: Placement, holder: str) -> ContainerSpec:
+    async def make(self, launch: Launch, placement: Placement, holder: str) -> ContainerSpec:
         """Build the settings of a node's container. Raises CannotRun if there is nothing to run."""
-        image = self._options.image_of(launch.service)
-        watched = image is None and bool(self._settings.faults & NEED_INTERCEPTION)
+        if launch.files:
+            self._nodes_with_files.add(placement.name)
+        image = await self.images.of(launch)
         if image is None:
-            argv = command_line.command(launch, placement)
-            program = Path(argv[0])
-            if watched:
-                argv = [*self._interception_prefix(placement), *argv]
-            env = command_line.environment(launch, self._settings.directory)
-        else:
-            argv, program = _command(launch, placement), None
-            env = _environment(launch)
+            return self._on_host_files(launch, placement, holder)
+        return await self._on_image(launch, placement, holder, image)
+
+    def _on_host_files(self, launch: Launch, placement: Placement, holder: str) -> ContainerSpec:
+        watched = bool(self._settings.faults & NEED_INTERCEPTION)
+        argv = command_line.command(launch, placement)
+        program = Path(argv[0])
+        if watched:
+            argv = [*self._interception_prefix(placement), *argv]
         return ContainerSpec(
             name=placement.name,
-            image=image or self._host_image,
+            image=self._host_image,
             argv=tuple(argv),
-            env=env,
+            env=command_line.environment(launch, self._settings.directory),
             folder=launch.cwd or placement.data,
             mounts=tuple(self._mounts(launch, placement, program)),
             labels=self._run_labels.of(placement.name),
             network=holder,
             watched=watched,
+            user=own_user(),
+        )
+
+    async def _on_image(
+        self, launch: Launch, placement: Placement, holder: str, image: Image
+    ) -> ContainerSpec:
+        container = launch.container or Container()
+        process = image_process(launch, placement, image, placement.name in self._nodes_with_files)
+        implied = [path for path in image.words("Volumes") if path != process.data_volume]
+        storage = await self._volumes.of(placement.name, container.mounts, implied)
+        if process.data_volume is not None:
+            storage.volumes[process.data_volume] = placement.data
+            storage.mounts[process.data_volume] = host_image_builder.bind_mount(
+                placement.data, writable=True, target=process.data_volume
+            )
+        mounts = _unique([*self._mounts(launch, placement, None), *storage.mounts.values()])
+        return ContainerSpec(
+            name=placement.name,
+            # A tag can move to another image during the run.
+            image=image.id,
+            argv=process.argv,
+            env=_environment(launch),
+            folder=Path(process.folder),
+            mounts=tuple(mount for mount in mounts if mount["Target"] not in storage.tmpfs),
+            labels=self._run_labels.of(placement.name),
+            network=holder,
+            user=process.user,
+            volumes=storage.volumes,
+            init=process.init,
+            config=container_options.config_of(container),
+            host_config={**container_options.host_config_of(container), "Tmpfs": storage.tmpfs},
         )
 
     def store(self, node: str) -> Path:
@@ -96,7 +140,11 @@ class SpecBuilder:
         """Return a node's mounts. `program` is a program of this host, or None for an image."""
         uses_host_files = program is not None
         mounted_paths = [*launch.path, *([launch.cwd] if launch.cwd else [])]
-        if program is not None:
+        if program is None and launch.container is not None:
+            # The image is complete, and a directory of this host would hide its files.
+            is_ours = launch.cwd and any(map(launch.cwd.is_relative_to, launch.path))
+            mounted_paths = [launch.cwd] if launch.cwd and is_ours else []
+        elif program is not None:
             mounted_paths += [*_project(), *_program_directories(program), *launch.programs]
         elif launch.entry:
             mounted_paths += host_image_builder.IMPORT_PATH
@@ -145,19 +193,11 @@ def _installation(folder: Path) -> Path:
     return prefix if is_installation else folder
 
 
-def _command(launch: Launch, placement: Placement) -> list[str]:
-    if launch.argv:
-        return list(launch.argv)
-    if launch.entry:
-        return [*_ENTRY, launch.entry]
-    raise CannotRun(f"node {placement.name!r} has neither a command nor a Python entry")
-
-
 def _environment(launch: Launch) -> dict[str, str]:
     """Return the variables to add to the image's environment. None are inherited from this host."""
     env = dict(launch.env)
     path = [str(folder) for folder in launch.path]
-    if launch.entry:
+    if launch.entry and launch.container is None:
         env["PLANC_NODE"] = launch.info.to_json()
         path += map(str, host_image_builder.IMPORT_PATH)
         env["PYTHONPATH"] = ":".join([*path, *filter(None, [env.get("PYTHONPATH")])])

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import asyncio
 import os
+from collections import defaultdict
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, TypeVar
@@ -35,6 +36,8 @@ class EngineClient:
         self.client = client
         self.socket = socket
         """The path of the engine's socket."""
+        self.volume_locks: defaultdict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
+        """A lock for each volume, by its name."""
         self._threads = ThreadPoolExecutor(_THREADS, thread_name_prefix="planc-docker")
 
     @classmethod

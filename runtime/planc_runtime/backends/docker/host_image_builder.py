@@ -13,6 +13,7 @@ import os
 import stat
 import sys
 import tarfile
+from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -63,15 +64,27 @@ def ensure_image(engine: EngineClient) -> str:
     """Import the image into the engine if it is missing, and return its name."""
     from docker.errors import ImageNotFound
 
-    content = _archive()
-    tag = hashlib.sha256(content).hexdigest()[:12]
-    name = f"{REPOSITORY}:{tag}"
+    name = image_name()
     try:
         engine.client.images.get(name)
     except ImageNotFound:
         api: Any = engine.client.api
-        api.import_image_from_data(content, repository=REPOSITORY, tag=tag)
+        api.import_image_from_data(_archive(), repository=REPOSITORY, tag=name.partition(":")[2])
     return name
+
+
+def image_name() -> str:
+    return f"{REPOSITORY}:{hashlib.sha256(_archive()).hexdigest()[:12]}"
+
+
+def root_container(labels: Mapping[str, str], *more: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the settings of a container without a network, in which programs run as root."""
+    return {
+        "Image": image_name(),
+        "Labels": dict(labels),
+        "NetworkDisabled": True,
+        "HostConfig": {"Mounts": [*mounts(), *more], "NetworkMode": "none"},
+    }
 
 
 @functools.cache

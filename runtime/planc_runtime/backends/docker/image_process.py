@@ -7,8 +7,10 @@ line, and the settings of `local` apply where the image has none.
 
 from __future__ import annotations
 
+import contextlib
 import os
 import posixpath
+import re
 from dataclasses import dataclass, replace
 
 from planc_runtime.backends.docker.images.image import Image
@@ -19,6 +21,9 @@ from planc_runtime.interfaces.node import Launch, Placement, StopPolicy
 _PYTHON_ENTRY = ("python3", "-P", "-m", "planc_runtime.backend_support.launch.python_node_main")
 _OWN_INIT = "/init"
 """The entry point of s6-overlay, which refuses to run unless it is pid 1."""
+_LISTENING = "0A"
+_LOOPBACK = re.compile(r"(?:(?:0{16}F{4}0{4})?\w{6}7F|0{24}01000000):\w+")
+"""A loopback address in /proc/net/tcp or tcp6, whose words are little-endian."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,7 +46,7 @@ def image_process(launch: Launch, placement: Placement, image: Image, files: boo
         in_data = folder in ("", "/") or (files and not is_volume)
         return ImageProcess(
             launch.argv or (*_PYTHON_ENTRY, str(launch.entry)),
-            launch.user or image.text("User") or f"{os.getuid()}:{os.getgid()}",
+            launch.user or image.text("User") or own_user(),
             cwd or (str(placement.data) if in_data else folder),
             data_volume=folder if is_volume and not cwd else None,
         )
@@ -58,6 +63,10 @@ def image_process(launch: Launch, placement: Placement, image: Image, files: boo
         cwd or container.working_dir or image.text("WorkingDir") or "/",
         init=argv[0] != _OWN_INIT if container.init is None else container.init,
     )
+
+
+def own_user() -> str:
+    return f"{os.getuid()}:{os.getgid()}"
 
 
 def _argv(launch: Launch, container: Container, image: Image) -> tuple[str, ...]:
@@ -86,3 +95,13 @@ def runs_default_command(launch: Launch) -> bool:
     container = launch.container or Container()
     overrides = (launch.argv, container.entrypoint, container.command)
     return all(each is None for each in overrides) and not (launch.entry and not launch.container)
+
+
+def has_listener(pid: int) -> bool:
+    """Return whether the network of a process has a TCP port that other hosts can connect to."""
+    for table in ("tcp", "tcp6"):
+        with contextlib.suppress(OSError), open(f"/proc/{pid}/net/{table}") as lines:
+            for _, local, _, state, *_ in map(str.split, lines):
+                if state == _LISTENING and not _LOOPBACK.fullmatch(local):
+                    return True
+    return False

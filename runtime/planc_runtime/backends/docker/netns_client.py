@@ -113,6 +113,7 @@ def _run(engine: EngineClient, run_labels: Labels, image: str, names: Path) -> A
         mounts=[
             *host_image_builder.mounts(),
             host_image_builder.bind_mount(names.parent, writable=True),
+            host_image_builder.bind_mount(run_labels.scratch, writable=True),
         ],
         network_mode="none",
         pid_mode="host",

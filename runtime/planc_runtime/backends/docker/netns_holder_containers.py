@@ -9,15 +9,19 @@ from __future__ import annotations
 
 import asyncio
 import os
+from collections.abc import Mapping
 from typing import Any
 
-from planc_runtime.backends.docker import host_image_builder
+from planc_runtime.backends.docker import container_options, host_image_builder
 from planc_runtime.backends.docker.engine_client import EngineClient, explain
 from planc_runtime.backends.docker.netns_client import ContainerNetwork
 from planc_runtime.backends.docker.ownership_labels import Labels
 from planc_runtime.errors import CannotRun
+from planc_runtime.interfaces.container import Container
+from planc_runtime.linux.netns.network import TESTER
 
 _IDLE_COMMAND = ["sleep", "infinity"]
+_HOST_GATEWAY = "host-gateway"
 
 
 def _sysctls() -> dict[str, str]:
@@ -42,39 +46,67 @@ class NetworkHolders:
         self._run_labels = run_labels
         self._image = image
         self._network = network
+        self._pending: dict[str, Container] = {}
         self._tasks: dict[str, asyncio.Task[str]] = {}
 
-    def begin(self, node: str) -> None:
-        """Start the holder of a node's network without waiting for it."""
-        self._tasks[node] = asyncio.ensure_future(self._make(node))
+    def add(self, node: str) -> None:
+        """Register a node. Its holder starts later, because it needs the node's settings."""
+        self._pending[node] = Container()
 
-    async def of(self, node: str) -> str:
+    def begin(self, containers: Mapping[str, Container | None]) -> None:
+        """Start the holders of all registered nodes without waiting for them."""
+        for node, default in self._pending.items():
+            self._tasks[node] = asyncio.ensure_future(
+                self._make(node, containers.get(node) or default)
+            )
+        self._pending.clear()
+
+    async def of(self, node: str, container: Container | None = None) -> str:
         """Wait until a node is attached to the test network, and return the id of its holder."""
+        self.begin({node: container})
         return await asyncio.shield(self._tasks[node])
 
     async def ready(self, names: set[str]) -> None:
         """Wait until all nodes among these hosts are attached to the test network."""
+        self.begin({})
         await asyncio.gather(*(self.of(name) for name in sorted(names & set(self._tasks))))
 
     async def close(self) -> None:
         """Wait for pending requests to the engine, which cannot be cancelled."""
         await asyncio.gather(*self._tasks.values(), return_exceptions=True)
 
-    async def _make(self, node: str) -> str:
+    async def _make(self, node: str, settings: Container) -> str:
         from docker.errors import DockerException
 
         try:
-            container = await self._engine.request(self._start, node)
+            container = await self._engine.request(self._start, node, settings)
         except DockerException as error:
             raise CannotRun(
                 f"the container engine cannot start the network container of {node!r}: "
                 f"{explain(error)}"
             ) from None
-        self._network.place(node, container.attrs["State"]["Pid"])
+        address = self._network.place(node, container.attrs["State"]["Pid"])
+        if entries := self._host_entries(settings, address):
+            self._network.rpc.request("add_host_entries", name=node, entries=entries)
         found: str = container.id
         return found
 
-    def _start(self, node: str) -> Any:
+    def _host_entries(self, settings: Container, address: str) -> list[tuple[str, str]]:
+        """Return the names and addresses that only this node knows."""
+        own = [settings.hostname] if settings.hostname else []
+        if own and settings.domainname:
+            own.insert(0, f"{settings.hostname}.{settings.domainname}")
+        # The engine's host is outside the test network, so the controller takes its place.
+        gateway = {_HOST_GATEWAY: self._network.address(TESTER)}
+        return [
+            *([(" ".join(own), address)] if own else []),
+            *(
+                (name, gateway.get(given, given.strip("[]")))
+                for name, given in settings.extra_hosts
+            ),
+        ]
+
+    def _start(self, node: str, settings: Container) -> Any:
         container = self._engine.client.containers.run(
             self._image,
             command=_IDLE_COMMAND,
@@ -82,8 +114,10 @@ class NetworkHolders:
             labels=self._run_labels.of(f"network of {node}"),
             mounts=host_image_builder.mounts(),
             network_mode="none",
-            hostname=node,
-            sysctls=_sysctls(),
+            # A container that joins this network gets these names too.
+            hostname=settings.hostname or node,
+            domainname=settings.domainname,
+            sysctls=_sysctls() | container_options.sysctls_of(settings, network=True),
         )
         container.reload()
         return container

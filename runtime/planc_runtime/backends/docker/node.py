@@ -13,16 +13,27 @@ from typing import NamedTuple
 from planc_runtime.backend_support.launch.config_files import write_files
 from planc_runtime.backend_support.local_storage import LocalFiles, LocalLog
 from planc_runtime.backends.docker.container import Container, status_of
+from planc_runtime.backends.docker.container_options import CPU_PERIOD, MIN_CPU_QUOTA
 from planc_runtime.backends.docker.container_spec_builder import SpecBuilder
 from planc_runtime.backends.docker.engine_client import EngineClient
+from planc_runtime.backends.docker.image_process import (
+    has_listener,
+    own_user,
+    runs_default_command,
+    stop_policy,
+)
+from planc_runtime.backends.docker.images.image import Image
 from planc_runtime.backends.docker.netns_holder_containers import NetworkHolders
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
+from planc_runtime.interfaces.images import Healthcheck
 from planc_runtime.interfaces.node import Launch, NodeState, Placement, StopPolicy
 from planc_runtime.linux.host_faults.fault_rule_merging import ActiveRules, State
 
-PERIOD = 100_000
-"""The period of the CPU quota in microseconds, which is the kernel's default."""
+PERIOD = CPU_PERIOD
+_LISTEN_TIMEOUT = 15.0
+"""Seconds that a server without any probe gets to open a port."""
+_LISTEN_INTERVAL = 0.02
 _EXIT_TIMEOUT = 10.0
 """Seconds within which the engine must report the exit of a killed container."""
 
@@ -68,6 +79,8 @@ class DockerNode:
         self._starting = asyncio.Lock()
         self._policy = StopPolicy()
         self._incarnation: Incarnation | None = None
+        self._launch: Launch | None = None
+        self._image: Image | None = None
         self.container: Container | None = None
         self.pauses = 0
         """The number of active pauses."""
@@ -112,7 +125,7 @@ class DockerNode:
                 raise CannotRun(f"the stop signal {launch.stop.signal!r} does not exist")
             started = time.monotonic()
             incarnation = await self._begin(launch)
-            self._policy, self.pauses = launch.stop, 0
+            self._policy, self.pauses = stop_policy(launch, self._image), 0
         await self._apply_faults(incarnation)
         assert self.container is not None
         return installed(
@@ -120,12 +133,16 @@ class DockerNode:
             f"{(time.monotonic() - started) * 1000:.0f} ms, its init process is {incarnation.pid}",
             pid=incarnation.pid,
             container=self.container.id,
-            image=self.container.spec.image,
+            image=self._image.name if self._image else self.container.spec.image,
         )
 
     async def _begin(self, launch: Launch) -> Incarnation:
-        holder = await self._holders.of(self._placement.name)
-        spec = self._specs.make(launch, self._placement, holder)
+        holder = await self._holders.of(self._placement.name, launch.container)
+        spec = await self._specs.make(launch, self._placement, holder)
+        self._launch, self._image = launch, await self._specs.images.of(launch)
+        if self._incarnation is None and spec.user != own_user() and not launch.user:
+            # Only the image knows which user its server runs as.
+            self._placement.data.chmod(0o777)
         write_files(launch, self._placement)
         if self.container is None or self.container.spec != spec:
             if self.container is not None:
@@ -151,12 +168,33 @@ class DockerNode:
     async def update_cpu_quota(self) -> int:
         """Set the CPU share that the active rules allow, and return the quota in microseconds."""
         share = self.host_rules.cpu()["share"]
-        # The minimum is one millisecond. A quota of 0 would change nothing, and -1 removes the
-        # limit.
-        quota = -1 if share is None else max(1000, round(share * PERIOD))
         assert self.container is not None
+        limits = [self.container.spec.host_config.get("CpuQuota")]
+        limits.append(None if share is None else max(MIN_CPU_QUOTA, round(share * PERIOD)))
+        # A quota of 0 would change nothing, and -1 removes the limit.
+        quota: int = min(filter(None, limits), default=-1)
         await self.container.update(cpu_quota=quota, cpu_period=PERIOD)
         return quota
+
+    def healthcheck(self) -> Healthcheck | None:
+        """See `HasImageReadiness`."""
+        if self._image is None or self._launch is None:
+            return None
+        container = self._launch.container
+        # A check of the image's own server says nothing about a command that replaces it.
+        applies = container.healthcheck if container else runs_default_command(self._launch)
+        return self._image.healthcheck if applies else None
+
+    async def wait_until_listening(self) -> None:
+        """Wait for the server of an image that exposes a port; see `HasImageReadiness`."""
+        image, launch = self._image, self._launch
+        if image is None or launch is None or not image.tcp_ports:
+            return
+        deadline = time.monotonic() + _LISTEN_TIMEOUT * runs_default_command(launch)
+        while self.incarnation is not None and time.monotonic() < deadline:
+            if has_listener(self.incarnation.pid):
+                return
+            await asyncio.sleep(_LISTEN_INTERVAL)
 
     async def stop(self) -> Evidence:
         """Stop the node according to its StopPolicy; see `Node.stop`."""

@@ -16,6 +16,7 @@ from typing import Any
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.errors import CannotRun, NotInstalled
 from planc_runtime.interfaces.backend import HasImages, World
+from planc_runtime.interfaces.images import PreparesContainers
 from planc_runtime.plan.entities import BinaryNeed, ModuleNeed, Service
 from planc_vocabulary import program_lookup
 
@@ -23,12 +24,19 @@ REQUIRE_SYSTEMS = "PLANC_REQUIRE_SYSTEMS"
 """If this environment variable is 1, a missing dependency is an error instead of a skip."""
 
 
+def runs_from_image(service: Service, world: World) -> bool:
+    """Return whether the programs of a service come from an image instead of this host."""
+    if service.container is not None and isinstance(world, PreparesContainers):
+        return True
+    return isinstance(world, HasImages) and world.uses_image(service.name)
+
+
 def check_needs(services: Iterable[Service], config: ScenarioConfig, world: World) -> None:
     """Raise NotInstalled listing all missing dependencies. A simulation needs no programs."""
     missing: dict[str, tuple[list[BinaryNeed | ModuleNeed], Path]] = {}
     affected_services: dict[str, None] = {}
     for service in services:
-        if isinstance(world, HasImages) and world.uses_image(service.name):
+        if runs_from_image(service, world):
             continue
         folder = config.root / service.folder
         for need in service.needs:

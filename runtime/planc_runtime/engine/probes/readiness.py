@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import re
+import shlex
 from dataclasses import dataclass
 
 from planc_runtime.checkers.log_exception_parser import LoggedException, exceptions_in
@@ -20,6 +21,7 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.backend import ReportsListeners, World
+from planc_runtime.interfaces.images import HasImageReadiness
 from planc_runtime.plan.builtin_functions import endpoint_of, host_and_port
 from planc_runtime.plan.entities import Ready
 from planc_runtime.plan.expr import describe, value_of
@@ -61,6 +63,8 @@ class Readiness:
         """
         ready = node.service.ready or _default_probe(node)
         if ready is None:
+            if isinstance(node.node, HasImageReadiness):
+                await node.node.wait_until_listening()
             return
         within = number(ready.within, self.context.scope())
         waiting = WaitState()
@@ -180,8 +184,12 @@ class Readiness:
 
 
 def _default_probe(node: ClusterNode) -> Ready | None:
-    """Return the default probe, which waits until the first port accepts connections."""
-    ports = list(node.placement.ports)
+    """Return the default probe, which is the image's HEALTHCHECK or a connection to the first
+    declared port.
+    """
+    if isinstance(node.node, HasImageReadiness) and (check := node.node.healthcheck()):
+        return Ready(Command(shlex.join(check.argv)), within=check.within)
+    ports = list(node.service.ports)
     return Ready(TcpOpen(ports[0])) if ports else None
 
 

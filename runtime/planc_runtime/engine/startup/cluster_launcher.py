@@ -55,6 +55,7 @@ class ClusterLauncher:
         self.group_names.publish(clusters)
         # An error in a user module is reported before any node has started.
         await self.user_code.import_all(node.service for node in nodes)
+        await self.launch_builder.prepare_images((node, node.launch) for node in nodes)
         for cluster in clusters:
             await apply_normal_links(
                 cluster, placed[cluster.name], world, self.context, self.recorder

@@ -3,15 +3,20 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
 from planc_runtime.engine.import_path import project_path
 from planc_runtime.engine.nodes.certificates import SECRET, Certificates
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.nodes.program_lookup import check_needs, program_folders, program_of
+from planc_runtime.engine.nodes.program_lookup import (
+    check_needs,
+    program_folders,
+    program_of,
+    runs_from_image,
+)
 from planc_runtime.engine.nodes.template_rendering import (
     number,
     plain,
@@ -22,11 +27,14 @@ from planc_runtime.engine.nodes.template_rendering import (
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.container_rendering import render_container
 from planc_runtime.engine.startup.copied_file_reader import copies_of
+from planc_runtime.engine.startup.image_preparation import prepare_images
 from planc_runtime.engine.startup.planted_bug_selection import planted
 from planc_runtime.engine.startup.run_as_user import as_user
 from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.errors import NotSupported
-from planc_runtime.interfaces.backend import HasImages, World
+from planc_runtime.interfaces.backend import World
+from planc_runtime.interfaces.images import PreparesContainers
 from planc_runtime.interfaces.node import Launch, NodeInfo, Peer, Placement, StopPolicy
 from planc_runtime.plan.entities import Cluster, PlantedBug, Service
 from planc_runtime.plan.scope import Scope
@@ -40,6 +48,7 @@ class LaunchBuilder:
     world: World
     context: EvalContext
     certificates: Certificates
+    time_limit: TimeLimit = field(default_factory=TimeLimit)
 
     def prepare_launches(self, cluster: Cluster, nodes: Sequence[ClusterNode]) -> None:
         """Compute the launch settings of a cluster's nodes. Raises NotInstalled for missing
@@ -51,6 +60,12 @@ class LaunchBuilder:
             node.tls_files = self.certificates.paths(node)
             node.launch = self._launch(cluster, node, peers)
             node.host = _host(node.placement, node.launch)
+
+    async def prepare_images(self, launches: Iterable[tuple[ClusterNode, Launch | None]]) -> None:
+        """Build and pull the images of launches, outside the scenario's timeout."""
+        by_host = {node.machine: launch for node, launch in launches if launch is not None}
+        with self.time_limit.suspended():
+            await prepare_images(by_host, self.config, self.world)
 
     def _launch(self, cluster: Cluster, node: ClusterNode, peers: tuple[Peer, ...]) -> Launch:
         service = node.service
@@ -94,14 +109,21 @@ class LaunchBuilder:
                 **{name: int(mode, 8) for name, mode in service.modes.items()},
                 **dict.fromkeys(tls_files, SECRET),
             },
-            stop=StopPolicy(service.stop.signal, number(service.stop.kill_after, scope)),
+            stop=StopPolicy(
+                service.stop.signal, number(service.stop.kill_after, scope), service.stop.declared
+            ),
             coverage=self.config.options.coverage,
             service=service.name,
             cwd=None
             if service.cwd is None
             else _cwd(render_template(service.cwd, scope), folder, self.config.root),
             programs=() if self.world.name == "sim" else program_folders(service, self.config.root),
-            container=service.container and render_container(service.container, scope, folder),
+            container=render_container(service.container, scope, folder)
+            if service.container and isinstance(self.world, PreparesContainers)
+            else None,
+            extra_args=()
+            if argv or not plant or plant.args is None
+            else render_argv(plant.args, scope),
             user="" if service.user is None else render_template(service.user, scope),
         )
 
@@ -109,6 +131,12 @@ class LaunchBuilder:
         self, service: Service, plant: PlantedBug | None, scope: Scope
     ) -> tuple[str, ...] | None:
         if service.command is None:
+            if service.python is None and not runs_from_image(service, self.world):
+                raise NotSupported(
+                    self.world.name,
+                    f"run the image of service {service.name!r}",
+                    help="run it --on docker, or give the service a `command` or `python` too",
+                )
             return None
         if self.world.name == "sim":
             if service.python is None:
@@ -122,7 +150,7 @@ class LaunchBuilder:
         argv += (
             render_argv(plant.args, scope) if plant is not None and plant.args is not None else ()
         )
-        if isinstance(self.world, HasImages) and self.world.uses_image(service.name):
+        if runs_from_image(service, self.world):
             return argv
         return (program_of(service, argv[0], self.config.root), *argv[1:])
 

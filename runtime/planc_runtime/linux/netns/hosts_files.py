@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import os
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 from planc_runtime.linux.netns import dns_server, namespaces
 
@@ -36,6 +36,7 @@ class HostsFiles:
         self._hide_counts: Counter[str] = Counter()
         """The number of active faults that hide the other names from each node."""
         self._ipv4_only: set[str] = set()
+        self._own_lines: dict[str, str] = {}
         os.makedirs(folder, exist_ok=True)
         self._write(os.path.basename(_NSSWITCH), _nsswitch())
         self._write(os.path.basename(_PREFERENCES), _PREFERRED)
@@ -57,6 +58,11 @@ class HostsFiles:
         for node in self._addresses:
             if node != name and not self._hide_counts[node]:
                 self._write(f"{node}.hosts", lines, "a")
+
+    def add_entries(self, node: str, entries: Iterable[Sequence[str]]) -> None:
+        """Give one node further pairs of a name and an address, which precede all others."""
+        self._own_lines[node] = "".join(f"{address} {name}\n" for name, address in entries)
+        self._write(f"{node}.hosts", self._text(node))
 
     def hide(self, node: str, hidden: bool) -> int:
         """Hide or restore the other names for a node, and return the number of names in its
@@ -88,7 +94,8 @@ class HostsFiles:
             self._write(f"{node}.hosts", self._text(node))
 
     def _text(self, node: str) -> str:
-        return "\n".join(_LOCALHOST_ENTRIES) + "\n" + self._lines(self._known(node))
+        fixed = "\n".join(_LOCALHOST_ENTRIES) + "\n" + self._own_lines.get(node, "")
+        return fixed + self._lines(self._known(node))
 
     def _lines(self, names: Iterable[str]) -> str:
         return "".join(

@@ -221,5 +221,9 @@ class NetnsServer:
     def _do_shaped(self) -> Reply:
         return self._steering.counts(), []
 
+    def _do_add_host_entries(self, name: str, entries: list[list[str]]) -> Reply:
+        self._names.add_entries(name, entries)
+        return None, []
+
     def _do_hide_names(self, name: str, hidden: bool) -> Reply:
         return self._names.hide(name, hidden), []

@@ -205,11 +205,13 @@ time.sleep(1000)
 def test_an_image_that_the_engine_does_not_have_is_named(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = stage.place("n1")
-        with pytest.raises(CannotRun, match="no image 'planc-no-such-image:1'") as fault:
+        with pytest.raises(
+            CannotRun, match=r"cannot pull 127.0.0.1:1/missing:1.*dial tcp"
+        ) as fault:
             await stage.begin(node, ("sleep", "1"), service="s")
-        assert "docker pull planc-no-such-image:1" in fault.value.help
+        assert "can reach 127.0.0.1:1" in fault.value.help
 
-    run(main, DockerConfig(images={"s": "planc-no-such-image:1"}))
+    run(main, DockerConfig(images={"s": "127.0.0.1:1/missing:1"}))
 
 
 def test_losing_the_test_network_ends_the_scenario_with_a_message(run: Run) -> None:

@@ -156,7 +156,11 @@ class ImageBuilder:
         )
 
     def _read_context(self, outputs: Collection[Path]) -> ContextArchive:
-        folder, text, file = Path(self._build.context).resolve(), self._build.dockerfile_inline, None
+        folder, text, file = (
+            Path(self._build.context).resolve(),
+            self._build.dockerfile_inline,
+            None,
+        )
         if not folder.is_dir():
             raise CannotRun(
                 f"cannot build {self._job.subject}: there is no directory {folder}",

@@ -13,7 +13,9 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.images import ProjectRun
 
 
-def once(run: ProjectRun, key: object, work: Callable[[], str], exists: Callable[[str], bool]) -> str:
+def once(
+    run: ProjectRun, key: object, work: Callable[[], str], exists: Callable[[str], bool]
+) -> str:
     """Return the image that `work` provides, or that it provided earlier in this run.
 
     Other processes wait for the one that does the work. A failure is repeated, not retried.

@@ -53,9 +53,9 @@ class ImageStore:
         await asyncio.gather(*self._tasks.values(), return_exceptions=True)
 
     def _source(self, launch: Launch) -> Container | None:
-        """Return the declaration that provides a node's image. An entry of `images` overrides it."""
+        """Return the declaration that provides a node's image. The plan overrides planc.yaml."""
         container = launch.container
-        if launch.service in self._options.images or container is None:
+        if container is None or not (container.image or container.build):
             name = self._options.image_of(launch.service)
             container = None if name is None else Container(name)
         if container is not None and container.build is None and container.image:
@@ -88,7 +88,11 @@ class ImageStore:
         built = {}
         for name in builder.base_images():
             base = self._builders.get(name)
-            if base is not None and self._may_wait(container, base) and (image := await self.of(base)):
+            if (
+                base is not None
+                and self._may_wait(container, base)
+                and (image := await self.of(base))
+            ):
                 built[name] = image.name
         builder.use_images(built)
         key = (container.build, container.platform, built)

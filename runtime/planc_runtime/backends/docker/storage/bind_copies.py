@@ -41,13 +41,10 @@ class Resolved:
 
 
 class BindCopies:
-    def __init__(
-        self, engine: EngineClient, scratch: Scratch, run_labels: Labels, host_image: str
-    ) -> None:
+    def __init__(self, engine: EngineClient, scratch: Scratch, run_labels: Labels) -> None:
         self._engine = engine
         self._scratch = scratch
         self._run_labels = run_labels
-        self._host_image = host_image
         self._substitutes: dict[Path, Resolved] = {}
         self._lock = asyncio.Lock()
         self.outputs: Collection[Path] = ()
@@ -55,7 +52,7 @@ class BindCopies:
 
     async def add(self, mounts: Iterable[Mount]) -> None:
         """Create the substitutes that some bind mounts need. Raises CannotRun."""
-        by_source = [(Path(mount.source or "").resolve(), mount) for mount in mounts]
+        by_source = [(_source(mount), mount) for mount in mounts]
         async with self._lock:
             for source, mount in sorted(by_source, key=lambda pair: pair[0].parts):
                 try:
@@ -68,7 +65,7 @@ class BindCopies:
 
     def resolve(self, mount: Mount) -> dict[str, Resolved]:
         """Return the mounts that show a host path, by target: its own and those nested in it."""
-        source = Path(mount.source or "").resolve()
+        source = _source(mount)
         own = self._substitute(source)
         if own is None:
             found = {mount.target: Resolved(_bind(source) | {"ReadOnly": not _is_channel(source)})}
@@ -162,13 +159,8 @@ class BindCopies:
         from docker.errors import DockerException
 
         api = self._engine.client.api
-        settings = {
-            "Image": self._host_image,
-            "Cmd": command,
-            "Labels": self._run_labels.of("copy of a mount"),
-            "NetworkDisabled": True,
-            "HostConfig": {"Mounts": [*host_image_builder.mounts(), *mounts], "NetworkMode": "none"},
-        }
+        labels = self._run_labels.of("copy of a mount")
+        settings = {**host_image_builder.root_container(labels, *mounts), "Cmd": command}
         try:
             container = api.create_container_from_config(settings)["Id"]
             api.start(container)
@@ -176,6 +168,10 @@ class BindCopies:
                 raise OSError(api.logs(container, tail=1).decode(errors="replace").strip())
         except DockerException as error:
             raise OSError(explain(error)) from None
+
+
+def _source(mount: Mount) -> Path:
+    return Path(mount.source or "").resolve()
 
 
 def _bind(source: Path) -> dict[str, Any]:

@@ -7,23 +7,12 @@ reaper removes it.
 from __future__ import annotations
 
 import itertools
-import os
 import re
-import tempfile
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.backends.docker.ownership_labels import Labels
+from planc_runtime.backends.docker.ownership_labels import SCRATCH_VARIABLE, Labels
 from planc_runtime.errors import CannotRun
-
-VARIABLE = "PLANC_VOLUMES"
-_ON_DISK = "/var/tmp"
-"""/tmp is often in memory, where a sync costs nothing and a database may not fit."""
-
-
-def scratch_path(run: str) -> Path:
-    usual = _ON_DISK if os.access(_ON_DISK, os.W_OK) else tempfile.gettempdir()
-    return Path(os.environ.get(VARIABLE) or usual).resolve() / f"planc-{run}"
 
 
 class Scratch:
@@ -36,7 +25,7 @@ class Scratch:
         except OSError as error:
             raise CannotRun(
                 f"cannot create {self.root} for the volumes of the run: {error.strerror}",
-                help=f"set {VARIABLE} to a writable directory that the container engine can see",
+                help=f"set {SCRATCH_VARIABLE} to a writable directory that the engine can see",
             ) from None
 
     def new_path(self, name: str) -> Path:
