@@ -73,6 +73,7 @@ from planc_runtime.plan.builtin_functions import (
     url,
 )
 from planc_runtime.plan.call_conditions import answers, fails, succeeds, times_out
+from planc_runtime.plan.compose_reference import compose
 from planc_runtime.plan.compound_expr import (
     between,
     both,
@@ -299,6 +300,7 @@ __all__ = [
     "client",
     "cluster",
     "command",
+    "compose",
     "container",
     "contains",
     "corrupt",

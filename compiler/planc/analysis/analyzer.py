@@ -30,6 +30,7 @@ from planc.analysis.scope import Local, Scope
 from planc.analysis.service_resolver import service
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.sql_interleaving_resolver import schedule
+from planc.analysis.stack_loader import report_different_options
 from planc.analysis.state_machine_resolver import machine
 from planc.analysis.statement_placement_rules import StatementContext
 from planc.analysis.statement_resolver import StatementResolver
@@ -94,7 +95,37 @@ class Analyzer:
                 self.name_library(file_symbols, used.node.alias, library)
             else:
                 self.import_names(file_symbols, used.node, library)
+            self.import_groups(file_symbols, used.node, library)
+        extensions = [node for node in file.tree.declarations if isinstance(node, n.Extend)]
+        if file.stacks or extensions:
+            # Imported late, because the YAML library would slow down every other plan.
+            from planc.analysis.extension_resolver import declare_extension
+            from planc.analysis.stack_resolver import declare_stack
+
+            for stack in file.stacks:
+                declare_stack(self.resolver.names, file_symbols, stack)
+            for extension in extensions:
+                declare_extension(self.resolver, file_symbols, extension)
         return file_symbols
+
+    def import_groups(self, file: FileSymbols, node: n.Use, library: FileSymbols) -> None:
+        """Take over a library's stacks and extensions, and keep the newest version of a cluster."""
+        for path, stack in library.stacks.items():
+            if (first := file.stacks.setdefault(path, stack)).options != stack.options:
+                report_different_options(self.problems, node.span, first)
+        for origin, symbol in library.groups.items():
+            earlier = file.groups.setdefault(origin, symbol)
+            if earlier.includes(symbol):
+                continue
+            if not symbol.includes(earlier):
+                self.problems.report(
+                    "bad-extension",
+                    node.span,
+                    f"`{earlier.file.path}` and `{symbol.file.path}` both extend `{symbol.name}`",
+                    help="let one of the two libraries use the other",
+                    first=earlier.span,
+                )
+            file.groups[origin] = symbol
 
     def declare(self, file: FileSymbols, node: Declared) -> None:
         symbol = Symbol(node.name.id, node, file, self.problems, self.declaration)
@@ -120,7 +151,7 @@ class Analyzer:
         """Import a library's names, and report those that are already in use."""
         for name, symbol in library.symbols.items():
             earlier = file.find(name)
-            if earlier is not None and earlier is not symbol:
+            if earlier is not None and earlier.origin != symbol.origin:
                 self.problems.report(
                     "name-clash",
                     node.span,
@@ -137,16 +168,19 @@ class Analyzer:
     def declarations(self, file: SourceTree) -> None:
         """Analyse every declaration of a file, including unused ones."""
         symbols = self.symbols(file)
-        for symbol in list(symbols.symbols.values()):
+        for symbol in symbols.own():
+            _ = symbol.model
+        for symbol in symbols.extension_services:
             _ = symbol.model
         if file.path not in self.checked and self.is_error_free(file):
             self.checked.add(file.path)
-            own = [symbol.key for symbol in symbols.symbols.values()]
+            own = [symbol.key for symbol in symbols.own()]
             check_declarations(self.problems, file.path, own, self.resolver.names.model)
 
     def is_error_free(self, file: SourceTree) -> bool:
         """Return whether a file and its libraries are free of errors so far."""
-        return not self.problems.has_errors(each.path for each in file.reach())
+        has_stacks = all(used.stack for each in file.reach() for used in each.stacks)
+        return has_stacks and not self.problems.has_errors(each.path for each in file.reach())
 
     def declaration(self, symbol: Symbol) -> m.Declaration | None:
         resolver, node = self.resolver, symbol.node
@@ -244,6 +278,7 @@ class Analyzer:
             simulator=simulator(self.resolver, body),
             allows=resolve_suppressions(self.resolver, allows),
             uses=tuple(sorted(each.path for each in file.reach() if each is not file)),
+            compose_files=tuple(sorted(file.compose_files())),
             declarations=self.used_declarations(symbols, scenarios),
             scenarios=scenarios,
         )
@@ -276,7 +311,7 @@ class Analyzer:
         self, symbols: FileSymbols, scenarios: tuple[m.Scenario, ...]
     ) -> tuple[m.AnyDeclaration, ...]:
         """Return the declarations that the plan owns or uses, in dependency order."""
-        keys = [symbol.key for symbol in symbols.symbols.values()]
+        keys = [symbol.key for symbol in symbols.own()]
         for each in scenarios:
             keys += [*m.references(each), *each.clusters, *each.mocks]
         own = {each.key for parent in scenarios for each in parent.own_clusters}

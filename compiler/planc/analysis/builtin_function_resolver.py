@@ -6,6 +6,7 @@ from planc import model as m
 from planc.analysis import constant_folding
 from planc.analysis.comparison_type_checks import report_nothing
 from planc.analysis.diagnostic_sink import DiagnosticSink
+from planc.analysis.port_checks import check_published_port
 from planc.analysis.resolver_base import ResolverBase
 from planc.analysis.scenario_dependencies import OTHERS
 from planc.analysis.schema_file_loader import schema_file
@@ -108,6 +109,13 @@ class FunctionResolver:
 
     def port(self, node: n.Expr, target: m.Expression, scope: Scope) -> m.Expression:
         """Resolve a port name, which is not a variable. Check it if the cluster is known."""
+        if isinstance(node, n.Number):
+            if not isinstance(node.value, int) or not 0 < node.value < 65536:
+                message = f"`{node.value}` is not a port number from 1 to 65535"
+                self.problems.report("bad-port", node.span, message)
+            services = self.resolver.names.services(target)
+            check_published_port(self.problems, str(node.value), services, node.span)
+            return m.Constant(span=node.span, type="text", value=str(node.value))
         if not isinstance(node, n.Name):
             return self.resolver.text(node, scope, "the name of a port")
         local = scope.find(node.id)

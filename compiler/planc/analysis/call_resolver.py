@@ -7,6 +7,7 @@ from __future__ import annotations
 from planc import model as m
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.operator_type_rules import check_pattern
+from planc.analysis.port_checks import check_published_port
 from planc.analysis.scope import Local, Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.source.span import Span
@@ -33,8 +34,12 @@ def _type_of(word: str) -> str:
 
 
 class CallResolver:
-    def __init__(self, resolver: ExpressionResolver, *, unsure: bool = False) -> None:
+    def __init__(
+        self, resolver: ExpressionResolver, *, unsure: bool = False, has_default_port: bool = False
+    ) -> None:
         self.resolver = resolver
+        self.has_default_port = has_default_port
+        """Whether a request without a port goes to the first one, as in a Compose service."""
         self.unsure = unsure
         """Whether the target service may have ports that were lost to a syntax error."""
         self.problems = resolver.problems
@@ -114,7 +119,10 @@ class CallResolver:
     def check_client_port(self, client: m.Client, services: list[m.Service], span: Span) -> None:
         """Report a client whose port none of the services has."""
         ports = list(dict.fromkeys(port for each in services for port in each.port_names()))
-        if client.port is None or not services or client.port in ports:
+        if client.port is None or not services:
+            return
+        if any(each.accepts_port(client.port) for each in services):
+            check_published_port(self.problems, client.port, services, span)
             return
         names = " or ".join(f"`{each.name}`" for each in services)
         self.problems.report(
@@ -209,7 +217,7 @@ class CallResolver:
             )
 
     def check_port(self, name: n.Name, ports: tuple[str, ...]) -> None:
-        if name.id not in ports and not self.unsure:
+        if name.id not in ports and not name.id.isdecimal() and not self.unsure:
             self.problems.unknown(
                 "unknown-port",
                 name.span,
@@ -248,7 +256,8 @@ class CallResolver:
                 return self.python(node, scope)
 
     def needs_port(self, node: n.HttpCall, ports: tuple[str, ...]) -> None:
-        if node.port is None and len(ports) != 1 and not self.unsure:
+        has_default = len(ports) == 1 or (self.has_default_port and ports)
+        if node.port is None and not has_default and not self.unsure:
             self.problems.report(
                 "missing-port",
                 node.span,

@@ -68,6 +68,15 @@ class DiagnosticSink:
             )
         )
 
+    def report_in_data(
+        self, name: str, span: Span, message: str, help: str, severity: Severity
+    ) -> Diagnostic:
+        """Add a diagnostic about a file that is not a plan. Several plans may read that file."""
+        found = Diagnostic(_codes_by_name()[name], message, span, help=help, severity=severity)
+        if found not in self._found and not self._limit_exceeded(span):
+            self._found.append(found)
+        return found
+
     def _report_foreign_syntax(self, name: str, span: Span) -> bool:
         """Report a line in another language's syntax as a whole, and return whether it was."""
         if (

@@ -289,7 +289,7 @@ def resolve_qualified(
             node.name,
             library.symbols,
         )
-    return symbol
+    return symbol and scope.file.newest(symbol)
 
 
 def name_span(node: n.Attribute) -> Span:

@@ -8,6 +8,8 @@ from pathlib import Path
 
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.file_path_resolver import PathError, ResolvedPath, resolve
+from planc.analysis.stack_loader import ReadData, UsedStack, load_used_stack
+from planc.cache import Inputs
 from planc.diagnostics import Diagnostic
 from planc.source.span import Span
 from planc.syntax import nodes as n
@@ -32,6 +34,7 @@ class SourceTree:
     tree: n.File
     diagnostics: list[Diagnostic]
     uses: list[ResolvedUse] = field(default_factory=list)
+    stacks: list[UsedStack] = field(default_factory=list)
     incomplete: bool = False
     """Whether a `use` could not be resolved, so that names may be missing."""
     tried: set[str] = field(default_factory=set)
@@ -50,13 +53,29 @@ class SourceTree:
                 pending.extend(used.file for used in reversed(current.uses))
         return list(found.values())
 
+    def compose_files(self) -> set[str]:
+        """Return the Compose files that this file and its libraries read."""
+        return {path for file in self.reach() for used in file.stacks for path in used.sources}
+
+    def is_affected_by(self, diagnostic: Diagnostic) -> bool:
+        """Return whether a diagnostic is about this file, one of its libraries or their stacks.
+
+        Another plan can use the same Compose file with other options, and get other diagnostics.
+        """
+        return any(
+            diagnostic.span.path == file.path
+            or any(diagnostic in used.diagnostics for used in file.stacks)
+            for file in self.reach()
+        )
+
 
 class Project:
     """Loads plans and their libraries. Each file is parsed once, however many plans use it."""
 
-    def __init__(self, root: Path, read: Read) -> None:
+    def __init__(self, root: Path, read: Read, data: ReadData | None = None) -> None:
         self.root = root
         self.read = read
+        self.data = data or Inputs(str(root)).data
         self.problems = DiagnosticSink(self.explain_foreign_syntax)
         self.files: dict[str, SourceTree] = {}
         self._open: list[str] = []
@@ -83,6 +102,10 @@ class Project:
         for node in tree.declarations:
             if isinstance(node, n.Use):
                 self._use(file, node, seen)
+            elif isinstance(node, n.UseStack):
+                used = load_used_stack(self.root, path, node, self.data, self.problems)
+                file.stacks.append(used)
+                file.tried |= used.tried
         self._open.pop()
         return file
 

@@ -62,7 +62,7 @@ class _ScenarioChecker:
             self.problems.report(
                 "empty-scenario", self.node.title.span, "the scenario has no steps"
             )
-        clusters = self.clusters()
+        clusters = self.with_stacks(self.clusters())
         if not self.has_syntax_errors:
             self.check_catches(clusters)
             self.check_time()
@@ -93,9 +93,16 @@ class _ScenarioChecker:
         found = [each for each in self.needed if isinstance(each, m.Cluster)]
         found += [each for each in self.scenario.own_clusters if each not in found]
         services = [each for each in self.items if isinstance(each, m.Explore | m.Play)]
+        known = self.file.clusters
+        if (
+            not found
+            and known
+            and len({each.stack or each.key for each in known}) == 1
+            and known[0].stack
+        ):
+            return [model for each in known if isinstance(model := each.model, m.Cluster)]
         if found or not (self.calls() or services):
             return found
-        known = self.file.clusters
         if len(known) == 1 and isinstance(model := known[0].model, m.Cluster):
             started = dependencies_of([model.key], self.resolver.names.registry)
             return [each for each in started if isinstance(each, m.Cluster)]
@@ -110,6 +117,24 @@ class _ScenarioChecker:
                 else "declare one: cluster NAME { nodes 3 of SERVICE }",
             )
         return []
+
+    def with_stacks(self, clusters: list[m.Cluster]) -> list[m.Cluster]:
+        """Return the newest version of each cluster, and all other clusters of their stacks."""
+        file, registry = self.file, self.resolver.names.registry
+        if not file.groups:
+            return clusters
+        found: dict[str, m.Cluster] = {}
+        pending = [registry[each.key] for each in reversed(clusters)]
+        while pending:
+            symbol = file.newest(pending.pop())
+            if symbol.key not in found and isinstance(model := symbol.model, m.Cluster):
+                found[symbol.key] = model
+                needed = dependencies_of([symbol.key], registry)
+                pending[:0] = [registry[each.key] for each in needed if isinstance(each, m.Cluster)]
+                if symbol.stack:
+                    stack = (each for each in file.groups.values() if each.stack == symbol.stack)
+                    pending[:0] = reversed([each for each in stack if each.key not in found])
+        return list(found.values())
 
     def calls(self) -> list[m.ClientCall]:
         """Return the calls that need a target node."""

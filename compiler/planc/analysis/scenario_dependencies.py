@@ -46,9 +46,12 @@ def mentioned_clusters(node: n.Node, file: FileSymbols) -> list[str]:
                 model = symbol.model
                 if isinstance(model, m.Workload | m.StateMachine) and model.cluster:
                     found.setdefault(model.cluster.key)
-    if not found:
-        return [file.clusters[0].key] if len(file.clusters) == 1 else []
-    return list(found)
+    if not found and len(file.clusters) == 1:
+        return [file.clusters[0].key]
+    # An extension replaces the cluster that a library's workload refers to.
+    replaced = {old.key: each.key for each in file.groups.values() for old in each.versions()}
+    stacks = [each.key for each in file.clusters if each.stack]
+    return list(dict.fromkeys((*(replaced.get(key, key) for key in found), *stacks)))
 
 
 def has_sides(fault: n.Fault) -> bool:

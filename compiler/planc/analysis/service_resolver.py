@@ -23,24 +23,31 @@ NODE_WORDS = ("name", "ip", "ip6", "data", "index", "zone", "cluster", "log")
 Pairs = tuple[tuple[str, m.Expression], ...]
 
 
-def service(resolver: ExpressionResolver, symbol: Symbol) -> m.Service | None:
-    """Resolve a service. Invalid parts are reported and omitted."""
+def service(
+    resolver: ExpressionResolver, symbol: Symbol, base: m.Service | None = None
+) -> m.Service | None:
+    """Resolve a service, or the settings that extend `base`. Invalid parts are omitted."""
     assert isinstance(symbol.node, n.Service)
-    return _ServiceResolver(resolver, symbol, symbol.node).model()
+    return _ServiceResolver(resolver, symbol, symbol.node, base).model()
 
 
 class _ServiceResolver:
-    def __init__(self, resolver: ExpressionResolver, symbol: Symbol, node: n.Service) -> None:
+    def __init__(
+        self, resolver: ExpressionResolver, symbol: Symbol, node: n.Service, base: m.Service | None
+    ) -> None:
         self.resolver = resolver
         self.problems = resolver.problems
         self.symbol = symbol
         self.node = node
+        self.base = base
         self.body = SettingsBlock(resolver, f"the service `{symbol.name}`", node.body)
-        self.calls = CallResolver(resolver, unsure=self.body.broken)
+        self.calls = CallResolver(
+            resolver, unsure=self.body.broken, has_default_port=bool(base and base.compose)
+        )
         self.declared = [port for line in self.body.every(n.Ports) for port in line.ports]
         self.ports = self.read_ports()
-        self.port_names = tuple(name for name, _ in self.ports)
-        self.params = self.read_params()
+        self.port_names = tuple(dict((*(base.ports if base else ()), *self.ports)))
+        self.params = tuple(dict((*(base.params if base else ()), *self.read_params())).items())
         self.scope = self.words()
 
     def words(self) -> Scope:
@@ -55,7 +62,8 @@ class _ServiceResolver:
         return Scope(self.symbol.file, dict(builtins), incomplete=self.body.broken)
 
     def model(self) -> m.Service:
-        self.check_program()
+        if self.base is None:
+            self.check_program()
         body, node = self.body, self.node
         files = node_files(self.resolver, body, self.scope)
         python = body.setting("python")
@@ -238,7 +246,7 @@ class _ServiceResolver:
     def roles(self) -> tuple[m.Role, ...]:
         lines = self.body.every(n.Role)
         self.body.unique([line.name for line in lines], f"{self.body.what} declares the role")
-        if lines and not self.body.every(n.Status):
+        if lines and not self.body.every(n.Status) and not (self.base and self.base.status):
             self.body.missing(
                 "role-without-status",
                 lines[0].span,

@@ -12,6 +12,7 @@ from functools import cached_property
 
 from planc import model as m
 from planc.analysis.diagnostic_sink import DiagnosticSink
+from planc.analysis.stack_loader import UsedStack
 from planc.source.span import Span
 from planc.syntax import nodes as n
 
@@ -53,6 +54,12 @@ class Symbol:
     analyse: Callable[[Symbol], m.Declaration | None]
     label: str = ""
     """The suffix of the key, if the name is not unique in its file."""
+    group: str = ""
+    """The `origin` of a cluster that a Compose file or an extension declares."""
+    stack: str = ""
+    """The Compose file that defines the cluster."""
+    parent: Symbol | None = None
+    """The version of the cluster that this one extends."""
     _model: m.Declaration | None = None
     _links: tuple[str, ...] | None = None
     _state: str = "new"
@@ -64,6 +71,22 @@ class Symbol:
     @property
     def key(self) -> str:
         return f"{self.file.path}#{self.label or self.name}"
+
+    @property
+    def origin(self) -> str:
+        """The identity that all versions of a cluster share."""
+        return self.group or self.key
+
+    def versions(self) -> list[Symbol]:
+        """Return this version of a cluster and the older ones."""
+        found = [self]
+        while parent := found[-1].parent:
+            found.append(parent)
+        return found
+
+    def includes(self, other: Symbol) -> bool:
+        """Return whether this version of a cluster has all the extensions of another one."""
+        return other.parent is None or other in self.versions()
 
     @property
     def span(self) -> Span:
@@ -123,6 +146,16 @@ class FileSymbols:
     aliases: dict[str, FileSymbols] = field(default_factory=dict)
     incomplete: bool = False
     """Whether a name may be missing because of a syntax error or an unresolved `use`."""
+    groups: dict[str, Symbol] = field(default_factory=dict)
+    """The newest version of each Compose service and each extended cluster, by its origin."""
+    stacks: dict[str, UsedStack] = field(default_factory=dict)
+    """The stacks of this file and of its transitive libraries, by their first Compose file."""
+    extension_services: list[Symbol] = field(default_factory=list)
+
+    def own(self) -> list[Symbol]:
+        """Return the newest versions of the symbols that this file declares."""
+        declared = (*self.symbols.values(), *self.groups.values())
+        return list(dict.fromkeys(self.newest(each) for each in declared if each.file is self))
 
     @property
     def folder(self) -> str:
@@ -130,6 +163,14 @@ class FileSymbols:
 
     def find(self, name: str) -> Symbol | None:
         """Find a name of this file, a name imported from a library, or `library.name`."""
+        found = self._find(name)
+        return found and self.newest(found)
+
+    def newest(self, symbol: Symbol) -> Symbol:
+        """Return the version of a declaration that has all extensions that this file sees."""
+        return self.groups.get(symbol.origin, symbol) if self.groups else symbol
+
+    def _find(self, name: str) -> Symbol | None:
         if name in self.symbols:
             return self.symbols[name]
         alias, dot, inner = name.partition(".")
@@ -144,7 +185,8 @@ class FileSymbols:
         for file in self.used:
             found = {**file.symbols, **found}
         own = self.symbols
-        return [*own.values(), *(symbol for name, symbol in found.items() if name not in own)]
+        imported = (symbol for name, symbol in found.items() if name not in own)
+        return [self.newest(symbol) for symbol in (*own.values(), *imported)]
 
     @cached_property
     def clusters(self) -> list[Symbol]:

@@ -153,14 +153,17 @@ class _WorkloadResolver:
         cluster: m.Reference,
     ) -> None:
         if client.port is None and get_protocol(client.over).needs_port:
-            ambiguous_service = next((each for each in services if len(each.ports) != 1), None)
+            ambiguous_service = next(
+                (each for each in services if not each.has_default_port()), None
+            )
             if ambiguous_service is not None:
                 self.problems.report(
                     "client-port",
                     reference.span,
                     f"`{client.name}` does not specify which port of "
                     f"`{ambiguous_service.name}` it uses",
-                    help=f"write `client {client.name} over {client.over} on port NAME`",
+                    help=f"write `client {client.name} over {client.over} on port "
+                    + ("NUMBER`" if ambiguous_service.compose else "NAME`"),
                 )
         CallResolver(self.resolver).check_client_port(client, services, reference.span)
 

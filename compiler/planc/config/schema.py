@@ -51,6 +51,14 @@ def _severity(text: str) -> str:
     return text
 
 
+def _host_access(text: str) -> str:
+    from planc_vocabulary.compose.host_access import KINDS
+
+    if text not in KINDS:
+        raise ValueError(f"must be one of {', '.join(KINDS)}")
+    return text
+
+
 Severity = Annotated[str, AfterValidator(_severity)]
 Folder = Annotated[str, AfterValidator(_validate_project_folder)]
 NonEmptyString = Annotated[str, AfterValidator(_word)]
@@ -140,6 +148,11 @@ class HuntSettings(Section):
     """Service parameters or `nodes`, each with a range such as `1..64`."""
 
 
+class ComposeSettings(Section):
+    allow: list[Annotated[str, AfterValidator(_host_access)]] = Field(default_factory=list)
+    """The kinds of access to the host that Compose services may have."""
+
+
 class File(RunSettings):
     plans: Folder = "plans"
     generated: Folder = "generated"
@@ -149,6 +162,7 @@ class File(RunSettings):
     backends: dict[NonEmptyString, dict[str, Any]] = Field(default_factory=dict)
     lint: Lint = Lint()
     hunt: HuntSettings = HuntSettings()
+    compose: ComposeSettings = ComposeSettings()
     removed: dict[Removed, NonEmptyString] = Field(default_factory=dict)
     """Deleted plans or plan directories, each with the reason for deleting it."""
     weaker: dict[NonEmptyString, NonEmptyString] = Field(default_factory=dict)

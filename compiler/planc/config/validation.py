@@ -10,7 +10,15 @@ import yaml
 from pydantic import BaseModel, ValidationError
 
 from planc.config import CONFIG, FOLDERS, PLAIN, ConfigError
-from planc.config.schema import File, Gates, HuntSettings, Lint, Profile, RunSettings
+from planc.config.schema import (
+    ComposeSettings,
+    File,
+    Gates,
+    HuntSettings,
+    Lint,
+    Profile,
+    RunSettings,
+)
 from planc.diagnostics.spelling import did_you_mean
 
 Path = tuple[str | int, ...]
@@ -20,6 +28,7 @@ _UNKNOWN_KEY_MESSAGES: Mapping[type[BaseModel], str] = {
     Profile: "is not a profile setting",
     Gates: "is not a gate",
     Lint: "is not a `planc lint` setting",
+    ComposeSettings: "is not a Compose setting",
     HuntSettings: "is not a `planc hunt` setting",
 }
 

@@ -62,13 +62,16 @@ class Declarations:
 
     def service(self, node: m.Service) -> list[Argument]:
         args = [Argument(Constant(node.name)), constant("folder", node.folder)]
+        args += [keyword("compose", self.compose(node.compose))] if node.compose else []
         args += self.exprs.options(command=node.command)
         args += [constant("python", node.python)] if node.python else []
         args += self.exprs.options(cwd=node.cwd, setup=node.setup, user=node.user)
         args += self.pairs("env", node.env) + self.pairs("files", node.files)
         args += self.table("copies", {name: Constant(path) for name, path in node.copies})
         args += self.table("modes", {name: Constant(mode) for name, mode in node.modes})
-        args += self.table("ports", {name: Constant(port) for name, port in node.ports})
+        inherited = node.compose.ports if node.compose else ()
+        ports = (each for each in node.ports if each not in inherited)
+        args += self.table("ports", {name: Constant(port) for name, port in ports})
         args += [keyword("tls", strings(node.tls))] if node.tls else []
         args += self.pairs("params", node.params)
         args += self.list_argument("needs", [self.need(need) for need in node.needs])
@@ -86,6 +89,10 @@ class Declarations:
             limit = constants({"limit": policy.limit})
             args.append(keyword("restart", planc("restart_policy", Constant(policy.when), *limit)))
         return args + self.actions.after_ready(node.after_ready)
+
+    def compose(self, node: m.Compose) -> Call:
+        fixed = constants({"fixed_replicas": node.fixed_replicas or None})
+        return planc("compose", Constant(node.service), strings(node.files), *fixed)
 
     def need(self, need: m.Need) -> Call:
         sources = {source.form: source.name for source in need.sources}
@@ -133,7 +140,12 @@ class Declarations:
             )
         args += durations(retransmit=node.retransmit)
         depends = [
-            planc("depends_on", self.exprs.lower(each.cluster), Constant(each.condition))
+            planc(
+                "depends_on",
+                # The extensions of a stack's services may refer to each other in any order.
+                Constant(each.cluster.name) if node.stack else self.exprs.lower(each.cluster),
+                Constant(each.condition),
+            )
             for each in node.depends
         ]
         args += self.list_argument("depends", depends)

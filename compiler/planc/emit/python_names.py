@@ -106,7 +106,7 @@ def name_all(plan: m.Plan) -> tuple[Names, tuple[str, ...]]:
     """Name all top-level definitions of a self-contained module."""
     names = Names()
     for declaration in plan.declarations:
-        names.allocate(declaration.key, identifier(declaration.name))
+        names.allocate(declaration.key, identifier(_label(declaration)))
     return names, name_tests(names, plan.scenarios)
 
 
@@ -124,7 +124,7 @@ def name_with_libraries(
         if declaration.span.path != path:
             others.append(declaration)
         else:
-            name = declaration.name
+            name = _label(declaration)
             names.allocate(declaration.key, exported_name(name) if shared else identifier(name))
     for declaration in others:
         source = declaration.span.path
@@ -132,9 +132,14 @@ def name_with_libraries(
             stem = source.rpartition("/")[2].removesuffix(".plan")
             libraries[source] = names.allocate(f"library {source}", identifier(stem))
         names.set_library_attribute(
-            libraries[source], declaration.key, exported_name(declaration.name)
+            libraries[source], declaration.key, exported_name(_label(declaration))
         )
     return names, libraries
+
+
+def _label(declaration: m.AnyDeclaration) -> str:
+    """Return a name that is unique in its file. A Compose service shares its cluster's name."""
+    return declaration.key.rpartition("#")[2]
 
 
 def exported_name(name: str) -> str:

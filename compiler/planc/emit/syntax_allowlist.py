@@ -52,7 +52,7 @@ PLANC = frozenset(
         "for_good", "succeeds", "answers", "fails", "times_out",
         "every_illegal_transition_is_refused", "matches_schema", "during_faults",
         "outside_faults", "before_faults", "after_heal", "between_marks", "scenario", "cases",
-        "for_values", "library", "inject", "quantity", "sql", "param",
+        "compose", "for_values", "library", "inject", "quantity", "sql", "param",
     }
 )  # fmt: skip
 """The allowed functions of `planc_runtime.api`."""

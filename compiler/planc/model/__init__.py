@@ -24,6 +24,7 @@ from planc.model.calls import (
     TcpLine,
     TcpOpen,
 )
+from planc.model.compose import Compose, ComposeInput, ComposeSetting
 from planc.model.cross_service import (
     CrossServiceCheck,
     ExpectAgrees,
@@ -148,6 +149,9 @@ __all__ = [
     "ClientCall",
     "ClientTls",
     "Cluster",
+    "Compose",
+    "ComposeInput",
+    "ComposeSetting",
     "Condition",
     "Conditional",
     "Constant",

@@ -11,8 +11,10 @@ from typing import Literal
 
 from planc.model.base import Item
 from planc.model.calls import Action, ClientCall, Probe, Request
+from planc.model.compose import Compose
 from planc.model.expressions import Expression, Reference
 from planc.model.statements import Statement
+from planc_vocabulary.port_selection import declares
 
 
 class Declaration(Item):
@@ -130,9 +132,19 @@ class Service(Declaration):
     """Whether its nodes may exit without a fault."""
     job: Job | None = None
     restart: RestartPolicy | None = None
+    compose: Compose | None = None
+    """The Compose service whose settings this one overrides."""
 
     def port_names(self) -> tuple[str, ...]:
         return tuple(name for name, _ in self.ports)
+
+    def accepts_port(self, port: str) -> bool:
+        """Return whether a name or number is a port. An image may listen on undeclared ports."""
+        return declares(dict(self.ports), port) or (self.compose is not None and port.isdecimal())
+
+    def has_default_port(self) -> bool:
+        """Return whether the first port is used where a plan names none."""
+        return len(self.ports) == 1 or (self.compose is not None and bool(self.ports))
 
     def role_names(self) -> tuple[str, ...]:
         return tuple(role.name for role in self.roles)
@@ -172,6 +184,8 @@ class Cluster(Declaration):
     depends: tuple[Dependency, ...] = ()
     aliases: tuple[str, ...] = ()
     """Additional DNS names that resolve to its nodes."""
+    stack: str = ""
+    """The Compose file that defines it. A scenario starts all clusters of a stack."""
     node_names: tuple[str, ...] = ()
     """The names of all nodes. If the count is known only at run time, the largest count is used."""
     node_services: tuple[str, ...] = ()

@@ -95,6 +95,8 @@ class Plan(Part):
     allows: tuple[Suppression, ...] = ()
     uses: tuple[str, ...] = ()
     """The sorted paths of all other files that the plan depends on."""
+    compose_files: tuple[str, ...] = ()
+    """The sorted paths of the Compose files that it reads."""
     declarations: tuple[AnyDeclaration, ...]
     """Its own declarations and those that it uses from libraries, in dependency order."""
     scenarios: tuple[Scenario, ...]

@@ -30,7 +30,7 @@ class Build:
         self.config = config or Config()
         """Determines the module paths. It is unused if no modules are generated."""
         self.plan_cache = plan_cache
-        self.project = Project(Path(inputs.root), self.read)
+        self.project = Project(Path(inputs.root), self.read, inputs.data)
         self.analyzer = Analyzer(self.project)
 
     def read(self, path: str) -> tuple[File, list[Diagnostic]]:
@@ -52,7 +52,7 @@ class Build:
         plan = self.analyzer.plan(path) or library(self.analyzer, path)
         file = self.project.load(path)
         reachable_paths = [path, *(each.path for each in file.reach())]
-        found = [each for each in self.project.problems.all() if each.span.path in reachable_paths]
+        found = [each for each in self.project.problems.all() if file.is_affected_by(each)]
         failed = any(each.severity is Severity.ERROR for each in found)
 
         value: dict[str, object] = {
@@ -108,9 +108,9 @@ class Build:
     def model(self, path: str) -> Plan | None:
         """Return the model of a plan, or None for a library or a plan with errors."""
         plan = self.analyzer.plan(path)
-        reachable_paths = {each.path for each in self.project.load(path).reach()}
+        file = self.project.load(path)
         invalid = (
-            each.span.path in reachable_paths and each.severity is Severity.ERROR
+            each.severity is Severity.ERROR and file.is_affected_by(each)
             for each in self.project.problems.all()
         )
         return None if any(invalid) else plan

@@ -116,10 +116,8 @@ def _snapshot(inputs: Inputs, paths: Iterable[str], progress: Callable[[int], No
     for done, path in enumerate(paths, 1):
         model = build.model(path)
         file = build.project.load(path)
-        reachable_paths = {each.path for each in file.reach()}
         invalid = tuple(each for each in build.project.problems.all()
-                      if each.span.path in reachable_paths
-                      and each.severity is Severity.ERROR)  # fmt: skip
+                      if each.severity is Severity.ERROR and file.is_affected_by(each))  # fmt: skip
         if invalid:
             broken[path] = invalid
         elif model is not None:

@@ -64,8 +64,8 @@ def lint_files(
         model = build.model(path)
         reachable_files = {each.path: each for each in build.project.load(path).reach()}
         invalid = [each for each in build.project.problems.all()
-                 if each.span.path in reachable_files
-                 and each.severity is Severity.ERROR]  # fmt: skip
+                 if each.severity is Severity.ERROR
+                 and build.project.load(path).is_affected_by(each)]  # fmt: skip
         errors += invalid
         if not any(each.span.path == path for each in invalid):
             files.append(_file(build, path))

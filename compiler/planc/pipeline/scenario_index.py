@@ -43,6 +43,7 @@ def _scenario(plan: m.Plan, scenario: m.Scenario, test: str) -> dict[str, Any]:
         "clusters": [plan.declaration(key).name for key in scenario.clusters]
         + [cluster.name for cluster in scenario.own_clusters],
         "services": _services(plan, scenario),
+        "stacks": sorted({each.stack for each in _clusters(plan, scenario) if each.stack}),
         "mocks": [plan.declaration(key).name for key in scenario.mocks],
         "abilities": list(scenario.capabilities),
         "needs": _needs(plan, scenario),

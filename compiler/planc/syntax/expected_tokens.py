@@ -35,6 +35,7 @@ _BLOCK_OPENERS: dict[str, str] = {
     "": "",
     "plan": "PLAN TEXT LBRACE",
     "service": "SERVICE NAME LBRACE",
+    "extend": "EXTEND NAME LBRACE",
     "cluster": "CLUSTER NAME LBRACE",
     "client": "CLIENT NAME OVER NAME LBRACE",
     "workload": "WORKLOAD NAME ON NAME LBRACE",

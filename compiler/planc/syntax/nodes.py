@@ -767,24 +767,26 @@ class Allow(Node):
     reason: Text
 
 
+ServiceItem = (
+    Setting
+    | Ports
+    | Needs
+    | Ready
+    | Status
+    | Role
+    | Stop
+    | Job
+    | RestartPolicy
+    | Plant
+    | Hook
+    | AfterReady
+    | Broken
+)
+
+
 class Service(Node):
     name: Name
-    body: tuple[
-        Setting
-        | Ports
-        | Needs
-        | Ready
-        | Status
-        | Role
-        | Stop
-        | Job
-        | RestartPolicy
-        | Plant
-        | Hook
-        | AfterReady
-        | Broken,
-        ...,
-    ]
+    body: tuple[ServiceItem, ...]
 
 
 class Cluster(Node):
@@ -890,9 +892,25 @@ class Use(Node):
     alias: Name | None = None
 
 
+class UseStack(Node):
+    """`use "compose.yaml" with "more.yaml" profiles debug without proxy as shop`."""
+
+    path: Text
+    files: tuple[Text, ...] = ()
+    profiles: tuple[Name, ...] = ()
+    without: tuple[Name, ...] = ()
+    alias: Name | None = None
+
+
+class Extend(Node):
+    target: Name | Attribute
+    like: Name | Attribute | None
+    body: tuple[ServiceItem, ...]
+
+
 Declaration = (
     Use | Let | Service | Cluster | Client | Workload | FaultDeclaration | Mock | Machine | Schedule
-    | Scenario | Allow | Broken
+    | UseStack | Extend | Scenario | Allow | Broken
 )  # fmt: skip
 
 

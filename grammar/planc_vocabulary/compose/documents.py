@@ -56,6 +56,7 @@ class Documents:
         """The Compose files that were read."""
         self.env_files: dict[str, dict[str, str]] = {}
         """The env files that were looked for, with their variables."""
+        self.project_env_files: list[str] = []
         self.origins: dict[tuple[str, str], Origin] = {}
         self.spellings: dict[tuple[str, str], list[Node]] = {}
         """The definitions of each entry of each section, as they are written."""
@@ -73,10 +74,10 @@ class Documents:
     def shown(self, path: str) -> str:
         return os.path.relpath(path, self.root)
 
-    # --- files --------------------------------------------------------------------------------------
+    # --- files ------------------------------------------------------------------------------------
 
     def text(self, path: str, user: Node | None) -> str | None:
-        """Return the text of a file, or None if it is missing. `user` is the value that names it."""
+        """Return the text of a file, or None if it is missing. `user` is the reference to it."""
         location = user.location if user else None
         name = user.quoted() if user else f"`{self.shown(path)}`"
         try:
@@ -100,7 +101,12 @@ class Documents:
         return text.replace("\r\n", "\n").replace("\r", "\n")
 
     def variables(
-        self, path: str, user: Node | None, lookup: Lookup, earlier: dict[str, str], raw: bool = False
+        self,
+        path: str,
+        user: Node | None,
+        lookup: Lookup,
+        earlier: dict[str, str],
+        raw: bool = False,
     ) -> dict[str, str] | None:
         """Return the variables of an env file, or None if it is missing."""
         known = self.env_files.setdefault(path, {})
@@ -131,16 +137,20 @@ class Documents:
         known |= found
         return found
 
-    def origin(self, folder: str, outer: Mapping[str, str], env_files: Sequence[Node] = ()) -> Origin:
+    def origin(
+        self, folder: str, outer: Mapping[str, str], env_files: Sequence[Node] = ()
+    ) -> Origin:
         """Return a project's origin. The variables of `outer` take precedence over its files."""
         found: dict[str, str] = {}
+        default = os.path.join(folder, ".env")
+        self.project_env_files += [node.value for node in env_files] or [default]
         for node in env_files:
             variables = self.variables(node.value, node, outer.get, found)
             if variables is None and not self.provisional:
                 raise missing_file(node)
             found |= variables or {}
         if not env_files:
-            found = self.variables(os.path.join(folder, ".env"), None, outer.get, {}) or {}
+            found = self.variables(default, None, outer.get, {}) or {}
         return Origin(folder, {**found, **outer})
 
     def parsed(self, path: str, user: Node | None) -> list[Node]:
@@ -190,7 +200,7 @@ class Documents:
                 document[section] = replace(document[section], value=entries)
         return _File(replace(written, value=document), written)
 
-    # --- projects -----------------------------------------------------------------------------------
+    # --- projects ---------------------------------------------------------------------------------
 
     def project(self, files: Sequence[tuple[str, Node | None]], origin: Origin) -> Node:
         """Merge the files of a project in order."""
@@ -284,7 +294,9 @@ class Documents:
             message = f"there is no service {target.quoted()} to extend"
             help = "correct the name, or name its `file`"
             raise target.error(message, help, "compose-reference")
-        base, inherited = self._extend(source, base_name, folder, origin, (*chain, service.location))
+        base, inherited = self._extend(
+            source, base_name, folder, origin, (*chain, service.location)
+        )
         own = replace(service, value={k: v for k, v in service.value.items() if k != "extends"})
         merged = merge(settle(base), replace(own, tag=""), ("services", name))
         self._size += _size(merged)

@@ -1,7 +1,7 @@
 """Refusal of the Compose settings that reach the host or the user's data.
 
-    compose:
-      allow: [privileged, engine-socket]      # in planc.yaml
+compose:
+  allow: [privileged, engine-socket]      # in planc.yaml
 """
 
 from __future__ import annotations
@@ -71,7 +71,12 @@ def _accesses(
             instead = "the service gets its own namespace"
             yield "host-namespaces", service.at(key), f"`{key}: host`", instead
     if settings.get("devices"):
-        yield "devices", service.at("devices"), "the host's devices", "the service runs without them"
+        yield (
+            "devices",
+            service.at("devices"),
+            "the host's devices",
+            "the service runs without them",
+        )
     if settings.get("use_api_socket"):
         instead = "mount the socket under `volumes`"
         yield "engine-socket", service.at("use_api_socket"), "`use_api_socket`", instead

@@ -61,7 +61,7 @@ def read_file(path: str) -> bytes | None:
 def load_stack(
     root: str,
     files: Sequence[str],
-    selection: Selection = Selection(),  # noqa: B008
+    selection: Selection = Selection(),
     *,
     environment: Mapping[str, str] | None = None,
     allowed: Collection[str] = (),
@@ -80,6 +80,7 @@ def load_stack(
         problems=documents.problems,
         texts=documents.texts,
         env_files=documents.env_files,
+        project_env_files=documents.project_env_files,
         variables=documents.used,
         unset=documents.unset,
         spellings=documents.spellings,

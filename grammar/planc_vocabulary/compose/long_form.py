@@ -65,7 +65,11 @@ class LongForm:
             try:
                 value = item.holding(rules[key](item))
                 # Messages quote a path as it is written.
-                source = item.spelling() if isinstance(value.value, str) else value.source
+                source = (
+                    replace(item, tag="").spelling()
+                    if isinstance(value.value, str)
+                    else value.source
+                )
                 expanded[key] = replace(value, tag=item.tag, source=source)
             except ComposeError as error:
                 self.report(error)
@@ -138,7 +142,7 @@ class LongForm:
             for name, item in values.mapping(node).items()
         }
 
-    # --- settings with a short form -----------------------------------------------------------------
+    # --- settings with a short form ---------------------------------------------------------------
 
     def build(self, node: Node) -> dict[str, Node]:
         rules: dict[str, Callable[[Node], Any]] = {
@@ -152,7 +156,9 @@ class LongForm:
             },
         }
         short = not isinstance(node.value, dict)
-        return self.entries(node.holding({"context": replace(node, tag="")}) if short else node, rules)
+        return self.entries(
+            node.holding({"context": replace(node, tag="")}) if short else node, rules
+        )
 
     def context(self, node: Node) -> str:
         return values.text(node) if REMOTE.match(values.text(node)) else self.path(node)
@@ -175,7 +181,9 @@ class LongForm:
             yield node
             return
         match = _PORT.fullmatch(values.text(node))
-        first, last = (int(match["first"]), int(match["last"] or match["first"])) if match else (0, 0)
+        first, last = (
+            (int(match["first"]), int(match["last"] or match["first"])) if match else (0, 0)
+        )
         if match is None or not 0 < first <= last < 65536 or last - first >= MAX_PORT_RANGE:
             raise node.expected("a port such as `8080:80`, `80` or `53/udp`")
         published = match["published"] or ""

@@ -29,6 +29,8 @@ WELL_KNOWN_IMAGES = {
     "eclipse-mosquitto": 1883, "etcd": 2379, "kafka": 9092, "memcached": 11211, "mongo": 27017,
     "nats": 4222, "rabbitmq": 5672,
 }  # fmt: skip
+_SERVER_COMMAND = re.compile(r"-.*|postgres|mysqld|mariadbd|mongod|(redis|valkey)-server")
+_CHOOSES_PORT = re.compile(r"port|listen|^-p$|conf|\.cnf|^/etc/", re.IGNORECASE)
 _INSTRUCTION = re.compile(r"^[ \t]*(FROM|EXPOSE)[ \t]+([^\n#]*)", re.IGNORECASE | re.MULTILINE)
 
 
@@ -57,6 +59,28 @@ def named_ports(service: StackService, read: Read) -> dict[str, int]:
         is_free = name and name not in names and (given or name not in explicit)
         names[name if is_free else f"p{number}"] = number
     return names
+
+
+def server_ports(service: StackService) -> list[int]:
+    """Return ports of which a service certainly opens one.
+
+    Workers and jobs often share the image and the `expose` of a server, with another command.
+    """
+    settings = service.settings
+    command = settings.get("entrypoint") or settings.get("command") or ["-"]
+    is_server = "entrypoint" not in settings and bool(_SERVER_COMMAND.fullmatch(command[0]))
+    if (declared := declared_ports(service)) and (is_server or settings.get("ports")):
+        return list(declared)[:MAX_PORTS]
+    port = None if "build" in settings else port_of_image(service)
+    is_configured = bool(settings.get("configs")) or any(
+        _CHOOSES_PORT.search(each)
+        for each in (
+            *command,
+            *settings["environment"],
+            *(mount["target"] for mount in settings.get("volumes", ())),
+        )
+    )
+    return [port] if port and is_server and not is_configured else []
 
 
 def port_of_image(service: StackService) -> int | None:

@@ -87,7 +87,9 @@ _FILE_REFERENCES = ListOf(
 )
 _BUILD = Record(
     {
-        **dict.fromkeys(("context", "dockerfile", "dockerfile_inline", "target", "network"), v.text),
+        **dict.fromkeys(
+            ("context", "dockerfile", "dockerfile_inline", "target", "network"), v.text
+        ),
         **dict.fromkeys(("args", "labels", "additional_contexts"), _VARIABLES),
         **dict.fromkeys(("no_cache", "pull"), v.boolean),
         "extra_hosts": _TEXTS,
@@ -116,7 +118,9 @@ _MOUNT = Record(
 )
 _PORT = Record(
     {
-        **dict.fromkeys(("published", "host_ip", "protocol", "name", "app_protocol", "mode"), v.text),
+        **dict.fromkeys(
+            ("published", "host_ip", "protocol", "name", "app_protocol", "mode"), v.text
+        ),
         "target": _port,
     },
     required=("target",),
@@ -130,7 +134,9 @@ _DEPLOY = Record(
         ),
         "restart_policy": Record(
             {
-                "condition": v.one_of("none", "no", "on-failure", "any", "always", "unless-stopped"),
+                "condition": v.one_of(
+                    "none", "no", "on-failure", "any", "always", "unless-stopped"
+                ),
                 "max_attempts": v.count,
             }
         ),
@@ -138,7 +144,9 @@ _DEPLOY = Record(
 )
 _DEPENDENCY = Record(
     {
-        "condition": v.one_of("service_started", "service_healthy", "service_completed_successfully"),
+        "condition": v.one_of(
+            "service_started", "service_healthy", "service_completed_successfully"
+        ),
         "required": v.boolean,
     },
     required=("condition",),
@@ -201,14 +209,16 @@ RESOURCES = {
     "configs": Record(_FILE | {"content": v.text}),
 }
 
-_NOT_APPLIED = frozenset(
-    """annotations attach blkio_config cgroup_parent cpu_count cpu_percent cpu_period cpu_quota
-    cpu_rt_period cpu_rt_runtime cpu_shares cpuset credential_spec develop device_cgroup_rules dns
-    dns_opt dns_search external_links gpus isolation label_file labels logging mac_address
-    mem_reservation mem_swappiness memswap_limit models oom_kill_disable oom_score_adj post_start
-    pre_start pre_stop provider pull_refresh_after runtime storage_opt platforms ssh tags
-    cache_from cache_to reservations restart driver""".split()
-)
+_NOT_APPLIED = frozenset({
+    "annotations", "attach", "blkio_config", "cgroup_parent", "cpu_count", "cpu_percent",
+    "cpu_period", "cpu_quota", "cpu_rt_period", "cpu_rt_runtime", "cpu_shares", "cpuset",
+    "credential_spec", "develop", "device_cgroup_rules", "dns", "dns_opt", "dns_search",
+    "external_links", "gpus", "isolation", "label_file", "labels", "logging", "mac_address",
+    "mem_reservation", "mem_swappiness", "memswap_limit", "models", "oom_kill_disable",
+    "oom_score_adj", "post_start", "pre_start", "pre_stop", "provider", "pull_refresh_after",
+    "runtime", "storage_opt", "platforms", "ssh", "tags", "cache_from", "cache_to", "reservations",
+    "restart", "driver",
+})  # fmt: skip
 """Keys of the specification that must not be mistaken for misspellings."""
 _CONSEQUENCES = {
     "logging": "planc collects the output of every node itself",

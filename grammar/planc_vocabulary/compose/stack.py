@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -55,6 +54,8 @@ class Stack:
     """The Compose files by absolute path."""
     env_files: dict[str, dict[str, str]] = field(default_factory=dict, repr=False)
     """The env files that were looked for, with their variables."""
+    project_env_files: list[str] = field(default_factory=list)
+    """Those of them that supply the variables of a project, such as `.env`."""
     variables: dict[str, str] = field(default_factory=dict, repr=False)
     """The variables that the files use."""
     unset: dict[str, Location] = field(default_factory=dict)

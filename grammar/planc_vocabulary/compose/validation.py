@@ -90,7 +90,11 @@ def references(service: StackService) -> Iterator[tuple[str, str, Node]]:
     ):
         for entry in entries.value if entries and isinstance(entries.value, list) else ():
             kind, source = entry.get("type"), entry.get("source")
-            if source and source.value and (section != "volumes" or (kind and kind.value == "volume")):
+            if (
+                source
+                and source.value
+                and (section != "volumes" or (kind and kind.value == "volume"))
+            ):
                 yield section, str(source.value), source
     for name in service.settings.get("networks", ()):
         yield "networks", name, service.at("networks", name)

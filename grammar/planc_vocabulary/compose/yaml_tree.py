@@ -61,6 +61,8 @@ class Node:
 
     def spelling(self) -> Any:
         """Return the plain data as it is written, before interpolation."""
+        if self.tag:
+            return {self.tag: replace(self, tag="").spelling()}
         if self.source is not None:
             return self.source
         if isinstance(self.value, dict):
@@ -194,7 +196,9 @@ class _Composer:
             key = self.node(event, depth + 1)
             item = self.node(next(self.events), depth + 1)
             if isinstance(key.value, dict | list):
-                raise self.error(event, "a key must be a word", "quote a value that starts with `{`")
+                raise self.error(
+                    event, "a key must be a word", "quote a value that starts with `{`"
+                )
             name = str(getattr(event, "value", key.value))
             if name == "<<" and not getattr(event, "style", None):
                 for source in item.value if isinstance(item.value, list) else [item]:

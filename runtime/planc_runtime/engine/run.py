@@ -31,6 +31,7 @@ from planc_runtime.interfaces.backend import (
     Settings,
     World,
 )
+from planc_runtime.plan.entities import uses_compose
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.simulator_versions import CURRENT
@@ -58,6 +59,11 @@ def run_scenario(
         simulator = summary.simulator or CURRENT
         settings = Settings(summary.seed, folder, options.coverage, fault_kinds, alias, simulator)
         config = ScenarioConfig(declaration, options, summary.seed, folder)
+        if uses_compose(declaration.clusters):
+            # Imported late, because the YAML library would slow down every other scenario.
+            from planc_runtime.engine.startup.compose_stacks import with_stacks
+
+            config = with_stacks(config)
         with measure_coverage(declaration, options, folder), exposing_files_folder(folder):
             backend.execute(settings, partial(_run_in_world, config, parameters, summary))
     except BaseException as error:

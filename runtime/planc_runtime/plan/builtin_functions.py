@@ -15,6 +15,7 @@ from planc_runtime.plan.node_targets import with_port
 from planc_runtime.plan.nodeset import Each, NodeSet, NodeView
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.value_formatting import as_text, show
+from planc_vocabulary.port_selection import port_number
 
 
 def _per_node(of_one: Callable[[NodeView], Any], target: Any) -> Any:
@@ -87,19 +88,18 @@ def _list_files(node: NodeView, pattern: str) -> list[str]:
 
 
 def endpoint_of(node: NodeView, port: str | None) -> str:
-    """Return `ip:port`, or `[ip]:port` for IPv6. `port` defaults to the node's only port."""
+    """Return `ip:port`, or `[ip]:port` for IPv6. `port` defaults to the node's first port."""
     host, number = host_and_port(node, port)
     return f"[{host}]:{number}" if ":" in host else f"{host}:{number}"
 
 
 def host_and_port(node: NodeView, port: str | None) -> tuple[str, int]:
-    """Return the host and port number of a node. `port` defaults to the node's only port."""
+    """Return the host and port number of a node. `port` defaults to the node's first port."""
     ports = node.placement.ports
-    if port is None and len(ports) == 1:
-        return node.host, next(iter(ports.values()))
-    if port is None or port not in ports:
+    number = port_number(ports, None if port is None else str(port))
+    if number is None:
         raise Missing(f"{node.name} has no port {port}; it has {', '.join(ports) or 'none'}")
-    return node.host, ports[port]
+    return node.host, number
 
 
 def _url(target: Any, port: str | None = None) -> Any:
@@ -113,8 +113,9 @@ def _scheme(node: NodeView, port: str | None) -> str:
 
 
 def uses_tls(node: NodeView, port: str | None) -> bool:
-    """Return whether a port of a node uses TLS. `port` defaults to the node's only port."""
-    return (port or next(iter(node.placement.ports), None)) in node.tls
+    """Return whether a port of a node uses TLS. `port` defaults to the node's first port."""
+    ports = node.placement.ports
+    return port_number(ports, port) in [ports[name] for name in node.tls if name in ports]
 
 
 @dataclass(frozen=True, eq=False, slots=True)

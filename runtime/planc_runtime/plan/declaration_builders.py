@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from planc_runtime.interfaces.container import Container
+from planc_runtime.plan.compose_reference import ComposeReference
 from planc_runtime.plan.compound_expr import Either
 from planc_runtime.plan.entities import (
     BinaryNeed,
@@ -150,6 +151,7 @@ def service(
     job: Job | None = None,
     restart: RestartPolicy | None = None,
     container: Container | None = None,
+    compose: ComposeReference | None = None,
 ) -> Service:
     """Declare how one node runs. `folder` is the directory of the declaring file."""
     return Service(
@@ -179,6 +181,7 @@ def service(
         job=job,
         restart=restart or RestartPolicy(),
         container=container,
+        compose=compose,
         after_ready=after_ready,
         location=caller_location(),
     )

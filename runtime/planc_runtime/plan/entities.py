@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.interfaces.container import Container
+from planc_runtime.plan.compose_reference import ComposeReference
 from planc_runtime.plan.expr import Expr
 from planc_runtime.plan.lifecycle_settings import Dependency, Job, RestartPolicy
 from planc_runtime.plan.location import SourceLocation
@@ -128,6 +129,10 @@ class Service:
     job: Job | None = None
     restart: RestartPolicy = field(default_factory=RestartPolicy)
     container: Container | None = None
+    compose: ComposeReference | None = None
+    """The Compose service that supplies every setting which this one lacks."""
+    default_ready: Ready | None = None
+    """The probe of a Compose service if neither it nor its image has a health check."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -168,6 +173,10 @@ class Cluster(Expr):
 
     def describe(self) -> str:
         return self.name
+
+
+def uses_compose(clusters: Iterable[Cluster]) -> bool:
+    return any(members.service.compose for cluster in clusters for members in cluster.members)
 
 
 @dataclass(frozen=True, eq=False, slots=True)

@@ -9,6 +9,7 @@ from typing import Any
 from planc_runtime.plan.expr import Expr, describe, only_expressions, value_of
 from planc_runtime.plan.nodeset import NodeSet, NodeView
 from planc_runtime.plan.scope import Missing, NotObserved, Scope
+from planc_vocabulary.port_selection import declares
 
 Target = Expr
 
@@ -236,7 +237,7 @@ class WithPort(Expr):
             found = nodes_in(found, scope)
         if not isinstance(found, NodeSet):
             return found
-        nodes_with_port = tuple(node for node in found if port in node.placement.ports)
+        nodes_with_port = tuple(node for node in found if declares(node.placement.ports, str(port)))
         return replace(found, nodes=nodes_with_port) if nodes_with_port else found
 
     def describe(self) -> str:

@@ -26,6 +26,13 @@ class Http:
 
 
 @dataclass(frozen=True, eq=False, slots=True)
+class AnyPortOpen:
+    """A probe that passes when one of several ports accepts connections."""
+
+    ports: tuple[int, ...]
+
+
+@dataclass(frozen=True, eq=False, slots=True)
 class TcpOpen:
     """A probe that succeeds when a port accepts connections."""
 

@@ -62,7 +62,7 @@ def place(cluster: str, lines: Iterable[tuple[m.Nodes, m.Service, int]]) -> Node
 
 def require_port(findings: Findings, nodes: Nodes, port: str, span: Span, name: str) -> None:
     """Report a target that lacks a port. Given several nodes, a run uses those that have it."""
-    lacking = nodes.where(lambda node: port not in node.service.port_names())
+    lacking = nodes.where(lambda node: not node.service.accepts_port(port))
     all_lack_port = len(lacking.members) == len(nodes.members)
     if lacking.members and (all_lack_port or nodes.single):
         ports = dict.fromkeys(
@@ -80,7 +80,10 @@ def require_port(findings: Findings, nodes: Nodes, port: str, span: Span, name: 
 def require_only_port(findings: Findings, nodes: Nodes, span: Span, help: str) -> None:
     """Report a use that names no port, where a node does not have exactly one."""
     ambiguous = nodes.where(
-        lambda node: len(node.service.ports) > 1 or (findings.strict and not node.service.ports)
+        lambda node: (
+            not node.service.has_default_port()
+            and bool(node.service.ports or node.service.compose or findings.strict)
+        )
     )
     if ambiguous.members:
         ports = ", ".join(ambiguous.members[0].service.port_names()) or "none"

@@ -27,6 +27,7 @@ from planc.analysis.preflight.workload_limit_checks import check_amount, check_r
 from planc.source.span import Span
 from planc.vocabulary import FAULTS
 from planc_vocabulary import limits
+from planc_vocabulary.port_selection import having_port
 from planc_vocabulary.protocols import get_protocol
 
 BUDGET = 200_000
@@ -289,6 +290,7 @@ class StatementChecker:
     def _check_reachable(self, reference: m.Reference, on: Value, span: Span) -> None:
         """Check that a client finds its port on the given nodes, or on any if `on` is None."""
         client = self.evaluator.declared(reference.key)
+        is_implicit = on is None and not self.home
         if on is None:
             on = self.home or as_nodes(tuple(self.evaluator.clusters.values()))
         if not isinstance(client, m.Client) or not isinstance(on, Nodes):
@@ -299,6 +301,10 @@ class StatementChecker:
             self.findings.failure(
                 "which-cluster", span, message, "specify the target: call ... on NODES"
             )
+        elif is_implicit and len(groups := _stack_groups(on, client)) > 1:
+            message = f"`{client.name}` could call {', '.join(f'`{each}`' for each in groups[:6])}"
+            help = f"specify the target: call ... on {groups[0]}"
+            self.findings.failure("which-cluster", span, message, help)
         elif client.port is not None:
             require_port(self.findings, on, client.port, span, "client-port")
         elif get_protocol(client.over).needs_port and {n.service.ports for n in on.members} == {()}:
@@ -331,3 +337,10 @@ class StatementChecker:
                     help = f'put `mark "{name}"` before the expectation'
                     with self.findings.reached(reach):
                         self.findings.failure("unknown-mark", window.span, message, help)
+
+
+def _stack_groups(nodes: Nodes, client: m.Client) -> list[str]:
+    """Return the clusters that a call without `on` could mean, if a Compose stack has one."""
+    found = having_port(nodes.members, client.port, lambda node: dict(node.service.ports))
+    has_stack = any(node.service.compose for node in found)
+    return list(dict.fromkeys(node.cluster for node in found)) if has_stack else []

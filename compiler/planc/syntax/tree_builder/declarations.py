@@ -43,8 +43,27 @@ class Declarations(Statements):
     def library_header(self, span: Span, children: Children) -> n.Header:
         return n.Header(span, "library", children[0])
 
-    def use(self, span: Span, children: Children) -> n.Use:
-        return n.Use(span, children[0], children[1])
+    def use(self, span: Span, children: Children) -> n.Use | n.UseStack:
+        path, files, profiles, without, alias = children
+        if path.parts and str(path.parts[-1]).lower().endswith((".yaml", ".yml")):
+            return n.UseStack(span, path, files or (), profiles or (), without or (), alias)
+        for options in filter(None, (files, profiles, without)):
+            message = "only a Compose file takes `with`, `profiles` and `without`"
+            self.report("PLC0906", options[0].span, message, help="remove the option")
+        return n.Use(span, path, alias)
+
+    def texts(self, span: Span, children: Children) -> tuple[n.Text, ...]:
+        return tuple(children)
+
+    def extend(self, span: Span, children: Children) -> n.Extend:
+        return n.Extend(span, children[0], children[1], tuple(children[2:]))
+
+    def port_number(self, span: Span, children: Children) -> n.Name:
+        """Return a port that is given by its number, as a name that consists of digits."""
+        value = children[0].value
+        if not isinstance(value, int) or not 0 < value < 65536:
+            self.report("PLC0404", span, f"`{value}` is not a port number from 1 to 65535")
+        return n.Name(span, str(int(value)))
 
     def allow(self, span: Span, children: Children) -> n.Allow:
         return n.Allow(span, children[0], children[1])

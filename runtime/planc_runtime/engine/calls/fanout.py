@@ -19,6 +19,7 @@ from planc_runtime.plan.expr import NamedValue, describe, evaluate, value_of
 from planc_runtime.plan.node_targets import nodes_in, with_port
 from planc_runtime.plan.nodeset import Each, NodeSet
 from planc_runtime.plan.scope import Missing
+from planc_vocabulary.port_selection import having_port
 
 T = TypeVar("T")
 
@@ -85,7 +86,7 @@ class Fanout:
         ]
         if step.kind == "call":
             client, operation, *given = arguments
-            nodes = [n for n in nodes if client.port is None or client.port in n.placement.ports]
+            nodes = having_port(nodes, client.port, lambda node: node.placement.ports)
             if found.how == "cluster" or len(nodes) <= 1:
                 # The client's `route` chooses among the nodes of a cluster.
                 nodes = []

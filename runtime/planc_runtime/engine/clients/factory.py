@@ -46,6 +46,7 @@ from planc_runtime.plan.requests import (
 )
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.status_code_extraction import statuses_in
+from planc_vocabulary.port_selection import having_port, port_number
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,17 +122,15 @@ class ClientFactory:
         found = []
         named = client.tls and client.tls.name
         name = None if named is None else render_template(named, self.context.scope())
-        for node in nodes:
-            ports = node.placement.ports
-            if client.port is None or client.port in ports:
-                port = ports[client.port] if client.port else next(iter(ports.values()), None)
-                leads = partial(_leads, node) if "leader" in node.service.roles else None
-                data = str(node.placement.data)
-                secured = client.tls is not None or uses_tls(node, client.port)
-                tls_config = self.certificates.for_client(client, name) if secured else None
-                found.append(
-                    clients.Endpoint(node.name, node.host, port, node.ip6, leads, data, tls_config)
-                )
+        for node in having_port(nodes, client.port, lambda node: node.placement.ports):
+            port = port_number(node.placement.ports, client.port)
+            leads = partial(_leads, node) if "leader" in node.service.roles else None
+            data = str(node.placement.data)
+            secured = client.tls is not None or uses_tls(node, client.port)
+            tls_config = self.certificates.for_client(client, name) if secured else None
+            found.append(
+                clients.Endpoint(node.name, node.host, port, node.ip6, leads, data, tls_config)
+            )
         if not found:
             raise CannotRun(f"no node has the port {client.port!r} of client {client.name!r}")
         return found
@@ -237,9 +236,7 @@ def served_by(client: Client, nodes: Sequence[ClusterNode]) -> list[ClusterNode]
     Two services may use the same port name. The first node with the client's port is selected,
     along with the nodes that run the same program, such as a primary and its replicas.
     """
-    with_port = [
-        node for node in nodes if client.port is None or client.port in node.placement.ports
-    ]
+    with_port = having_port(nodes, client.port, lambda node: node.placement.ports)
     if client.port is None or not with_port:
         return with_port
     kind = _program(with_port[0].service)

@@ -25,7 +25,7 @@ from planc_runtime.interfaces.images import HasImageReadiness
 from planc_runtime.plan.builtin_functions import endpoint_of, host_and_port
 from planc_runtime.plan.entities import Ready
 from planc_runtime.plan.expr import describe, value_of
-from planc_runtime.plan.requests import Command, Http, LogLine, Python, TcpOpen
+from planc_runtime.plan.requests import AnyPortOpen, Command, Http, LogLine, Python, TcpOpen
 from planc_runtime.plan.scope import Missing, Scope
 
 PAUSE = 0.02
@@ -153,6 +153,8 @@ class Readiness:
                 await _probe_http(node, ready, ready.probe, scope)
             case TcpOpen():
                 await _probe_tcp(node, ready.probe)
+            case AnyPortOpen(ports=ports):
+                await _probe_any_port(node, ports)
             case LogLine():
                 _probe_log(node, render_template(ready.probe.pattern, scope))
             case Command():
@@ -189,6 +191,8 @@ def _default_probe(node: ClusterNode) -> Ready | None:
     """
     if isinstance(node.node, HasImageReadiness) and (check := node.node.healthcheck()):
         return Ready(Command(shlex.join(check.argv)), within=check.within)
+    if node.service.compose is not None:
+        return node.service.default_ready
     ports = list(node.service.ports)
     return Ready(TcpOpen(ports[0])) if ports else None
 
@@ -230,6 +234,16 @@ async def _probe_http(node: ClusterNode, ready: Ready, request: Http, scope: Sco
 async def _probe_tcp(node: ClusterNode, request: TcpOpen) -> None:
     if not await _connects(*host_and_port(node, request.port)):
         raise NotReady(f"no connection to {endpoint_of(node, request.port)}")
+
+
+async def _probe_any_port(node: ClusterNode, ports: tuple[int, ...]) -> None:
+    for port in ports:
+        if await _connects(node.host, port):
+            return
+    raise NotReady(
+        f"no connection to port {' or '.join(map(str, ports))} of {node.host}; if it opens none, "
+        f"give it a health check, or write `extend {node.cluster} {{ ready ... }}`"
+    )
 
 
 async def _switch_to_ipv6(node: ClusterNode, request: object) -> bool:

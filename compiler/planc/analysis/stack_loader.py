@@ -1,0 +1,145 @@
+"""Loader of the Compose files that a `use` statement names."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from planc.analysis.diagnostic_sink import DiagnosticSink
+from planc.analysis.file_path_resolver import PathError, resolve
+from planc.config import CONFIGS
+from planc.diagnostics import Diagnostic, Severity
+from planc.source.span import Span
+from planc.syntax import nodes as n
+
+if TYPE_CHECKING:
+    from planc_vocabulary.compose.problems import Location
+    from planc_vocabulary.compose.stack import Stack
+
+ReadData = Callable[[str], bytes | None]
+"""Returns the content of a file, given by its path relative to the project root."""
+
+
+@dataclass(eq=False)
+class UsedStack:
+    """A stack as one `use` statement selects it."""
+
+    node: n.UseStack
+    root: str
+    files: tuple[str, ...] = ()
+    stack: Stack | None = None
+    """None if it has errors."""
+    sources: set[str] = field(default_factory=set)
+    """The Compose files that were read."""
+    tried: set[str] = field(default_factory=set)
+    """All files that were looked for."""
+    diagnostics: list[Diagnostic] = field(default_factory=list)
+
+    @property
+    def options(self) -> tuple[frozenset[str] | tuple[str, ...], ...]:
+        names = (self.node.profiles, self.node.without)
+        return (self.files[1:], *(frozenset(each.id for each in group) for group in names))
+
+    def relative(self, path: str) -> str | None:
+        """Return a path relative to the project root, or None if it is outside."""
+        inner = os.path.relpath(path, self.root)
+        return None if inner.partition("/")[0] == ".." else inner
+
+    def span(self, location: Location | None) -> Span:
+        if location is None or (path := self.relative(location.path)) is None:
+            return self.node.path.span
+        _, line, column, start, width = location
+        return Span(path, start, start + width, line, column, line, column + width)
+
+
+def load_used_stack(
+    root: Path, user: str, node: n.UseStack, read: ReadData, problems: DiagnosticSink
+) -> UsedStack:
+    """Read a stack without the process environment, so that compiling is reproducible."""
+    from planc_vocabulary.compose.host_access import allowed_access
+    from planc_vocabulary.compose.loader import Selection, load_stack
+
+    used = UsedStack(node, os.path.abspath(root))
+    paths = [_resolve(root, user, text, used, problems) for text in (node.path, *node.files)]
+    if None in paths:
+        return used
+    used.files = tuple(filter(None, paths))
+
+    def read_inside(path: str) -> bytes | None:
+        # Plans are compiled on hosts that do not trust their authors.
+        inner = used.relative(path)
+        real = os.path.relpath(os.path.realpath(path), os.path.realpath(root))
+        if inner is None or real.partition("/")[0] == "..":
+            raise PermissionError("is outside the project")
+        used.tried.add(inner)
+        return read(inner) if os.path.isfile(path) else None
+
+    selection = Selection([each.id for each in node.profiles], [each.id for each in node.without])
+    allowed = allowed_access(next(filter(None, map(read, CONFIGS)), None))
+    stack = load_stack(used.root, used.files, selection, allowed=allowed, read=read_inside)
+    used.sources = {inner for path in stack.texts if (inner := used.relative(path))}
+    errors = problems.total
+    _check_selection(node, stack, problems)
+    is_valid = problems.total == errors and not stack.errors
+    for each in stack.problems:
+        span = used.span(each.location)
+        severity = Severity.ERROR if each.is_error else Severity.WARNING
+        used.diagnostics.append(
+            problems.report_in_data(each.name, span, each.message, each.help, severity)
+        )
+    used.stack = stack if is_valid else None
+    return used
+
+
+def _resolve(
+    root: Path, user: str, text: n.Text, used: UsedStack, problems: DiagnosticSink
+) -> str | None:
+    from planc_vocabulary.compose.loader import DEFAULT_FILES
+
+    if any(not isinstance(part, str) for part in text.parts):
+        message = "a path cannot contain interpolations"
+        problems.report("interpolation-not-allowed", text.span, message)
+        return None
+    found = resolve(root, user, "".join(map(str, text.parts)))
+    used.tried.update(found.tried)
+    if not isinstance(found, PathError):
+        # A symbolic link keeps its directory, because Compose resolves paths from there.
+        return found.tried[-1]
+    others = [name for name in DEFAULT_FILES if found.tried and (root / name).is_file()]
+    help = f"did you mean `{others[0]}`?" if others else found.help
+    problems.report(found.problem, text.span, found.message, help=help)
+    return None
+
+
+def _check_selection(node: n.UseStack, stack: Stack, problems: DiagnosticSink) -> None:
+    from planc_vocabulary.compose.stack import plan_name
+
+    services = [plan_name(name) for name in (*stack.services, *stack.inactive)]
+    profiles = {each for own in stack.inactive.values() for each in own}
+    profiles.update(
+        p for each in stack.services.values() for p in each.settings.get("profiles", ())
+    )
+    for what, names, known in (
+        ("profile", node.profiles, sorted(profiles)),
+        ("service", node.without, services),
+    ):
+        for name in names:
+            if services and name.id not in known:
+                message = f"the stack has no {what} `{name.id}`"
+                problems.unknown("compose-reference", name.span, message, name.id, known)
+    if services and not stack.services and not stack.errors:
+        help = f"add `profiles {min(profiles)}`" if profiles else "leave fewer services out"
+        problems.report("compose-reference", node.span, "no service of the stack starts", help=help)
+
+
+def report_different_options(problems: DiagnosticSink, span: Span, first: UsedStack) -> None:
+    problems.report(
+        "duplicate-use",
+        span,
+        f"`{first.files[0]}` is already used with other files, profiles or services",
+        first=first.node.span,
+        help="write `with`, `profiles` and `without` once, in the library that the others use",
+    )
