@@ -17,6 +17,8 @@ from planc_vocabulary.parameter_roles import ROLES, implied_role
 _FORM = re.compile(r"(\w+)\(((?:\w+(?:, ?\w+)*)?)\)")
 VALUES = frozenset({"value", "number", "new"})
 """The roles that checkers treat alike, as the written value."""
+UNIQUE_ROLES = VALUES | {"other"}
+"""The roles for which a workload never repeats a value."""
 GENERATED_ROLES = frozenset({"value", "new"})
 """The roles that receive a workload's generated values."""
 _IGNORED_ROLES = frozenset({"part", "other"})

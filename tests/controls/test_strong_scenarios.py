@@ -24,6 +24,7 @@ CASES = [
     ("lock", None, "double-grants repeated-ids ignored-fencing"),
     ("watch", None, "duplicated-deliveries missed-deliveries"),
     ("isolation", None, "false-failures split-transactions dropped-writes"),
+    ("orders", None, "dropped-writes duplicated-requests false-failures diverged-reads"),
     ("bank", None, "torn-reads"),
 ]  # fmt: skip
 

@@ -8,7 +8,7 @@ from planc.vocabulary.expectations import HISTORY_PROPERTIES, NO_LOST_WRITES
 from planc_runtime.controls.defects import DEFECTS
 from planc_vocabulary.controls.argument_parser import ControlSettings, parse_control
 from planc_vocabulary.controls.catalog import CONTROLS
-from planc_vocabulary.controls.controls_by_property import PROPERTY_CONTROLS
+from planc_vocabulary.controls.controls_by_property import CROSS_SERVICE_CONTROLS, PROPERTY_CONTROLS
 from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.operation_verbs import VERBS
 
@@ -34,7 +34,9 @@ def test_every_measure_declares_a_control_or_why_it_has_none():
 
 def test_the_declared_controls_are_exactly_the_implemented_ones():
     declared = set().union(
-        *PROPERTY_CONTROLS.values(), *map(controls_of, MEASURE_CONTROLS.values())
+        *PROPERTY_CONTROLS.values(),
+        *CROSS_SERVICE_CONTROLS.values(),
+        *map(controls_of, MEASURE_CONTROLS.values()),
     )
 
     assert declared == CONTROLS.keys() == DEFECTS.keys()

@@ -10,12 +10,10 @@ from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.scope import Local, Scope
 from planc.syntax import nodes as n
-from planc_vocabulary.operation_semantics import VALUES, infer_from_names, parse_meaning
+from planc_vocabulary.operation_semantics import UNIQUE_ROLES, infer_from_names, parse_meaning
 from planc_vocabulary.protocols import get_protocol
 
 RESULT = "result"
-_UNIQUE_ROLES = VALUES | {"other"}
-"""The roles for which a workload never repeats a value."""
 
 
 class CrossServiceResolver:
@@ -129,7 +127,7 @@ class CrossServiceResolver:
             else infer_from_names(operation.name, parameters)
         )
         roles = dict(zip(parameters, meaning.roles, strict=False))
-        unique = [name for name in parameters if roles.get(name) in _UNIQUE_ROLES]
+        unique = [name for name in parameters if roles.get(name) in UNIQUE_ROLES]
         if len(candidates := unique or parameters) == 1:
             return m.Reference(span=node.span, type="any", name=candidates[0], means="word")
         self.problems.report(

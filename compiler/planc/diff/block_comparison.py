@@ -126,6 +126,7 @@ def _checks_history(statement: m.Statement) -> bool:
     """Return whether a check covers everything that happened before it."""
     checked = (
         m.ExpectHistory, m.ExpectMeasure, m.ExpectNoLogLine, m.ExpectReached, m.ExpectTransitions,
+        m.ExpectAppears, m.ExpectAgrees,
     )  # fmt: skip
     return isinstance(statement, m.Expect) and isinstance(statement.expectation, checked)
 

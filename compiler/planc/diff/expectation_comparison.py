@@ -10,6 +10,7 @@ from planc import model as m
 from planc.diff import (
     call_comparison,
     condition_comparison,
+    cross_service_comparison,
     schema_comparison,
     stricter_edit_caveats,
     strictness,
@@ -74,6 +75,10 @@ def compare_expectations(
             compare_log_checks(differ, old, new, scope)
         case m.ExpectReached(), m.ExpectReached():
             compare_reached_checks(differ, old, new, scope)
+        case m.ExpectAppears(), m.ExpectAppears():
+            cross_service_comparison.compare_appears(differ, old, new, scope)
+        case m.ExpectAgrees(), m.ExpectAgrees():
+            cross_service_comparison.compare_agrees(differ, old, new, scope)
         case m.ExpectSchema(), m.ExpectSchema() if differ.same(old.value, new.value, scope):
             pair = map(constant_of, differ.forms(old.json_schema, new.json_schema, scope))
             differ.add(

@@ -208,7 +208,9 @@ class _TimelineBuilder:
                 timeline.checks.append(TimedCheck(part, at.block, self.order, at.certain))
                 self.add_calls(part)
                 # The length of the wait is not known statically.
-                waits = isinstance(part, m.Eventually | m.WaitUntil)
+                waits = isinstance(part, m.Eventually | m.WaitUntil) or (
+                    isinstance(part, m.Expect) and isinstance(part.expectation, m.CrossServiceCheck)
+                )
                 return replace(at, now=None) if waits else at
             case m.Bind(call=call) if call is not None:
                 self.add_calls(part)

@@ -223,9 +223,36 @@ class StatementDescriber:
                 return self.source_text.of(expectation.span)
             case m.ExpectReached():
                 return f"a node has {self.source_text.of(expectation.span)}"
+            case m.ExpectAppears():
+                return self.appears(expectation)
+            case m.ExpectAgrees():
+                return self.agrees(expectation)
             case m.ExpectPython():
                 return f"the check `{expectation.call.reference}` passes"
         return self.code(expectation)
+
+    def appears(self, part: m.ExpectAppears) -> str:
+        name = (
+            part.id.name if isinstance(part.id, m.Reference) else self.source_text.of(part.id.span)
+        )
+        identity = f"{'counted per' if part.shared_ids else 'identified by'} `{name}`"
+        others = "nothing else does" if part.nothing_else else "no refused one does"
+        return (
+            f"within {self.text(part.within)}, every {self.selection(part.selection)}, {identity}, "
+            f"appears {part.times} in the result of {self.call(part.query)}, and {others}"
+        )
+
+    def agrees(self, part: m.ExpectAgrees) -> str:
+        each = f" for each {self.selection(part.selection)}" if part.selection else ""
+        each += f" for each `{part.variable}` of {self.text(part.values)}" if part.values else ""
+        calls = f"{self.call(part.first)} agrees with {self.call(part.second)}"
+        return f"within {self.text(part.within)}, {calls}{each}"
+
+    def selection(self, part: m.OperationSelection) -> str:
+        workload = f" of `{part.workload.name}`" if part.workload else ""
+        return (
+            f"{'acknowledged ' * part.acknowledged}`{part.client.name}.{part.operation}`{workload}"
+        )
 
     def measured(self, part: m.ExpectMeasure) -> str:
         measure = self.source_text.of(part.measure.span)

@@ -120,7 +120,13 @@ class _TimelineBuilder:
                 return self.fault(part, now, until)
             case m.Wait(duration=duration):
                 return now + (self.number(duration) or UNKNOWN)
-            case m.Eventually(within=within) | m.WaitUntil(within=within):
+            case (
+                m.Eventually(within=within)
+                | m.WaitUntil(within=within)
+                | m.Expect(
+                    expectation=m.ExpectAppears(within=within) | m.ExpectAgrees(within=within)
+                )
+            ):
                 length = self.number(within)
                 return self.add("check", part, now, None if length is None else now + length)
             case m.Stays(duration=duration):

@@ -23,6 +23,7 @@ _FORMS = {
     "fault": (r"[1-9]\d{0,8}", "the number of a fault, from 1"),
     "from": ("|".join(ONSETS), " or ".join(ONSETS)),
     "load": ("yes|no", "yes or no"),
+    "operations": (r"\w+\.\w+(?:\+\w+\.\w+)*", "operations such as shop.place+shop.pay"),
     "lines": (r"none|\d{1,9}(?:\+\d{1,9})*", "lines of the plan such as 12+15, or none"),
 }
 
@@ -42,6 +43,8 @@ class ControlSettings:
     """Whether the requests of workloads are affected."""
     lines: frozenset[int] | None = None
     """The plan's lines whose calls are affected. None means every call that the plan examines."""
+    operations: frozenset[str] = frozenset()
+    """Operations, as `CLIENT.NAME`, that are affected whatever their kind."""
 
     def __str__(self) -> str:
         own, default = self._texts(), ControlSettings(self.name)._texts()
@@ -56,6 +59,7 @@ class ControlSettings:
             "fault": str(self.fault),
             "from": self.onset,
             "load": "yes" if self.load else "no",
+            "operations": "+".join(sorted(self.operations)),
             "lines": "" if self.lines is None else lines,
         }
 
@@ -72,6 +76,7 @@ class ControlSettings:
             onset=max(self.onset, other.onset, key=ONSETS.index),
             load=self.load or other.load,
             lines=merged_lines,
+            operations=self.operations | other.operations,
         )
 
 
@@ -110,6 +115,8 @@ def _value(key: str, text: str) -> Any:
             return int(text)
         case "load":
             return text == "yes"
+        case "operations":
+            return frozenset(text.split("+"))
         case "lines":
             return frozenset(map(int, re.findall(r"\d+", text)))
     return text

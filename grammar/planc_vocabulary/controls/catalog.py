@@ -60,7 +60,13 @@ CONTROLS: dict[str, Control] = {
             "write through one node and read from the others, or expect "
             "`history is replicas-equal`",
         ),
-        Control("dropped-writes", "writes are acknowledged and dropped", _MORE_READS, WRITES),
+        Control(
+            "dropped-writes",
+            "writes are acknowledged and dropped",
+            _MORE_READS,
+            WRITES,
+            settings=("operations",),
+        ),
         Control(
             "stale-reads",
             "reads return old values",
@@ -73,6 +79,7 @@ CONTROLS: dict[str, Control] = {
             "requests are applied twice",
             "consume or read everything that was written before the scenario ends",
             ACCUMULATING,
+            settings=("operations",),
         ),
         Control(
             "reordered-writes",
@@ -85,6 +92,12 @@ CONTROLS: dict[str, Control] = {
             "writes are applied but reported as failed",
             _MORE_READS,
             WRITES,
+            settings=("operations",),
+        ),
+        Control(
+            "diverged-reads",
+            "two sources of the same data return different results",
+            "compare two different sources, such as an API and its table",
         ),
         Control(
             "split-transactions",

@@ -49,3 +49,10 @@ PROPERTY_CONTROLS: dict[str, tuple[str, ...]] = {
     "replicas-equal": ("isolated-replicas",),
     "no-lost-writes": ("dropped-writes", "lost-data"),
 }
+
+CROSS_SERVICE_CONTROLS: dict[str, tuple[str, ...]] = {
+    "exactly once": ("dropped-writes", "duplicated-requests", "false-failures"),
+    "at least once": ("dropped-writes", "false-failures"),
+    "at most once": ("duplicated-requests", "false-failures"),
+    "agrees with": ("diverged-reads",),
+}

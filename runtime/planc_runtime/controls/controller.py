@@ -29,6 +29,7 @@ from planc_runtime.faults.active_fault_registry import ActiveFault
 from planc_runtime.history.windows import Window
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.plan.cross_service import Agrees
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.expectations import RunExpectation
 from planc_runtime.plan.expr import subexpressions
@@ -85,6 +86,7 @@ class Controller:
             timeout=spec.timeout,
             handler=self._handle,
             workload=workload,
+            client=client.name,
         )
         return replace(spec, intercept=intercept)
 
@@ -126,11 +128,11 @@ class Controller:
 
     @contextmanager
     def calls_of(
-        self, location: SourceLocation | None, *, examined: bool = False
+        self, location: SourceLocation | None, *, examined: bool = False, compared: bool = False
     ) -> Iterator[None]:
         """Attribute the calls in this block to a line of the plan. None means planc itself."""
         line = self._run.line(location).number if self._enabled else 0
-        token = ORIGIN.set(Origin(line=line, examined=examined))
+        token = ORIGIN.set(Origin(line=line, examined=examined, compared=compared))
         try:
             yield
         finally:
@@ -163,7 +165,8 @@ class Controller:
             return
         of_history = any(isinstance(part, RunExpectation) for part in subexpressions(expectation))
         try:
-            with self.calls_of(None if of_history else location, examined=True):
+            compared = isinstance(expectation, Agrees)
+            with self.calls_of(None if of_history else location, examined=True, compared=compared):
                 yield
         finally:
             self._record(self._run.line(location).number, expectation, window)

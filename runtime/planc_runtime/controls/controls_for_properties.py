@@ -9,9 +9,11 @@ from dataclasses import replace
 from typing import Any
 
 from planc_runtime.controls.controls_for_conditions import CallLog, condition_requirements
+from planc_runtime.controls.controls_for_cross_service import cross_service_requirements
 from planc_runtime.controls.detection_requirement_types import Requirement, Requirements, Subject
 from planc_runtime.controls.run_interface import STOPPING_FAULTS, Run, injected_faults
 from planc_runtime.history.windows import Window, WindowKind
+from planc_runtime.plan.cross_service import Agrees, Appears
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.expectations import (
     AcknowledgedWrites,
@@ -64,6 +66,8 @@ class Derivation:
                 return self._limit(measure, "==", target, window, share)
             case NotSlower(measure=Measure() as measure):
                 return self._baseline(measure, expectation.by, window)
+            case Appears() | Agrees():
+                return cross_service_requirements(expectation, self._run)
             case IllegalRefused():
                 lines = self._calls.explorations
                 settings = ControlSettings("false-successes", load=False, lines=lines)

@@ -24,6 +24,8 @@ class Origin:
     """The plan's line of a call."""
     examined: bool = False
     """True if the plan inspects the outcome of a call instead of relying on its success."""
+    compared: bool = False
+    """True for the calls of `agrees with`."""
 
     @property
     def from_plan(self) -> bool:
@@ -47,6 +49,7 @@ class Request:
     session: dict[Any, Any] = field(default_factory=dict)
     """State that a defect keeps for one client."""
     is_http_step: bool = False
+    client: str = ""
 
     @property
     def verb(self) -> str:
@@ -82,11 +85,13 @@ class InterceptedConnection:
         timeout: float,
         handler: Handler,
         workload: str,
+        client: str = "",
     ) -> None:
         self._inner = inner
         self._meanings = meanings
         self._timeout = timeout
         self._handler = handler
+        self._client = client
         self._origin = Origin(workload) if workload else None
         self._session: dict[Any, Any] = {}
 
@@ -103,6 +108,7 @@ class InterceptedConnection:
             self._timeout,
             lambda given: self._inner.invoke(operation, given),
             self._session,
+            client=self._client,
         )
         return self._handler(request)
 

@@ -42,6 +42,8 @@ class Bar:
     culprit: bool
     open: bool
     """Whether the outcome is unknown, so that the operation may take effect at any later time."""
+    mark: str = ""
+    """The label of this culprit, if it differs from that of the diagram."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -161,6 +163,7 @@ def _bar(o: Mapping[str, Any], places: Mapping[float, float], top: float, right:
         outcome=str(o.get("outcome", "")),
         culprit=bool(o.get("culprit")),
         open=is_open,
+        mark=str(o.get("mark", "")),
     )
 
 

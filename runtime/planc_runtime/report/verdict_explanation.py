@@ -113,6 +113,9 @@ def _failure_reason(
         for line in summary.because.splitlines()[1:]
         if line.startswith("node ") and "with exit status 0 " not in line
     ]
+    if "violations" in expectation.data and expectation.evidence:
+        # The evidence of an invariant across services already names the operation and its faults.
+        return expectation.evidence[0]
     if culprit is not None and expectation.data["evidence"].get("mark") == "lost":
         return _loss(culprit, summary)
     if culprit is not None:

@@ -59,6 +59,8 @@ def _length(part: m.Statement) -> float:
             return 0.0
         case m.Run() | m.Over() | m.Wait() | m.Stays() | m.FaultInjection():
             return number(part.duration) or 0.0
+        case m.Expect(expectation=m.ExpectAppears() | m.ExpectAgrees() as invariant):
+            return number(invariant.within) or 0.0
         case m.RepeatTimes(times=times, body=body):
             return (number(times) or 0.0) * sum(map(_length, body))
     return 0.0

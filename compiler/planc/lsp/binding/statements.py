@@ -149,6 +149,20 @@ class StatementBinder(ScopeRecorder):
             self.declared(node.workload)
         self.visit_children(node, "workload")
 
+    def selection(self, node: n.OperationSelection) -> None:
+        owner = self.declared(node.client)
+        self.name(node.operation, Member((owner,) if owner else (), "operation", node.operation.id))
+        if node.workload is not None:
+            self.declared(node.workload)
+
+    def agrees(self, node: n.ExpectAgrees) -> None:
+        self.visit_children(node, "first", "second", "variable")
+        self.open(node.span.end)
+        if node.variable is not None:
+            self.local(node.variable, "loop", node, first=node.span.start)
+        self.visit_all((node.first, node.second))
+        self.close()
+
     def ids(self, node: n.Ids) -> None:
         for name in node.ids:
             self.name(name, Undeclared(_IDS.get(node.word, node.word), name.id))
@@ -183,6 +197,8 @@ _HANDLERS: Mapping[type[n.Node], Any] = {
     n.Play: StatementBinder.play,
     n.Measure: StatementBinder.measure,
     n.ExpectHistory: StatementBinder.history,
+    n.OperationSelection: StatementBinder.selection,
+    n.ExpectAgrees: StatementBinder.agrees,
     n.Ids: StatementBinder.ids,
     n.Allow: StatementBinder.allow,
     n.Setting: StatementBinder.setting,

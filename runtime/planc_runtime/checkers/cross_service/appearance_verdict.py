@@ -93,7 +93,10 @@ def _counterexample(violations: Sequence[Violation]) -> dict[str, Any]:
     if not marks:
         return {}
     operations = [operation for operation, _ in marks.values()]
-    evidence = counterexample_data(operations, marks.keys(), mark=next(iter(marks.values()))[1])
+    # The diagram is limited to the first violations of each kind, so that it stays legible.
+    drawn = operations[: _FIRST * len(get_args(Kind))]
+    evidence = counterexample_data(drawn, marks.keys(), mark=marks[drawn[0].index][1])
+    evidence["omitted"] = len(operations) - len(drawn)
     for each in evidence["operations"]:
         each["mark"] = marks[each["id"]][1]
     return {"operations": sorted(marks), "evidence": evidence}

@@ -17,6 +17,7 @@ DEFECTS: dict[str, type[Defect]] = {
     "isolated-replicas": nodes.IsolatedReplicas,
     "dropped-writes": read_write_defect_injectors.DroppedWrites,
     "stale-reads": read_write_defect_injectors.StaleReads,
+    "diverged-reads": read_write_defect_injectors.DivergedReads,
     "duplicated-requests": read_write_defect_injectors.DuplicatedRequests,
     "reordered-writes": read_write_defect_injectors.ReorderedWrites,
     "false-failures": read_write_defect_injectors.FalseFailures,

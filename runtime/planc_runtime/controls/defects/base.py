@@ -60,7 +60,12 @@ class Defect:
         return ""
 
     def applies_to(self, request: Request) -> bool:
-        return request.origin.from_plan and (not self._verbs or request.verb in self._verbs)
+        fits = not self._verbs or request.verb in self._verbs or self.names(request)
+        return request.origin.from_plan and fits
+
+    def names(self, request: Request) -> bool:
+        """Return whether the control's settings name the operation of a request."""
+        return f"{request.client}.{request.name}" in self.settings.operations
 
     async def alter(self, request: Request) -> Reply:
         """Handle a request that the defect applies to."""

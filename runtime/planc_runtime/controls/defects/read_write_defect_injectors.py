@@ -71,6 +71,25 @@ class StaleReads(Defect):
         return replace(old, node=reply.node)
 
 
+class DivergedReads(Defect):
+    """Gives each source that `agrees with` reads a result of its own."""
+
+    idle = "no comparison got a response"
+
+    def applies_to(self, request: Request) -> bool:
+        return request.origin.compared
+
+    async def alter(self, request: Request) -> Reply:
+        start = self.now()
+        reply = await request.send()
+        if reply.outcome is not Outcome.OK:
+            return reply
+        self.record(request, start)
+        # A source that is compared with itself still agrees, so that check survives.
+        value = f"diverged: {request.client}.{request.name}{list(request.args)} on {reply.node}"
+        return replace(reply, value=value, fields={**reply.fields, "json": value})
+
+
 class DuplicatedRequests(Defect):
     idle = "no write was acknowledged twice"
 
@@ -81,12 +100,14 @@ class DuplicatedRequests(Defect):
         self._most_copies = 0
         """The most copies of one duplicated value that the system has returned."""
         self._has_id = False
+        self._has_named = False
 
     async def alter(self, request: Request) -> Reply:
         start = self.now()
         reply = await request.send()
         if succeeded(reply) and succeeded(await request.send()):
             self.record(request, start)
+            self._has_named |= self.names(request)
             if request.verb in ("increment", "decrement"):
                 self._has_id |= not {"key", "amount"}.issuperset(request.meaning.roles)
             else:
@@ -106,6 +127,10 @@ class DuplicatedRequests(Defect):
             return "the system recognized the repeated requests and applied each only once"
         if self._has_id:
             return "the requests carry an id by which the system can recognize a repetition"
+        if self._has_named and not self._most_copies:
+            return (
+                "the system applied each repeated request once, unless the query hides duplicates"
+            )
         return ""
 
 

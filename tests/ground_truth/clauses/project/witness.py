@@ -71,6 +71,9 @@ class Witness:
             return self.values.setdefault(("first", key), self.values.get(key))
         return self.values.get(key)
 
+    async def written(self, *_):
+        return list(self.values.values())
+
     async def stats(self, *_):
         return self.seen
 

@@ -1,0 +1,62 @@
+"""Lint rule for an `appears` whose id repeats among the operations of a workload.
+
+A workload draws a key from a few values, and a parameter named `id` or `name` is a key. If several
+operations have one id, planc cannot attribute a row to one of them, and the check is inconclusive.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from planc import model as m
+from planc.lint.rule import Finding, rule
+from planc.lint.rule_inputs import Subject
+from planc_vocabulary.operation_semantics import UNIQUE_ROLES, parse_meaning
+
+_REPEATING_ROLES = frozenset({"key", "part", "target", "amount", "ttl", "client"})
+
+
+@rule(
+    "id-not-unique",
+    "An `appears` that identifies operations by a value that repeats",
+    bad="""
+    scenario "every write is listed" {
+      run registers for 10s
+      expect every acknowledged kv_client.write by k appears exactly once in call kv_client.read("log") within 5s
+    }
+    """,  # noqa: E501
+    good="""
+    scenario "every write is listed" {
+      run registers for 10s
+      expect every acknowledged kv_client.write by v appears exactly once in call kv_client.read("log") within 5s
+    }
+    """,  # noqa: E501
+)
+def check(plan: Subject) -> Iterator[Finding]:
+    for timeline in plan.timelines:
+        for _, expectation, _ in timeline.expectations(m.ExpectAppears):
+            selection = expectation.selection
+            clients = [
+                load.client
+                for load in timeline.loads
+                if load.client is not None
+                and load.client.key == selection.client.key
+                and selection.operation in load.mix
+                and (load.workload.keys is None or load.workload.keys.distribution != "sequential")
+                and (selection.workload is None or selection.workload.key == load.workload.key)
+            ]
+            operation = clients[0].operation(selection.operation) if clients else None
+            if operation is None or not operation.means or expectation.shared_ids:
+                continue
+            roles = dict(
+                zip(operation.parameters, parse_meaning(operation.means).roles, strict=True)
+            )
+            used = [e.name for e in m.walk(expectation.id) if isinstance(e, m.Reference)]
+            if used and all(roles.get(name) in _REPEATING_ROLES for name in used):
+                unique = [name for name, role in roles.items() if role in UNIQUE_ROLES]
+                fix = f"write `by {unique[0]}`" if unique else f"declare it as `value {used[0]}`"
+                yield Finding(
+                    expectation.id.span,
+                    f"the workload sends the same `{used[0]}` in several operations",
+                    help=f"{fix}, or write `per {used[0]}` if they must produce one row",
+                )

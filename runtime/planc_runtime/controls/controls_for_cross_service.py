@@ -1,0 +1,41 @@
+"""Derivation of the deliberate defects that an invariant across services must detect."""
+
+from __future__ import annotations
+
+from planc_runtime.controls.detection_requirement_types import Requirement, Requirements, Subject
+from planc_runtime.controls.run_interface import Run
+from planc_runtime.plan.cross_service import Agrees, Appears
+from planc_vocabulary.controls.argument_parser import ControlSettings
+from planc_vocabulary.controls.controls_by_property import CROSS_SERVICE_CONTROLS
+
+
+def cross_service_requirements(expectation: Appears | Agrees, run: Run) -> Requirements:
+    if isinstance(expectation, Agrees):
+        intercepted = any(step.kind != "exec" for step in (expectation.first, expectation.second))
+        items = (
+            Requirement(ControlSettings(name), relevant=intercepted)
+            for name in CROSS_SERVICE_CONTROLS["agrees with"]
+        )
+        return Requirements(tuple(items), "no control changes the output of `exec`")
+    selection = expectation.operations
+    has_load = any(
+        each.client is selection.client and selection.name in (each.mix or each.client.operations)
+        for each in run.workloads
+    )
+    relevant = {
+        # Without an earlier response to copy, a dropped request gets no id.
+        "dropped-writes": has_load or not expectation.ids_from_results,
+        # A call must succeed, and another attempt with the same id explains a refused one's row.
+        "false-failures": has_load and not expectation.shared_ids,
+    }
+    operations = frozenset({f"{selection.client.name}.{selection.name}"})
+    workloads = frozenset([selection.workload.name] if selection.workload else [])
+    items = (
+        Requirement(
+            ControlSettings(name, operations=operations),
+            Subject(workloads, selection.name),
+            relevant=relevant.get(name, True),
+        )
+        for name in CROSS_SERVICE_CONTROLS[expectation.times]
+    )
+    return Requirements(tuple(items))
