@@ -45,6 +45,8 @@ class FaultDefinition:
     optional_amount: bool = False
     lasts: bool = True
     """Whether the fault stays active until it is healed, so that `for D` applies."""
+    ends_itself: bool = False
+    """Whether the fault is over when its statement has finished, so that it takes no `for`."""
     larger: Literal["harder", "milder", ""] = ""
     """The effect of a larger amount on the fault's severity."""
     may_kill: bool = False
@@ -109,6 +111,13 @@ FAULTS: dict[str, FaultDefinition] = {
         _node("pause", "pause"),
         _node("resume", "pause", lasts=False),
         _node("start", "restart", lasts=False),
+        FaultDefinition(
+            "upgrade", "upgrade {nodes} to VERSION", "node", "restart", ends_itself=True,
+            function=True,
+        ),
+        FaultDefinition(
+            "roll_back", "roll back {nodes}", "node", "restart", ends_itself=True, function=True
+        ),
         FaultDefinition(
             "signal", "send {signal} to {nodes}", "node", "signal", "signal", lasts=False
         ),

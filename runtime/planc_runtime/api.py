@@ -235,6 +235,7 @@ from planc_runtime.plan.scenario import (
     for_values,
     scenario,
 )
+from planc_runtime.plan.upgrades import roll_back, upgrade, version
 
 
 def _run(declaration: ScenarioDeclaration, parameters: Mapping[str, Any]) -> None:
@@ -446,6 +447,7 @@ __all__ = [
     "restart_policy",
     "resume",
     "role",
+    "roll_back",
     "route",
     "running",
     "same",
@@ -489,9 +491,11 @@ __all__ = [
     "ulimit",
     "unbase64",
     "unique",
+    "upgrade",
     "upper",
     "url",
     "var",
+    "version",
     "weight",
     "when",
     "workload",

@@ -10,6 +10,7 @@ from planc.analysis.scenario_dependencies import dependencies_of, has_sides, par
 from planc.analysis.scope import Scope
 from planc.analysis.statement_placement_rules import StatementContext
 from planc.analysis.type_compatibility import fits
+from planc.analysis.upgrade_resolver import upgrade
 from planc.syntax import nodes as n
 from planc.vocabulary import FAULTS, FaultDefinition
 from planc_vocabulary.faults import SENDABLE_SIGNALS
@@ -31,6 +32,8 @@ class FaultResolver:
     def injection(self, node: n.Fault, scope: Scope) -> m.FaultInjection:
         """Resolve the injection of a built-in fault."""
         definition = FAULTS[node.kind]
+        if definition.ends_itself:
+            return upgrade(self.resolver, node, scope)
         scope = scope.with_sides() if has_sides(node) else scope
         resolve = (
             self.end if definition.category == "link" and node.kind != "bridge" else self.nodes

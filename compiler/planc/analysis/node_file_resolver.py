@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+import posixpath
 import re
 from dataclasses import dataclass
 from pathlib import PurePosixPath
@@ -70,6 +72,29 @@ def source(resolver: ExpressionResolver, node: n.Text) -> str:
         )
         return text
     return found.path
+
+
+def directory(resolver: ExpressionResolver, node: n.Expr) -> str:
+    """Return the path of a build context in the project, relative to the project root."""
+    text = resolver.plain(node, "the directory")
+    if resolver.modules is None or node.span.path not in resolver.modules.project.files:
+        return text
+    project = resolver.modules.project
+    root = project.root.resolve()
+    for base in (posixpath.dirname(node.span.path), ""):
+        path = posixpath.normpath(posixpath.join(base, text))
+        if text and "\0" not in text and (root / path).resolve().is_relative_to(root):
+            project.files[node.span.path].tried.add(f"{path}/Dockerfile")
+            if os.path.isdir(root / path):
+                return path
+    resolver.problems.report(
+        "missing-file",
+        node.span,
+        f"`{text}` is not a directory in this project",
+        help="a path is relative to this file or to the project root, and must stay "
+        "inside the project",
+    )
+    return text
 
 
 def mode(resolver: ExpressionResolver, node: n.Number) -> str:

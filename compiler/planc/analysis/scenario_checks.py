@@ -174,6 +174,7 @@ class _ScenarioChecker:
     def check_catches(self, clusters: list[m.Cluster]) -> None:
         """Check that each planted bug in `catches` belongs to a service of the scenario."""
         references = [member.service for each in clusters for member in each.members]
+        references += [e.service for e in self.items if isinstance(e, m.Version) and e.service]
         models = [self.resolver.names.model(reference.key) for reference in references]
         services = [each for each in models if isinstance(each, m.Service)]
         plants = {plant.name for service in services for plant in service.plants}

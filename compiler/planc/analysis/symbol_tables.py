@@ -112,6 +112,10 @@ class Symbol:
                 self.span,
                 f"`{self.name}` is defined in terms of itself",
                 label=f"this {self.kind} is part of a cycle",
+                help='`{peers "{ip}" join " "}` lists the nodes of its own cluster, in a service '
+                "and in `after ready`"
+                if self.kind in ("service", "cluster")
+                else "",
             )
         if self._state == "new" and self._check_depth():
             self._state = "busy"

@@ -112,6 +112,7 @@ def longest(canon: Canonicalizer, body: object, env: Env) -> float:
             isinstance(each, m.FaultInjection)
             and each.name not in HEALING
             and each.name != "restart"
+            and not FAULTS[each.name].ends_itself
         ):
             known = strictness.numbers(canon.of(each.duration, env))
             found.append(

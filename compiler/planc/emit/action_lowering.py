@@ -17,10 +17,12 @@ from planc.emit.python_tree import (
     Call,
     Code,
     Constant,
+    Dict,
     Lambda,
     List,
     Operation,
     call,
+    entry,
     keyword,
     planc,
     positional,
@@ -162,11 +164,24 @@ class Actions:
         found += [Argument(self.exprs.lower(target)) for target in node.targets]
         if node.amount is not None:
             found += self.amount(node)
+        if node.version is not None:
+            found.append(Argument(self.version(node.version)))
+        if node.at_once:
+            found.append(keyword("at_once", Constant(True)))
         if node.duration is not None:
             found.append(keyword("seconds", self.exprs.number(node.duration)))
         if node.every is not None:
             found.append(keyword("every", self.exprs.number(node.every)))
         return found
+
+    def version(self, node: m.Version) -> Call:
+        found = [Argument(self.exprs.lower(node.service))] if node.service else []
+        found += self.exprs.options(image=node.image)
+        found += [keyword("build", Constant(node.build))] if node.build is not None else []
+        for name, pairs in (("env", node.env), ("params", node.params), ("args", node.args)):
+            entries = tuple(entry(key, self.exprs.lower(value)) for key, value in pairs)
+            found += [keyword(name, Dict(entries))] if entries else []
+        return planc("version", *found, *self.exprs.options(name=node.name))
 
     def amount(self, node: m.FaultInjection) -> list[Argument]:
         match node.amount:

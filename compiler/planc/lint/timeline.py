@@ -15,6 +15,7 @@ from typing import Any
 
 from planc import model as m
 from planc.lint.static_values import Declarations, number
+from planc.vocabulary import FAULTS
 
 HEALING_FAULTS = ("start", "resume")
 """The entries of the fault table that heal a fault instead of injecting one."""
@@ -96,6 +97,8 @@ class TimedFault:
     def end(self) -> float | None:
         """The end in seconds from the start of the block, at most the block's length."""
         if self.start is None or (self.injection.duration is not None and self.length is None):
+            return None
+        if FAULTS[self.injection.name].ends_itself:
             return None
         if self.length is None:
             return self.block.length

@@ -11,6 +11,7 @@ from planc_vocabulary.measures import MEASURES
 _SLOT_SNIPPETS = {
     "T": "{n1}", "LINKS": "links of {n1}", "D": "{50ms}", "P%": "{10%}", "R": "{1Mbit/s}",
     "SIZE": "{64MiB}", "S": '"{wal/*}"', "[N]": "{3}", "SIGNAL": "{HUP}",
+    "VERSION": "{service}",
 }  # fmt: skip
 
 STATEMENTS: dict[str, tuple[str, str]] = {
@@ -99,7 +100,7 @@ def fault_patterns() -> dict[str, tuple[str, str]]:
     for kind, fault in FAULTS.items():
         words = [word for word in fault.form.split() if word not in ("[from", "T]")]
         pattern = " ".join(_SLOT_SNIPPETS.get(word, word) for word in words)
-        if fault.lasts and kind != "flap":
+        if fault.lasts and not fault.ends_itself and kind != "flap":
             pattern += " for {5s}"
         patterns[kind] = fault.form, pattern.replace("{n1} | {n1}", "{n1} | {others}")
     return patterns

@@ -127,12 +127,13 @@ from planc.model.statements import (
     Statement,
     Stays,
     Together,
+    Version,
     Wait,
     WaitUntil,
     WeightedChoice,
     When,
 )
-from planc.model.walk import references, walk, walk_scenario
+from planc.model.walk import references, upgraded_services, walk, walk_scenario
 
 __all__ = [
     "Action",
@@ -255,6 +256,7 @@ __all__ = [
     "Transition",
     "TypedExpression",
     "Values",
+    "Version",
     "Wait",
     "WaitUntil",
     "WeightedChoice",
@@ -262,6 +264,7 @@ __all__ = [
     "Window",
     "Workload",
     "references",
+    "upgraded_services",
     "walk",
     "walk_scenario",
 ]

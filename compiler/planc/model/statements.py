@@ -167,6 +167,19 @@ class Links(Item):
     b: Expression | None = None
 
 
+class Version(Item):
+    """The changes that an upgrade makes to a node's current version."""
+
+    service: Reference | None = None
+    image: Expression | None = None
+    build: str | None = None
+    """The directory of a build context, relative to the project root."""
+    env: tuple[tuple[str, Expression], ...] = ()
+    params: tuple[tuple[str, Expression], ...] = ()
+    args: tuple[tuple[str, Expression], ...] = ()
+    name: Expression | None = None
+
+
 class FaultInjection(Item):
     """The injection of a built-in fault. `name` is its key in `FAULTS`."""
 
@@ -179,6 +192,8 @@ class FaultInjection(Item):
     duration: Expression | None = None
     every: Expression | None = None
     capability: str | None = None
+    version: Version | None = None
+    at_once: bool = False
 
 
 class FaultUse(Item):

@@ -6,9 +6,10 @@ from collections.abc import Iterator
 from typing import Any
 
 from planc.model.base import Part
+from planc.model.declarations import Service
 from planc.model.expressions import Reference
 from planc.model.plan import Plan, Scenario
-from planc.model.statements import FaultUse
+from planc.model.statements import FaultUse, Version
 
 
 def walk(part: Any) -> Iterator[Part]:
@@ -40,3 +41,10 @@ def references(part: Any) -> Iterator[str]:
     for item in walk(part):
         if isinstance(item, Reference | FaultUse) and item.key:
             yield item.key
+
+
+def upgraded_services(plan: Plan, scenario: Scenario) -> list[Service]:
+    """Return the services to which a scenario upgrades nodes."""
+    versions = (each for each in walk_scenario(plan, scenario) if isinstance(each, Version))
+    found = (plan.find(each.service.key) for each in versions if each.service)
+    return [each for each in found if isinstance(each, Service)]

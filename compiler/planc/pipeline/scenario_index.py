@@ -68,10 +68,10 @@ def _services_of(plan: m.Plan, cluster: m.Cluster) -> list[m.Service]:
 
 def _services(plan: m.Plan, scenario: m.Scenario) -> dict[str, list[str]]:
     """Return the services that a scenario starts, each with the programs that it needs."""
+    started = [e for cluster in _clusters(plan, scenario) for e in _services_of(plan, cluster)]
     return {
         service.name: [need.name for need in service.needs if need.form == "binary"]
-        for cluster in _clusters(plan, scenario)
-        for service in _services_of(plan, cluster)
+        for service in (*started, *m.upgraded_services(plan, scenario))
     }
 
 

@@ -13,6 +13,7 @@ from typing import Literal
 
 from planc import model as m
 from planc.show.text_formatting import SourceText, seconds
+from planc.vocabulary import FAULTS
 
 Kind = Literal["load", "fault", "check", "step"]
 UNKNOWN = 2.0
@@ -201,6 +202,8 @@ class _TimelineBuilder:
     def fault_statement(self, part: m.FaultInjection, now: float, until: float | None) -> float:
         if part.name in _RECOVERY_STATEMENTS:
             return self.moment("step", part, now)
+        if FAULTS[part.name].ends_itself:
+            return self.moment("fault", part, now)
         length = self.number(part.duration)
         if length is not None:
             end = self.add("fault", part, now, now + length)

@@ -353,6 +353,15 @@ class Links(Node):
     b: Expr | None = None
 
 
+class Version(Node):
+    """`to image "api:2" with env MODE = "new" as "2.0"`."""
+
+    service: Name | Attribute | None = None
+    settings: tuple[Setting, ...] = ()
+    """The settings `image`, `build`, `env`, `param` and `arg`."""
+    name: Text | None = None
+
+
 class Fault(Node):
     """A built-in fault. `kind` is its key in `planc_vocabulary.faults.FAULTS`."""
 
@@ -367,6 +376,8 @@ class Fault(Node):
     pattern: Text | None = None
     duration: Expr | None = None
     every: Expr | None = None
+    version: Version | None = None
+    at_once: bool = False
 
 
 class FaultCall(Node):

@@ -60,6 +60,8 @@ from planc_runtime.engine.statements.run_block import BlockRunner
 from planc_runtime.engine.statements.search_loop_factory import Searches
 from planc_runtime.engine.statements.step_runner import StepRunner
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
+from planc_runtime.engine.upgrades.upgrader import Upgrader
+from planc_runtime.engine.upgrades.version_builder import VersionBuilder
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.verdicts.baseline_comparison import Baselines
 from planc_runtime.engine.verdicts.convergence_retries import Convergence
@@ -201,6 +203,10 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     steps = StepRunner(
         context, recorder, oplog, phases, faults, controls, fanout, executor, conditions, evaluator
     )
+    launch_builder = LaunchBuilder(config, world, context, certificates)
+    waiter = StartWaiter(context, readiness, supervisor)
+    versions = VersionBuilder(config, world, context, user_code, launch_builder)
+    upgrader = Upgrader(topology, context, faults, versions, waiter, controls.fault_injected)
     injectors = partial(
         FaultInjector,
         topology,
@@ -210,6 +216,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         Counter[str](),
         steps.take,
         controls.fault_injected,
+        upgrader,
     )
 
     # Start-up.
@@ -227,8 +234,6 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         group_names.set_listed,
     )
     placer = NodePlacer(topology, context, listener, config.folder.absolute() / "logs")
-    launch_builder = LaunchBuilder(config, world, context, certificates)
-    waiter = StartWaiter(context, readiness, supervisor)
     node_starter = NodeStarter(config, topology, context, commands, waiter)
     cluster_starter = ClusterStarter(topology, observer, injectors, node_starter)
     launcher = ClusterLauncher(
@@ -271,6 +276,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         injectors,
         load_runner,
         workload_values,
+        upgrader,
     )
     backlog = BacklogDrain(topology, context, oplog, phases, blocks)
     searches = Searches(

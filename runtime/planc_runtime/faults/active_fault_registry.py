@@ -24,7 +24,7 @@ T = TypeVar("T")
 _KIND_KEY = "trouble"
 """The stored key for the kind of a fault in its events."""
 
-HEALED_BY_START = frozenset({"crash", "stop", "restart", "lose_unsynced"})
+HEALED_BY_START = frozenset({"crash", "stop", "restart", "lose_unsynced", "upgrade", "roll_back"})
 """The faults that end when the node runs again."""
 
 INSTANT_FAULTS = frozenset(

@@ -22,7 +22,7 @@ from planc_runtime.faults.active_fault_registry import (
 )
 from planc_runtime.faults.fault_kind_dispatch import apply_fault
 from planc_runtime.faults.handle import CallbackHandle
-from planc_runtime.faults.interfaces import Evaluator, FaultTarget, FaultTopology
+from planc_runtime.faults.interfaces import Evaluator, FaultTarget, FaultTopology, Upgrades
 from planc_runtime.faults.process_faults import UP, on_each, start
 from planc_runtime.faults.statement_completion_tracker import (
     Entry,
@@ -58,6 +58,7 @@ from planc_runtime.plan.expr import Expr, NamedValue, evaluate, let, value_of
 from planc_runtime.plan.node_targets import NodeGroup
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.upgrades import Upgrade
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary import limits
 from planc_vocabulary.faults import FAULTS
@@ -85,6 +86,7 @@ class FaultInjector:
         occurrences: Counter[str],
         run_step: Callable[[Step], Awaitable[None]],
         on_injected: Callable[[ActiveFault], Awaitable[None]],
+        upgrades: Upgrades,
         spawn: Spawn | None = None,
         until: float = math.inf,
     ):
@@ -93,6 +95,7 @@ class FaultInjector:
         self._pending = pending
         self._run_step = run_step
         self._on_injected = on_injected
+        self._upgrades = upgrades
         self._faults = faults
         self._occurrences = occurrences
         self._spawn = spawn
@@ -277,6 +280,11 @@ class FaultInjector:
             return
         entry.progress = ""
         check_counts(fault.location, entry.text, targets_of(fault), self._context, self._pending)
+        if isinstance(fault, Upgrade):
+            every = seconds_of(fault.every, self._context, rng)
+            await self._upgrades.perform(fault, targets.all, every, entry)
+            pending.complete(entry)
+            return
         stated_duration = (
             None if _is_permanent(fault) else seconds_of(fault.seconds, self._context, rng)
         )

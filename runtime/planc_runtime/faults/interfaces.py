@@ -6,11 +6,14 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from random import Random
 from typing import Any, Protocol
 
+from planc_runtime.faults.statement_completion_tracker import Entry
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.interfaces.node import NodeState
+from planc_runtime.plan.actions import Action
 from planc_runtime.plan.nodeset import NodeView
 from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.upgrades import Upgrade
 
 
 class FaultTarget(NodeView, Protocol):
@@ -73,3 +76,14 @@ class Evaluator(Protocol):
         """The function that waits for the next observation of a node."""
 
     def scope(self, rng: Random | None = None, taken: Sequence[NodeView] = ()) -> Scope: ...
+
+
+class Upgrades(Protocol):
+    """The executor of `upgrade` and `roll back`."""
+
+    async def prepare(self, actions: Sequence[Action]) -> None:
+        """Do the slow work of the upgrades among these actions in advance."""
+
+    async def perform(
+        self, upgrade: Upgrade, targets: Sequence[FaultTarget], every: float | None, entry: Entry
+    ) -> None: ...

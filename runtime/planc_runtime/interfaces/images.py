@@ -48,6 +48,14 @@ class PreparesContainers(Protocol):
 
 
 @runtime_checkable
+class IdentifiesImages(Protocol):
+    """A world that can tell whether two launches use the same image."""
+
+    async def image_id(self, launch: Launch) -> str | None:
+        """Return the id of a prepared launch's image, or None if it has no image."""
+
+
+@runtime_checkable
 class HasImageReadiness(Protocol):
     """A node whose image can tell when it is ready, for a service without probe or ports."""
 

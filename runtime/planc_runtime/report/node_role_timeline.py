@@ -57,6 +57,10 @@ class Lane:
     node: str
     service: str = ""
     segments: list[Segment] = field(default_factory=list)
+    versions: list[tuple[float, float, str]] = field(default_factory=list)
+    """The start, end and name of each version, if the node's cluster was upgraded."""
+    restarts: list[float] = field(default_factory=list)
+    """The times of its automatic restarts."""
 
     def at(self, time: float) -> Segment | None:
         """Return the node's segment just before a time."""
@@ -95,13 +99,23 @@ def read_events(folder: Path, summary: ScenarioSummary) -> ScenarioEvents:
     pauses = [f for f in summary.faults if _is_pause(f)]
     for name, service in {**mentioned, **named}.items():
         own = [e for e in events if e.get("node") == name]
+        length = scenario_events.length
+        restarts = [float(e["t"]) for e in own if e.get("automatic")]
+        segments = _segments(own, pauses, name, length)
         scenario_events.lanes.append(
-            Lane(name, service, _segments(own, pauses, name, scenario_events.length))
+            Lane(name, service, segments, _versions(own, length), restarts)
         )
     scenario_events.lanes.sort(key=lambda lane: list({**named, **mentioned}).index(lane.node))
     scenario_events.moments = [moment for event in events if (moment := _moment(event)) is not None]
     scenario_events.reached = {e["line"] for e in events if isinstance(e.get("line"), str)}
     return scenario_events
+
+
+def _versions(events: Sequence[dict[str, Any]], length: float) -> list[tuple[float, float, str]]:
+    changes = [e for e in events if e.get("kind") == "version"]
+    starts = [float(each["t"]) if position else 0.0 for position, each in enumerate(changes)]
+    names = (str(each.get("name", "")) for each in changes)
+    return list(zip(starts, [*starts[1:], length], names, strict=False))
 
 
 def _is_pause(fault: FaultSummary) -> bool:

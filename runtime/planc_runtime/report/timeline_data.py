@@ -98,6 +98,8 @@ def _data(
                 "node": lane.node,
                 "service": lane.service,
                 "segments": [[s.start, s.end, s.role, s.detail] for s in lane.segments],
+                **({"versions": lane.versions} if lane.versions else {}),
+                **({"restarts": lane.restarts} if lane.restarts else {}),
             }
             for lane in scenario_events.lanes
         ],

@@ -27,6 +27,26 @@ class Faults(Calls):
             every,
         )
 
+    def upgrade(self, span: Span, children: Children) -> n.Fault:
+        target, *parts, name, at_once, every = children
+        service = parts[0] if isinstance(parts[0], n.Name | n.Attribute) else None
+        settings = tuple(each for each in parts if isinstance(each, n.Setting))
+        written = [each.span for each in (*parts, name) if each is not None] or [span]
+        version = n.Version(written[0].to(written[-1]), service, settings, name)
+        return n.Fault(
+            span, "upgrade", (target,), every=every, version=version, at_once=bool(at_once)
+        )
+
+    def roll_back(self, span: Span, children: Children) -> n.Fault:
+        target, at_once, every = children
+        return n.Fault(span, "roll_back", (target,), every=every, at_once=bool(at_once))
+
+    def one_by_one(self, span: Span, children: Children) -> bool:
+        return False
+
+    def all_at_once(self, span: Span, children: Children) -> bool:
+        return True
+
     def fault_call(self, span: Span, children: Children) -> n.FaultCall:
         return n.FaultCall(span, children[0], children[1] or (), children[2])
 
@@ -61,4 +81,5 @@ def _fault(kind: str) -> Callable[..., n.Fault]:
 
 
 for _kind in FAULTS:
-    setattr(Faults, _kind, _fault(_kind))
+    if not FAULTS[_kind].ends_itself:
+        setattr(Faults, _kind, _fault(_kind))

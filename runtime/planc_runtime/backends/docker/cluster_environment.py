@@ -179,6 +179,11 @@ class DockerWorld:
         # A server such as nginx resolves the names of its peers only when it starts.
         await self._holders.ready(set(launches))
 
+    async def image_id(self, launch: Launch) -> str | None:
+        """See `IdentifiesImages`."""
+        image = await self._images.of(launch)
+        return None if image is None else image.id
+
     def uses_image(self, service: str) -> bool:
         """Return whether the programs of a service come from an image instead of this host."""
         return self._options.image_of(service) is not None

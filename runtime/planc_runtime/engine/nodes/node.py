@@ -13,6 +13,7 @@ from typing import Any
 from planc_runtime.clients.http_parser import HttpResponse as HttpResponse
 from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.engine.nodes.http_request_builder import build_request
+from planc_runtime.engine.nodes.node_version import NodeVersion, version_name
 from planc_runtime.engine.nodes.picklable_snapshots import (
     NodeSnapshot,
     ServiceSnapshot,
@@ -100,6 +101,12 @@ class ClusterNode:
         """Set when it is ready for the first time. A job is ready when it has completed."""
         self.starts = 0
         self.restarts = Restarts()
+        self.version = version_name(service)
+        self.settings: Mapping[str, Any] = {}
+        """The parameters that its cluster and its upgrades have set."""
+        self.earlier_versions: list[NodeVersion] = []
+        self._new_files: dict[str, str] = {}
+        """The files that an upgrade has changed and the next start must write."""
         self.logged_before = 0
         """The size of its log when the current incarnation started."""
         self.killed = False
@@ -189,6 +196,8 @@ class ClusterNode:
             self._raise_if_unresponsive("role")
         if name == "restarts":
             return self.restarts.total
+        if name == "version":
+            return self.version
         return field_of_node(self, name)
 
     def _raise_if_unresponsive(self, field_name: str) -> None:
@@ -304,7 +313,8 @@ class ClusterNode:
         self._listener.set_listed(self, True)
         self.forget()
         # Files are written only at the first start, because the plan may have changed them since.
-        launch = replace(self.launch, files={}) if self.starts else self.launch
+        launch = replace(self.launch, files=self._new_files) if self.starts else self.launch
+        self._new_files = {}
         if self.starts and self.state not in (NodeState.RUNNING, NodeState.PAUSED):
             with contextlib.suppress(OSError):
                 self.logged_before = self.log.size()
@@ -316,8 +326,30 @@ class ClusterNode:
             self.restarts.record_start(automatic=bool(reason))
             self.launched.set()
             self._listener.after_start(self)
-        self.emit_state(f"{reason}; {evidence.proof}" if reason else evidence.proof)
+        if reason:
+            self.emit_state(f"{reason}; {evidence.proof}", automatic=True)
+        else:
+            self.emit_state(evidence.proof)
         return evidence
+
+    def current_version(self) -> NodeVersion:
+        assert self.launch is not None
+        return NodeVersion(self.version, self.service, self.settings, self.launch)
+
+    def switch_version(self, new: NodeVersion) -> None:
+        """Make the next incarnation run another version. The node must be down."""
+        old = self.current_version()
+        files = new.launch.files.items()
+        self._new_files |= {
+            path: text for path, text in files if old.launch.files.get(path) != text
+        }
+        self.version, self.service = new.name, new.service
+        self.settings, self.launch = new.settings, new.launch
+        self.emit_version()
+
+    def emit_version(self) -> None:
+        """Report the current version. The first such event gives the version from the start."""
+        self._listener.emit("version", node=self.name, name=self.version)
 
     async def stop(self) -> Evidence:
         return await self._end(self.node.stop)
@@ -352,7 +384,7 @@ class ClusterNode:
         proof = f"{self.name} answered {answer.status} to its hook {name!r} and {behaviour}"
         return installed(proof) if answer.status < 300 else indeterminate(proof)
 
-    def emit_state(self, proof: str) -> None:
+    def emit_state(self, proof: str, **fields: Any) -> None:
         """Report that the node has started or gone down."""
         self._listener.set_listed(self, self.state in (NodeState.RUNNING, NodeState.PAUSED))
-        self._listener.emit("node", node=self.name, state=self.state.value, proof=proof)
+        self._listener.emit("node", node=self.name, state=self.state.value, proof=proof, **fields)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -58,7 +58,7 @@ class LaunchBuilder:
         check_needs(dict.fromkeys(node.service for node in nodes), self.config, self.world)
         for node in nodes:
             node.tls_files = self.certificates.paths(node)
-            node.launch = self._launch(cluster, node, peers)
+            node.launch = self._launch(node, node.service, cluster.settings, peers)
             node.host = _host(node.placement, node.launch)
 
     async def prepare_images(self, launches: Iterable[tuple[ClusterNode, Launch | None]]) -> None:
@@ -67,16 +67,27 @@ class LaunchBuilder:
         with self.time_limit.suspended():
             await prepare_images(by_host, self.config, self.world)
 
-    def _launch(self, cluster: Cluster, node: ClusterNode, peers: tuple[Peer, ...]) -> Launch:
-        service = node.service
+    def launch_of(self, node: ClusterNode, service: Service, settings: Mapping[str, Any]) -> Launch:
+        """Return the launch of another version of a prepared node. Raises NotInstalled."""
+        assert node.launch is not None
+        check_needs([service], self.config, self.world)
+        return self._launch(node, service, settings, node.launch.info.peers)
+
+    def _launch(
+        self,
+        node: ClusterNode,
+        service: Service,
+        settings: Mapping[str, Any],
+        peers: tuple[Peer, ...],
+    ) -> Launch:
         plant = planted(service, self.config.options.plants)
-        params = _parameters(cluster, service, plant, self.context.scope())
+        params = _parameters(settings, service, plant, self.context.scope())
         info = NodeInfo(
             name=node.name,
             address=node.placement.address,
             ports=dict(node.placement.ports),
             data=node.placement.data,
-            cluster=cluster.name,
+            cluster=node.cluster,
             index=node.index,
             peers=peers,
             params=params,
@@ -188,13 +199,13 @@ def _cwd(path: str, folder: Path, root: Path) -> Path:
 
 
 def _parameters(
-    cluster: Cluster, service: Service, plant: PlantedBug | None, scope: Scope
+    settings: Mapping[str, Any], service: Service, plant: PlantedBug | None, scope: Scope
 ) -> dict[str, Any]:
     """Return a service's parameters. A planted bug overrides the cluster, which overrides the
     service.
     """
     chosen: dict[str, Any] = dict(service.params)
-    chosen.update({name: v for name, v in cluster.settings.items() if name in service.params})
+    chosen.update({name: v for name, v in settings.items() if name in service.params})
     chosen.update(plant.params if plant else {})
     return {name: plain(value, scope) for name, value in chosen.items()}
 

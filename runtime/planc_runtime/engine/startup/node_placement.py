@@ -55,6 +55,7 @@ class NodePlacer:
                 label=members.name,
             )
             node.ip6 = _ip6(created.placement, self.topology.world)
+            node.settings = cluster.settings
             placed.append(node)
         return placed
 

@@ -16,6 +16,7 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun
 
 _POLL = 0.02
+_UNPROBED_UPTIME = 1.0
 
 
 @dataclass(slots=True)
@@ -39,6 +40,24 @@ class StartWaiter:
         finally:
             self._starting.discard(node)
             self._progress = self.context.now()
+
+    async def wait_replaced(self, node: ClusterNode) -> None:
+        """Wait until a new version is ready. Without a probe, it must stay up for a moment."""
+        await self.wait_ready(node)
+        if node.service.job is not None:
+            return
+        if node.service.ready is None and not node.service.ports:
+            await asyncio.sleep(_UNPROBED_UPTIME)
+        if node.restarting or node.restarts.attempts:
+            await self.wait_settled([node])
+        if not node.running:
+            status = node.node.exit_status
+            raise CannotRun(
+                f"it is {node.state.value}"
+                if status is None
+                else f"it ended with {describe_exit(status)}",
+                help=log_tail(node),
+            )
 
     async def wait_settled(self, nodes: Sequence[ClusterNode]) -> None:
         """Wait for the nodes that exited after they had been counted as ready. Raises CannotRun.

@@ -25,6 +25,7 @@ from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.errors import PlancError
 from planc_runtime.faults.active_fault_registry import uninterruptible
 from planc_runtime.faults.injector import FaultInjector, InjectorFactory
+from planc_runtime.faults.interfaces import Upgrades
 from planc_runtime.faults.statement_completion_tracker import Entry
 from planc_runtime.plan.actions import Action
 from planc_runtime.plan.entities import Workload
@@ -106,6 +107,7 @@ class BlockRunner:
         injectors: InjectorFactory,
         load_runner: LoadRunner,
         workload_values: WorkloadValues,
+        upgrades: Upgrades,
     ) -> None:
         self._config = config
         self._context = context
@@ -116,6 +118,7 @@ class BlockRunner:
         self._injectors = injectors
         self._load_runner = load_runner
         self._workload_values = workload_values
+        self._upgrades = upgrades
 
     @asynccontextmanager
     async def block(
@@ -144,6 +147,7 @@ class BlockRunner:
         does.
         """
         values = {w: await self._workload_values.values_for(w, seconds, rate) for w in workloads}
+        await self._upgrades.prepare([each for _, actions in block.planned for each in actions])
         first_operation = len(self._oplog.history)
         monitors = [self._conditions.monitor(*each) for each in block.conditions]
         running = BlockTasks(

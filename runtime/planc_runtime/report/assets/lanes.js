@@ -4,6 +4,8 @@ const AXIS = 24;
 const STEPS = 20;
 const FAULT = 21;
 const LANE = 26;
+const VERSION = 14;
+const VERSION_COLOURS = 4;
 const FAMILIES = ["process", "network", "clock", "disk", "resource", "honesty"];
 
 // Faults that do not overlap share a row. The label next to a short fault counts as part of it.
@@ -27,13 +29,21 @@ function packFaults(faults, length, width) {
   return rows.length;
 }
 
+function versionAt(lane, time) {
+  return (lane.versions || []).find(([start, end]) => start <= time && time <= end)?.[2];
+}
+
 class Lanes {
   constructor(data) {
     this.data = data;
     this.rows = packFaults(data.faults, data.length, 900);
     this.faultTop = AXIS + STEPS;
     this.laneTop = this.faultTop + this.rows * FAULT + (this.rows ? 8 : 0);
-    this.height = this.laneTop + data.lanes.length * LANE + 6;
+    // The lane of an upgraded node is taller, because it has a strip of versions below its roles.
+    this.tops = [this.laneTop];
+    for (const lane of data.lanes) this.tops.push(this.tops.at(-1) + LANE + (lane.versions ? VERSION : 0));
+    this.versions = [...new Set(data.lanes.flatMap((lane) => (lane.versions || []).map(([, , name]) => name)))];
+    this.height = this.tops.at(-1) + 6;
     this.name = `h${Math.random().toString(36).slice(2, 8)}`;
     this.element = svg("svg", { class: "lanes", "aria-hidden": "true" });
   }
@@ -62,7 +72,8 @@ class Lanes {
     found.push(label(AXIS + 13, "plan", "small"));
     if (this.rows) found.push(label(this.faultTop + 14, "faults", "small"));
     this.data.lanes.forEach((lane, n) => {
-      found.push(label(this.laneTop + n * LANE + 17, shorten(lane.node, room, 7.4), "node"));
+      found.push(label(this.tops[n] + 17, shorten(lane.node, room, 7.4), "node"));
+      if (lane.versions) found.push(label(this.tops[n] + LANE + 7, "version", "small"));
     });
     return found;
   }
@@ -127,7 +138,7 @@ class Lanes {
   }
 
   lane(view, colours, lane, n) {
-    const y = this.laneTop + n * LANE;
+    const y = this.tops[n];
     const found = [];
     for (const [start, end, role] of lane.segments) {
       if (end < view.from || start > view.to) continue;
@@ -145,7 +156,23 @@ class Lanes {
         found.push(label);
       }
     }
-    return [...found, ...this.faultMarks(view, colours, lane, y)];
+    for (const time of lane.restarts || []) {
+      found.push(svg("path", { d: `M${view.x(time)},${y + 10} l-5,-9 h10 z`, class: "restart" }));
+    }
+    return [...found, ...this.faultMarks(view, colours, lane, y), ...this.versionStrip(view, lane, y + LANE - 2)];
+  }
+
+  versionStrip(view, lane, y) {
+    return (lane.versions || []).flatMap(([start, end, name]) => {
+      if (end < view.from || start > view.to) return [];
+      const left = Math.max(view.x(start), view.left - 1);
+      const width = Math.max(Math.min(view.x(end), view.left + view.width + 1) - left, 1);
+      const kind = `version v${this.versions.indexOf(name) % VERSION_COLOURS}`;
+      return [
+        svg("rect", { x: left, y, width, height: VERSION - 2, rx: 2, class: kind }),
+        svg("text", { x: left + 6, y: y + 9.5, class: "version" }, shorten(name, width - 10)),
+      ];
+    });
   }
 
   // Underline a lane for each fault that affects the node without changing its role. A skewed clock
@@ -188,8 +215,8 @@ class Lanes {
         && Math.max(view.x(each.until), view.x(each.start) + each.name.length * 6.3) + 8 >= x);
       return fault ? { fault } : null;
     }
-    const lane = this.data.lanes[Math.floor((y - this.laneTop) / LANE)];
+    const lane = this.data.lanes[this.tops.findIndex((top) => top > y) - 1];
     const segment = lane && lane.segments.find(([start, end]) => start <= time && time <= end);
-    return segment ? { lane, segment } : null;
+    return segment ? { lane, segment, version: versionAt(lane, time) } : null;
   }
 }

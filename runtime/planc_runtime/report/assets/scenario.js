@@ -62,7 +62,8 @@ class Scenario {
   meanwhile(time) {
     const lanes = this.data.lanes.flatMap((lane) => {
       const segment = lane.segments.find(([start, end]) => start <= time && time <= end);
-      return segment ? [html("div", { class: "row" }, html("span", {}, lane.node), html("span", {}, segment[2]))] : [];
+      const text = segment && [segment[2], versionAt(lane, time)].filter(Boolean).join(", ");
+      return segment ? [html("div", { class: "row" }, html("span", {}, lane.node), html("span", {}, text))] : [];
     });
     const faults = this.data.faults
       .filter((fault) => fault.start <= time && time <= fault.until)

@@ -57,6 +57,7 @@ class Timeline {
     const item = (kind, text) => html("span", { class: "item" }, html("i", { class: `sign ${kind}` }), text);
     const roles = new Set(this.data.lanes.flatMap((lane) => lane.segments.map(([, , role]) => role)));
     const found = [...roles].sort().map((role) => item(`role-${roleClass(role)}`, role));
+    if (this.data.lanes.some((lane) => lane.restarts)) found.push(item("restart", "automatic restart"));
     const FAULT_LABELS = {
       clock: "clock skewed", network: "network fault", disk: "disk fault",
       resource: "resource fault", honesty: "Byzantine fault",
@@ -338,7 +339,7 @@ class Timeline {
 }
 
 // Return the details of an item as rows for the tooltip and the inspector.
-function details({ operation, fault, lane, segment, moment }) {
+function details({ operation, fault, lane, segment, version, moment }) {
   const row = (name, text, kind = "") => html("div", { class: `row ${kind}` }, html("span", {}, name), html("span", {}, text));
   if (operation) {
     return [
@@ -368,6 +369,7 @@ function details({ operation, fault, lane, segment, moment }) {
     return [
       html("div", { class: "head" }, `${lane.node}: ${role}`),
       row("from, to", `${start.toFixed(3)} s, ${end.toFixed(3)} s (${words(end - start)})`),
+      ...(version ? [row("version", version)] : []),
       ...(detail ? [row("detail", detail)] : []),
     ];
   }

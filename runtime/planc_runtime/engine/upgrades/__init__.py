@@ -1,0 +1,1 @@
+"""Replacement of running nodes with other versions."""
