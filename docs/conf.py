@@ -58,7 +58,7 @@ _PARTS = {
     "Start": ["tutorial", "concepts", "install", "troubleshooting"],
     "How to": ["how-to/*", "hunt", "mutation", "controls", "ci/*"],
     "Look up": ["reference/README", "reference/properties", "reference/measures",
-                "reference/evidence", "reference/http",
+                "reference/cross-service", "reference/evidence", "reference/http",
                 "reference/functions", "reference/python", "reference/python-api",
                 "command-line", "gates",
                 "reference/run-files", "reference/backends", "reference/lint", "reference/limits",

@@ -73,6 +73,22 @@ def test_only_fault_independent_checks_after_the_load_are_kept(read, check, infe
     assert [text.startswith(inferred or "?") for text in texts] == [True] * bool(inferred)
 
 
+def test_invariants_across_services_are_kept_with_time_to_recover(read):
+    appears = (
+        'expect every acknowledged kv.write appears exactly once in call kv.read("log") within'
+    )
+    agrees = (
+        "expect call kv.read(k) on n1 agrees with call kv.read(k) on n2 for each kv.write within"
+    )
+
+    [base] = read(f"run traffic for 5s {{ at 1s crash n1 for 1s }}\n{appears} 2s\n{agrees} 1min")
+
+    text = print_plan(Trial(base, (), 1000, 1))
+    assert f"{appears} 30s" in text
+    assert f"{agrees} 1min" in text
+    assert not base.inferred_checks
+
+
 def test_each_case_of_a_scenario_is_a_base_scenario(read):
     cluster = "  cluster store {\nnodes size of raft_kv\nset batch = batch\n}\n"
     bases = read(f"cases\n| batch |\n| 2 |\n{cluster}{LOAD_WITH_CRASH}", "for size in [3, 5]")

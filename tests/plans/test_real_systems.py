@@ -40,6 +40,7 @@ HEALTHY = [
     pytest.param("beanstalkd/jobs.plan", "with_a_full_disk", marks=NIGHTLY),
     pytest.param("mosquitto/retained.plan", "survive_a_reload", marks=NIGHTLY),
     pytest.param("postgres/isolation.plan", "allows_write_skew", marks=NIGHTLY),
+    pytest.param("postgres/outbox.plan", "shipped_once", marks=NIGHTLY),
     pytest.param("postgres/standby.plan", "disagree", marks=NIGHTLY),
     pytest.param("mariadb/durability.plan", "survive_a_crash", marks=NIGHTLY),
     ("anomalies/postgres.plan", "repeatable"),
@@ -61,6 +62,7 @@ PLANTED = [
     ("models/api.plan", "a_v1_client", "renames_for_all"),
     pytest.param("mosquitto/retained.plan", "survive_a_reload", "saves_seldom", marks=NIGHTLY),
     pytest.param("nats/power.plan", "lose_power", "lazy_sync", marks=NIGHTLY),
+    pytest.param("postgres/outbox.plan", "shipped_once", "early_answer", marks=NIGHTLY),
     pytest.param("postgres/failover.plan", "a_synchronous_standby", "hasty_commit", marks=NIGHTLY),
 ]
 ON_SIM = [

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.diff import call_comparison, stricter_edit_caveats, strictness
-from planc.diff.change import DIFFERENT, STRONGER, WEAKER, Verdict
+from planc.diff.change import DIFFERENT, STRONGER, WEAKER, by_set
 from planc.diff.change_collector import Differ, Scope
 
 _FORBIDDEN = {
@@ -28,7 +28,7 @@ def compare_appears(
         )
         differ.add(DIFFERENT, "expectation", "the id of an operation", old, new, scope, texts=texts)
     if old.times != new.times:
-        verdict = _by_demands(_FORBIDDEN[old.times], _FORBIDDEN[new.times])
+        verdict = by_set(_FORBIDDEN[old.times], _FORBIDDEN[new.times], STRONGER)
         subject, texts = "how often an operation appears", (old.times, new.times)
         differ.add(verdict, "expectation", subject, old, new, scope, texts=texts)
     if old.nothing_else != new.nothing_else:
@@ -52,7 +52,7 @@ def compare_agrees(differ: Differ, old: m.ExpectAgrees, new: m.ExpectAgrees, sco
         _compare_selections(differ, old.selection, new.selection, scope)
     elif isinstance(old.values, m.ListOf) and isinstance(new.values, m.ListOf):
         keys = differ.forms(old.values.items, new.values.items, scope)
-        verdict = _by_demands(set(keys[0]), set(keys[1]))
+        verdict = by_set(*keys, STRONGER)
         differ.add(verdict, "expectation", "the compared keys", old.values, new.values, scope)
     elif not differ.same((old.selection, old.values), (new.selection, new.values), scope):
         differ.add(DIFFERENT, "expectation", "the compared keys", old, new, scope)
@@ -80,11 +80,6 @@ def _compare_selections(
         verdict = WEAKER if new.acknowledged else STRONGER
         texts = ("all", "acknowledged") if new.acknowledged else ("acknowledged", "all")
         differ.add(verdict, "expectation", subject, old, new, scope, texts=texts)
-
-
-def _by_demands(old: set[object] | set[str], new: set[object] | set[str]) -> Verdict | None:
-    """Return the verdict on a set of demands. Dropping one is weaker, whatever else is added."""
-    return WEAKER if old - new else STRONGER if new - old else None
 
 
 def _id_text(source: str, check: m.ExpectAppears) -> str:
