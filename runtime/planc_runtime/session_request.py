@@ -26,6 +26,8 @@ class SessionRequest:
     """The scenarios that a pytest session runs, and the settings that it runs them with."""
 
     backend: str = "sim"
+    stack_backend: str | None = None
+    """The backend of scenarios with a Compose stack, if `backend` is only a default."""
     reports: Path = Path("reports")
     only: Sequence[str] = ()
     """Single tests, as `PLAN::TEST[CASE]`. A plan that is not named here runs all of its tests."""
@@ -88,6 +90,8 @@ class SessionRequest:
             if (value := getattr(options, _PREFIX + field.name, None)) is not None
         }
         values["reports"] = Path(values.get("reports", SessionRequest.reports))
+        if "backend" not in values:
+            values["stack_backend"] = "docker"
         return SessionRequest(**values)
 
 

@@ -7,7 +7,6 @@ which `Symbol.origin` identifies.
 from __future__ import annotations
 
 import json
-import os
 from collections.abc import Iterator
 from functools import partial
 
@@ -17,8 +16,7 @@ from planc.analysis.stack_loader import UsedStack, report_different_options
 from planc.analysis.symbol_tables import FileSymbols, Symbol
 from planc.source.span import Span
 from planc.syntax import nodes as n
-from planc_vocabulary.compose.long_form import REMOTE
-from planc_vocabulary.compose.ports import dockerfile_of
+from planc_vocabulary.compose.inputs import service_inputs
 from planc_vocabulary.compose.stack import Stack, StackService, plan_name
 from planc_vocabulary.compose.validation import references
 from planc_vocabulary.limits import LOCAL_NODES
@@ -187,39 +185,10 @@ class _StackDeclarer:
             yield m.ComposeSetting(span=spans[key], key=key, spelling=spelling)
 
     def inputs(self, source: StackService) -> Iterator[m.ComposeInput]:
-        settings, build = source.settings, source.settings.get("build", {})
-        found = [("env file", each["path"], "env_file") for each in settings.get("env_file", ())]
-        if self.uses_variables(source):
-            found += [("env file", path, "") for path in self.stack.project_env_files]
-        mounts = (each for each in settings.get("volumes", ()) if each["type"] == "bind")
-        found += [("mount", each["source"], "volumes") for each in mounts if "source" in each]
-        for section, name, _ in references(source):
-            if path := self.stack.resources[section].get(name, {}).get("file"):
-                found.append((section[:-1], path, section))
-        contexts = (build.get("context"), *build.get("additional_contexts", {}).values())
-        found += [("build context", p, "build") for p in contexts if p and not REMOTE.match(p)]
-        dockerfile = dockerfile_of(source)
-        found += [("Dockerfile", dockerfile, "build")] if dockerfile else []
-        for role, path, key in dict.fromkeys(found):
+        for role, path, key, dockerfile in service_inputs(self.stack, source):
             if (inner := self.used.relative(path)) is not None:
-                is_main = dockerfile and role == "build context" and path == build["context"]
-                yield m.ComposeInput(
-                    span=self.used.span(source.at(key).location),
-                    role=role,
-                    path=inner,
-                    dockerfile=os.path.relpath(dockerfile, path)
-                    if dockerfile and is_main
-                    else None,
-                )
-
-    def uses_variables(self, source: StackService) -> bool:
-        """Return whether a value of `.env` can reach a service."""
-        lists = (source.node.get("environment"), source.at("build").get("args"))
-        return (
-            any(item.value is None for each in lists if each for item in each.value.values())
-            or any(key in source.settings for key in ("env_file", "secrets", "configs"))
-            or any("$" in each.spelling for each in self.settings(source))
-        )
+                span = self.used.span(source.at(key).location)
+                yield m.ComposeInput(span=span, role=role, path=inner, dockerfile=dockerfile)
 
 
 def reference_to(symbol: Symbol, span: Span) -> m.Reference:

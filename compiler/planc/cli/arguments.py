@@ -107,7 +107,9 @@ class Parser(argparse.ArgumentParser):
     def dask(self) -> None:
         self.option("--dask", metavar="ADDRESS", help="run on the workers of this Dask scheduler")
 
-    def backend(self, help: str = "the backend (default: from planc.yaml, else sim)") -> None:
+    def backend(
+        self, help: str = "the backend (default: from planc.yaml, else sim; docker for Compose)"
+    ) -> None:
         from planc.vocabulary.backends import BACKENDS
 
         metavar = "|".join((*BACKENDS, "..."))

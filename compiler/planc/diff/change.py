@@ -160,6 +160,7 @@ KINDS = {
     "machine": "the transitions of a state machine",
     "schedule": "the steps of a transaction schedule",
     "python": "Python code that a plan names or imports",
+    "container-input": "a build context, an env file or a mounted file",
     "let": "a named value",
     "header": "the header of a plan",
     "settings": "a setting in planc.yaml",

@@ -23,6 +23,7 @@ from planc.diff.change import (
     combine_verdicts,
 )
 from planc.diff.change_collector import Differ, Scope
+from planc.diff.compose_comparison import compare_compose_services
 from planc.diff.mock_comparison import compare_mock_routes
 from planc.diff.revision_snapshot import Revision
 from planc.diff.state_machine_comparison import compare_transitions
@@ -257,6 +258,7 @@ def compare_services(differ: Differ, old: m.Service, new: m.Service) -> None:
         declared = [", ".join(each.tls) or "none" for each in (old, new)]
         subject = f"the TLS ports of {name}"
         differ.add(DIFFERENT, "service", subject, old, new, texts=(declared[0], declared[1]))
+    compare_compose_services(differ, old, new)
     compare_readiness(differ, old, new)
     compare_attribute(differ, "service", f"`after ready` of {name}", old, new, "after_ready")
     for field in ("needs", "roles", "hooks"):

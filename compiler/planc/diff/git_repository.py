@@ -9,12 +9,14 @@ from __future__ import annotations
 
 import os
 import posixpath
+import re
 import subprocess
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 
 from planc.config import CONFIGS, ConfigError, load_config
+from planc.diff.git_process import run_git
 from planc.diff.referenced_code_discovery import SUFFIX as PYTHON
 from planc.diff.referenced_code_discovery import (
     imports,
@@ -25,16 +27,8 @@ from planc.diff.referenced_code_discovery import (
 )
 
 SUFFIX = ".plan"
+_STACK_USE = re.compile(rb'\buse\b[^"\n]*"[^"\n]*\.ya?ml"', re.IGNORECASE)
 _LINK, _FILES = "120000", ("100644", "100755")
-_GIT_ENVIRONMENT = {
-    "GIT_OPTIONAL_LOCKS": "0",
-    "GIT_TERMINAL_PROMPT": "0",
-    "GIT_NO_LAZY_FETCH": "1",
-    "GIT_NO_REPLACE_OBJECTS": "1",
-    "GIT_ALLOW_PROTOCOL": "none",
-    "LC_ALL": "C",
-}
-_SAFE_GIT_OPTIONS = ("-c", "core.fsmonitor=false", "-c", "core.hooksPath=/dev/null", "--no-pager")
 
 
 class GitError(Exception):
@@ -121,12 +115,15 @@ class Repository:
         """
         blobs: dict[str, str] = {}
         links: dict[str, str] = {}
+        other_links: dict[str, str] = {}
         others: dict[str, str] = {}
         for mode, kind, name, path in self._tree(version.commit):
             if kind == "blob" and (path.endswith(SUFFIX) or path in CONFIGS):
                 (links if mode == _LINK else blobs)[path] = name
             elif kind == "blob" and mode in _FILES:
                 others[path] = name
+            elif kind == "blob":
+                other_links[path] = name
         wanted = sorted({*blobs.values(), *links.values()})
         data = dict(zip(wanted, self._contents(wanted), strict=True))
         for path, name in blobs.items():
@@ -147,6 +144,47 @@ class Repository:
             _write(folder, path, self.content(others[path]))
         if (rows := _catalogue(folder)) in others:
             _write(folder, rows, next(self._contents([others[rows]])))
+        plans = {path: data[name] for path, name in blobs.items() if _STACK_USE.search(data[name])}
+        if plans:
+            self._extract_stacks(plans, others, other_links, folder)
+
+    def _extract_stacks(
+        self,
+        plans: Mapping[str, bytes],
+        files: Mapping[str, str],
+        links: Mapping[str, str],
+        folder: Path,
+    ) -> None:
+        """Write the Compose files that plans use, and the files that their services read."""
+        from planc.diff.stack_extraction import stack_inputs
+
+        def fetch(path: str) -> bytes | None:
+            source = _target(path, self.content(links[path])) if path in links else path
+            if source in files:
+                data = self.content(files[source])
+            elif (ignored := self._ignored_file(source)) is not None:
+                # git has no history of a file such as `.env`, so it counts as unchanged.
+                data = ignored
+            else:
+                return None
+            _write(folder, path, data)
+            return data
+
+        below: set[str] = set()
+        for source in stack_inputs(folder, plans, fetch):
+            if fetch(source) is None:
+                prefix = "" if source == "." else f"{source}/"
+                below.update(path for path in files if path.startswith(prefix))
+        wanted = sorted(below)
+        for path, data in zip(wanted, self._contents([files[e] for e in wanted]), strict=True):
+            _write(folder, path, data)
+
+    def _ignored_file(self, path: str) -> bytes | None:
+        file = (self.root / path).resolve()
+        if not file.is_file() or not file.is_relative_to(self.root.resolve()):
+            return None
+        is_ignored = self._query("check-ignore", "--quiet", "--", path) is not None
+        return file.read_bytes() if is_ignored and os.access(file, os.R_OK) else None
 
     def content(self, blob: str) -> bytes:
         return next(self._contents([blob]))
@@ -219,14 +257,8 @@ class Repository:
     def _run(
         self, arguments: tuple[str, ...], input: bytes = b""
     ) -> subprocess.CompletedProcess[bytes]:
-        command = ["git", *_SAFE_GIT_OPTIONS, *arguments]
-        environment = {
-            k: v for k, v in os.environ.items() if k not in _REPOSITORY_OVERRIDE_VARIABLES
-        } | _GIT_ENVIRONMENT
         try:
-            return subprocess.run(
-                command, cwd=self.root, env=environment, input=input, capture_output=True
-            )
+            return run_git(self.root, arguments, input)
         except FileNotFoundError:
             raise GitError(
                 "git is not installed", "compare two folders instead: planc diff OLD NEW"
@@ -239,16 +271,6 @@ class Repository:
             trust = f"git config --global --add safe.directory {self.root}"
             return f"it belongs to another user: {trust}"
         return ""
-
-
-_REPOSITORY_OVERRIDE_VARIABLES = (
-    "GIT_DIR",
-    "GIT_WORK_TREE",
-    "GIT_INDEX_FILE",
-    "GIT_EXTERNAL_DIFF",
-    "GIT_PREFIX",
-)
-"""Variables that a git hook sets, which would point git at something other than the project."""
 
 
 def _write(folder: Path, path: str, data: bytes) -> None:

@@ -44,10 +44,12 @@ def compare(
             continue
         both = {*sides[0]} & {*sides[1]}
         changed = sorted(path for path in both if sides[0][path] != sides[1][path])
+        changed += sorted({*sides[0]} ^ {*sides[1]}) if reference.role else []
         # If no common file changed, the name now resolves to a module in another folder.
         changed = changed or sorted({*sides[0]} ^ {*sides[1]})
         reached = sorted(use.reached, key=lambda each: (each.plan, each.scenario))
-        yield Change(DIFFERENT, "python", _subject(reference, changed), "", "", None, use.item.span,
+        kind = "container-input" if reference.role else "python"
+        yield Change(DIFFERENT, kind, _subject(reference, changed), "", "", None, use.item.span,
                      path, reaches=tuple(reached))  # fmt: skip
 
 
@@ -75,11 +77,12 @@ def _relative_file_hashes(side: Revision, reference: CodeReference) -> dict[str,
 
 
 def _subject(reference: CodeReference, changed: list[str]) -> str:
-    if reference.copied:
-        return f"the file {reference.name}"
-    paths = [posixpath.normpath(posixpath.join(reference.folder, each)) for each in changed]
+    if reference.copied and (not reference.role or changed == [reference.name]):
+        return f"the {reference.role or 'file'} {reference.name}"
+    folder = "" if reference.role else reference.folder
+    paths = [posixpath.normpath(posixpath.join(folder, each)) for each in changed]
     shown = ", ".join(paths[:_MAX_LISTED_FILES])
     more = (
         f" and {len(changed) - _MAX_LISTED_FILES} more" if len(changed) > _MAX_LISTED_FILES else ""
     )
-    return f"the code of `{reference.name}` ({shown}{more})"
+    return f"the {reference.role or 'code of'} `{reference.name}` ({shown}{more})"

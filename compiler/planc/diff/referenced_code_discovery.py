@@ -13,11 +13,12 @@ import re
 import warnings
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
-from hashlib import blake2b
+from hashlib import blake2b, file_digest
 from typing import NamedTuple, Protocol
 from urllib.parse import unquote
 
 from planc import model as m
+from planc.diff.stack_files import InputFilter, input_files
 from planc.model.base import Part
 from planc.source.load import decode
 from planc.syntax import nodes as n
@@ -51,10 +52,16 @@ class CodeReference(NamedTuple):
     """Whether it is a file that is copied to nodes. Its name is then its path from the project
     root.
     """
+    role: str = ""
+    """The role of a file or directory that a container reads, such as "build context"."""
+    dockerfile: str | None = None
 
 
 class Files(Protocol):
     """The files of one revision. Paths are relative to its root."""
+
+    @property
+    def root(self) -> str: ...
 
     def data(self, path: str) -> bytes | None: ...
 
@@ -75,6 +82,8 @@ def code_references(part: Part) -> Iterator[tuple[CodeReference, m.Item]]:
         if isinstance(item, m.Service):
             yield from ((CodeReference(folder, path, copied=True), item) for _, path in item.copies)
         match item:
+            case m.ComposeInput(path=path, role=role, dockerfile=dockerfile):
+                yield CodeReference(folder, path, True, role, dockerfile), item
             case m.Service(python=str() as target) | m.Client(python=str() as target):
                 yield CodeReference(item.folder, _module(target)), item
             case m.PythonCall(reference=target):
@@ -163,6 +172,12 @@ def with_schema_refs(paths: Iterable[str], read: Callable[[str], bytes | None]) 
 
 def files_of(reference: CodeReference, files: Files) -> dict[str, str]:
     """Return the hash of each file of a reference, including the project files that it imports."""
+    if reference.role:
+        wanted = InputFilter(files.root, reference.name, reference.role, reference.dockerfile)
+        # The entry for the input itself distinguishes an empty directory from unknown code.
+        return {reference.name: "-"} | {
+            e: _content_hash(files, e) for e in input_files(files.root, wanted)
+        }
     if reference.copied:
         return {path: files.hash(path) for path in with_schema_refs([reference.name], files.data)}
     found: dict[str, str] = {}
@@ -175,6 +190,15 @@ def files_of(reference: CodeReference, files: Files) -> dict[str, str]:
             for name, folders in imports(files.data(path) or b"", path):
                 pending += _resolve(name, folders, files)
     return found
+
+
+def _content_hash(files: Files, path: str) -> str:
+    """Hash a file without keeping it in memory, because a build context can be large."""
+    try:
+        with open(posixpath.join(files.root, path), "rb") as file:
+            return file_digest(file, "blake2b").hexdigest()
+    except OSError:
+        return "-"
 
 
 def _resolve(name: str, folders: Iterable[str], files: Files) -> list[str]:

@@ -59,6 +59,15 @@ class ChangedFiles:
         to execute.
         """
         kind = self._kind(path)
+        if path in scenario.compose_files:
+            return f"{path}, which defines its stack"
+        for role, files in scenario.container_inputs:
+            if files.includes(path):
+                return (
+                    f"the {role} {path}"
+                    if path == files.path
+                    else f"{path}, in a {role} of its containers"
+                )
         if path in scenario.copies:
             return f"the file {path}, which is copied to its nodes"
         if path in scenario.helpers.files:

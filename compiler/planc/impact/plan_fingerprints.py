@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from planc.cache import Inputs
 from planc.config import CONFIG
-from planc.diff.referenced_code_discovery import files_of, possible_references
+from planc.diff.referenced_code_discovery import CodeReference, files_of, possible_references
 
 if TYPE_CHECKING:
     from planc.pipeline import PlanResult, Result
@@ -48,7 +48,7 @@ def fingerprint_plans(result: Result) -> dict[str, PlanFingerprint]:
         if plan.index is not None:
             head, *scenarios = _SCENARIO.split(_without_lines(plan))
             used = [libraries.get(path, "") for path in plan.uses]
-            code = [f"{path} {files.hash(path)}" for path in _python_of(plan, files)]
+            code = [f"{path} {files.hash(path)}" for path in _code_of(plan, files)]
             tests = {match[1]: text for text in scenarios if (match := _FUNCTION.search(text))}
             found[plan.path] = PlanFingerprint((head, *used, *code), tests)
     return found
@@ -59,7 +59,7 @@ def input_files(result: Result) -> set[str]:
     files = Inputs(result.root)
     found = {CONFIG}
     for plan in result.plans:
-        found |= {plan.path, *plan.uses, *_python_of(plan, files)}
+        found |= {plan.path, *plan.uses, *_code_of(plan, files)}
     return found
 
 
@@ -67,11 +67,15 @@ def _without_lines(plan: PlanResult) -> str:
     return _LINE.sub("", plan.text or "")
 
 
-def _python_of(plan: PlanResult, files: Inputs) -> list[str]:
-    """Return the Python files that a plan and its libraries name, and the project files that they
-    import.
+def _code_of(plan: PlanResult, files: Inputs) -> list[str]:
+    """Return the files of a plan's stacks, the Python files that the plan and its libraries name,
+    and the project files that those import.
     """
-    found: set[str] = set()
+    index = plan.index or {}
+    found: set[str] = set(index.get("compose_files", ()))
+    for name, role, dockerfile in index.get("container_inputs", ()):
+        found.update(files_of(CodeReference("", name, True, role, dockerfile), files))
+    found = {path for path in found if not os.path.isdir(os.path.join(files.root, path))}
     for path in (plan.path, *plan.uses):
         for reference in possible_references(files.data(path) or b"", posixpath.dirname(path)):
             found.update(files_of(reference, files))

@@ -5,12 +5,19 @@ from __future__ import annotations
 import posixpath
 import re
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from functools import cache
 
 from planc import model as m
 from planc.diff.declaration_usage import DeclarationUsage
-from planc.diff.referenced_code_discovery import SUFFIX, code_references, programs_in_command
+from planc.diff.referenced_code_discovery import (
+    SUFFIX,
+    CodeReference,
+    code_references,
+    programs_in_command,
+)
 from planc.diff.revision_snapshot import Revision
+from planc.diff.stack_files import InputFilter
 from planc.impact.import_graph import ImportClosure, ImportGraph, words_of
 from planc.impact.work_tree import WorkTree
 from planc.model.base import Part
@@ -36,6 +43,9 @@ class Dependencies:
     """A description of a command or file that runs a program with unknown dependencies, or ""."""
     mortal: bool
     """Whether nodes may exit on their own, without saving their coverage."""
+    compose_files: frozenset[str] = frozenset()
+    container_inputs: tuple[tuple[str, InputFilter], ...] = ()
+    """The build contexts, env files and mounts of its containers, each with its role."""
 
     @property
     def files(self) -> frozenset[str]:
@@ -50,13 +60,24 @@ def find_dependencies(
     revision = Revision(snapshot(str(tree.root), plans))
     usage, modules = DeclarationUsage(revision), ImportGraph(tree, paths)
     go = {posixpath.dirname(path) for path in paths if posixpath.basename(path) == "go.mod"}
+
+    @cache
+    def filters(source: CodeReference) -> InputFilter:
+        return InputFilter(str(tree.root), source.name, source.role, source.dockerfile)
+
     found = {}
     for plan in revision.snapshot.plans.values():
         for scenario in plan.scenarios:
             named = (*m.references(scenario), *scenario.clusters, *scenario.mocks)
             keys = sorted({key for each in named for key in usage.closure(each)})
             used = [revision.declarations[key] for key in keys if key in revision.declarations]
-            found[plan.path, scenario.name] = _dependencies_of(plan, scenario, used, modules, go)
+            has_stack = any(isinstance(each, m.Service) and each.compose for each in used)
+            inputs = {e: None for part in used for e, _ in code_references(part) if e.role}
+            found[plan.path, scenario.name] = replace(
+                _dependencies_of(plan, scenario, used, modules, go),
+                compose_files=frozenset(plan.compose_files if has_stack else ()),
+                container_inputs=tuple((each.role, filters(each)) for each in inputs),
+            )
     return found
 
 
@@ -89,7 +110,9 @@ def _dependencies_of(
             programs.append(f"the command of `{service.name}`")
 
     named = [reference for part in non_node_parts for reference, _ in code_references(part)]
-    copies = frozenset(reference.name for reference in named if reference.copied)
+    copies = frozenset(
+        reference.name for reference in named if reference.copied and not reference.role
+    )
     texts = [text for part in non_node_parts for text in _strings(part)]
     helpers = files(reference.name for reference in named if not reference.copied)
     helpers |= files(name for text in texts for name in programs_in_command(text))

@@ -139,16 +139,18 @@ class _Sources(Mapping[str, SourceFile]):
 
     def __getitem__(self, path: str) -> SourceFile:
         if path not in self._found:
-            if path not in self.build.project.files:
+            if path not in self.build.project.files and path not in iter(self):
                 raise KeyError(path)
             self._found[path] = self.build.source(path)
         return self._found[path]
 
     def __iter__(self) -> Iterator[str]:
-        return iter(self.build.project.files)
+        files = self.build.project.files
+        stacks = (path for file in files.values() for used in file.stacks for path in used.sources)
+        return iter(dict.fromkeys((*files, *stacks)))
 
     def __len__(self) -> int:
-        return len(self.build.project.files)
+        return sum(1 for _ in self)
 
 
 # --- change detection ---

@@ -23,6 +23,12 @@ def index(plan: m.Plan, tests: tuple[str, ...]) -> dict[str, Any]:
         "seed": plan.seed,
         "line": plan.line,
         "uses": list(plan.uses),
+        "compose_files": list(plan.compose_files),
+        "container_inputs": [
+            [each.path, each.role, each.dockerfile]
+            for each in m.walk(plan.declarations)
+            if isinstance(each, m.ComposeInput)
+        ],
         "scenarios": [
             _scenario(plan, scenario, test)
             for scenario, test in zip(plan.scenarios, tests, strict=True)

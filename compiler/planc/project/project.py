@@ -34,6 +34,8 @@ class CompiledScenario:
     """The number of rows in its table, or 0 without a table."""
     system: str = ""
     """The services under test, with their programs: "api, store (redis-server)"."""
+    has_stack: bool = False
+    """Whether it starts a Compose stack."""
 
 
 @dataclass(frozen=True)
@@ -187,6 +189,7 @@ def _plan(result: Result, plan: PlanResult) -> CompiledPlan:
             needs=tuple(row["abilities"]),
             cases=len(row["cases"]),
             system=_system(row["services"]),
+            has_stack=bool(row.get("stacks")),
         )
         for row in index["scenarios"]
     )

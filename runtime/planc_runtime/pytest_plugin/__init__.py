@@ -61,9 +61,9 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     option = group.addoption
     option(
         "--planc-backend",
-        default="sim",
+        default=None,
         metavar="NAME",
-        help="the backend: sim (default), local, docker or a plug-in",
+        help="the backend: sim (default), local, docker (default for Compose) or a plug-in",
     )
     option("--planc-seed", type=int, default=None, metavar="N", help="the seed for every scenario")
     option(

@@ -44,13 +44,14 @@ def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSum
     from planc_runtime.engine.options import Options, Test
     from planc_runtime.engine.run import run_scenario
     from planc_runtime.errors import PlancError
+    from planc_runtime.plan.entities import uses_compose
 
     session = item.config.pluginmanager.get_plugin(SESSION)
     assert isinstance(session, Session)
     request = request_of(item.config)
     control = request.control_for(f"{declaration.plan.source}::{test_name(item)}")
     options = Options(
-        backend=request.backend,
+        backend=(uses_compose(declaration.clusters) and request.stack_backend) or request.backend,
         seed=request.seed,
         simulator=request.simulator,
         reports=request.reports,
@@ -68,7 +69,7 @@ def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSum
     parameters = {name: item.funcargs[name] for name in names}
     test = Test(test_name(item), item.nodeid, _repetition(item))
     try:
-        with _host_lock(item):
+        with _host_lock(item, options.backend):
             summary, folder = run_scenario(declaration, parameters, options, test)
     except PlancError as error:
         pytest.fail("\n".join(filter(None, (error.message, error.help))), pytrace=False)
@@ -76,8 +77,8 @@ def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSum
     return summary
 
 
-def _host_lock(item: pytest.Function) -> AbstractContextManager[None]:
-    if request_of(item.config).backend == "sim":
+def _host_lock(item: pytest.Function, backend: str) -> AbstractContextManager[None]:
+    if backend == "sim":
         return nullcontext()
     return host_lock(item.config.rootpath, exclusive=item.get_closest_marker(EXCLUSIVE) is not None)
 

@@ -17,6 +17,7 @@ from planc.hunt.corpus import Corpus
 from planc.hunt.summary import exit_status, plural, summary_lines
 from planc.project.host_capabilities import require_backend
 from planc.project.project import Project
+from planc.project.stack_backend import default_backends
 from planc_vocabulary import limits
 from planc_vocabulary.planted_bug_option import OnePlant
 from planc_vocabulary.units import UNITS
@@ -24,11 +25,13 @@ from planc_vocabulary.units import UNITS
 
 def main(arguments: Sequence[str]) -> int:
     options = _parser().read(arguments)
-    require_backend(options.on)
+    if options.on:
+        require_backend(options.on)
     project = Project.of(options.paths)
     compiled = compile_plans(project, options.paths, "full")
     if compiled is None:
         return CANNOT_RUN
+    options.on = options.on or default_backends(compiled, "sim")[0]
     corpus = Corpus(options.corpus) if options.corpus else None
     seed, recorded = options.seed, [each for each in arguments if each]
     if seed is None:
@@ -84,8 +87,7 @@ def _parser() -> Parser:
                   help="seed from which the schedules are generated (default: random)")  # fmt: skip
     parser.option("--plant", action=OnePlant, metavar="BUG", help="enable a planted bug")
     parser.section("execution")
-    parser.backend("the backend (default: sim)")
-    parser.set_defaults(on="sim")
+    parser.backend("the backend (default: sim; docker for Compose)")
     parser.option("-n", type=whole_number(1, limits.PROCESSES), metavar="N",
                   help="concurrent runs (default: all cores; half on real servers)")  # fmt: skip
     parser.dask()

@@ -25,6 +25,7 @@ from planc.mutation.planted.matrix import build
 from planc.mutation.source.mutant_runner import REPORT_FILE, run_mutants
 from planc.project.host_capabilities import require_backend
 from planc.project.project import Compiled, Project
+from planc.project.stack_backend import default_backends
 from planc.runner.executors import default_parallelism
 from planc.runner.report_dir import display_path, lock_exclusively
 from planc.runner.request import RunRequest
@@ -50,6 +51,7 @@ def main(arguments: Sequence[str]) -> int:
     if compiled is None:
         return FINDINGS
     compiled.require_modules()
+    backends = options.on or default_backends(compiled, backends[0])
     folder = project.reports(options.reports) / "mutate"
     with lock_exclusively(folder):
         if options.controls:

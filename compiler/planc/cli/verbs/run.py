@@ -29,12 +29,18 @@ from planc.cli.run_options import (
 from planc.cli.run_profiles import choose, complete, gates_of
 from planc.diagnostics import Severity
 from planc.errors import UsageError
-from planc.exit_status import CLEAN, FINDINGS
+from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE
 from planc.gates.evaluation import evaluate, exit_status
 from planc.gates.input_collection import GateInputs, collect_inputs
 from planc.project.host_capabilities import require_backend
 from planc.project.project import Compiled, Project, key_of
 from planc.project.requirements_catalogue import read_catalogue
+from planc.project.stack_backend import (
+    DOCKER,
+    WITHOUT_CONTAINERS,
+    default_backends,
+    unavailable_stacks,
+)
 from planc.runner import determinism_check
 from planc.runner.debugger_job_control import Terminal
 from planc.runner.executors import Executor, ForkServerExecutor, SubprocessExecutor
@@ -69,6 +75,7 @@ def main(arguments: Sequence[str]) -> int:
     paths = without_tests(options.paths)
     project = Project.of(paths)
     profile = choose(project.config, options.profile)
+    options.backend_chosen = bool(options.on or (profile and profile.backend))
     complete(options, project.config, profile)
     require_backend(options.on)
     reject_conflicts(options)
@@ -84,6 +91,9 @@ def main(arguments: Sequence[str]) -> int:
     if compiled is None:
         return FINDINGS
     compiled.require_modules()
+    if not options.backend_chosen:
+        options.on = default_backends(compiled, options.on)[0]
+        reject_conflicts(options)
     check_phases(options.phases or (), compiled, project)
     selection = _select(options, project, compiled)
     gates, catalogue = gates_of(project.config, profile), read_catalogue(project)
@@ -127,6 +137,9 @@ class _Run:
             # The reports are rendered here, after the gates have been evaluated.
             render_reports=False,
             backend=options.on,
+            stack_backend=None
+            if options.backend_chosen or options.on not in WITHOUT_CONTAINERS
+            else DOCKER,
             seed=options.seed,
             simulator=options.simulator,
             plant=options.plant,
@@ -164,7 +177,19 @@ class _Run:
             for line in shrink_failures(self.project, result.outcomes, self.request(), command):
                 print(line, flush=True)
         show_gates(rich_console(width=text_width()), gates)
-        return exit_status(config, gates.gates, inputs, status)
+        status = exit_status(config, gates.gates, inputs, status)
+        return self._status_with_stacks(result, config, status)
+
+    def _status_with_stacks(self, result: RunResult, config: Gates, status: int) -> int:
+        """Return the exit status of a run in which a Compose stack may not have been tested."""
+        skipped = unavailable_stacks(self.compiled, result.outcomes)
+        if not skipped:
+            return status
+        is_excluded = self.options.backend_chosen and self.options.on in WITHOUT_CONTAINERS
+        fix = "use `--on docker`" if is_excluded else "the reasons are above"
+        print(f"warning: Compose scenarios were skipped ({skipped}); {fix}", file=sys.stderr)
+        is_accepted = is_excluded or config.unavailable_rate is not None
+        return INCONCLUSIVE if status == CLEAN and not is_accepted else status
 
     def check_determinism(self, config: Gates) -> int:
         """Run everything twice with different hash seeds, and report the first differences."""

@@ -1,0 +1,53 @@
+"""Discovery of the files that the stacks of an earlier commit need."""
+
+from __future__ import annotations
+
+import os
+import posixpath
+from collections.abc import Callable, Iterator, Mapping
+from pathlib import Path
+
+from planc.source.load import decode
+from planc.syntax import nodes as n
+from planc.syntax import parse
+from planc_vocabulary.compose.host_access import KINDS
+from planc_vocabulary.compose.inputs import service_inputs
+from planc_vocabulary.compose.loader import Selection, load_stack
+
+Fetch = Callable[[str], bytes | None]
+"""Copies a file of the commit into the folder, and returns its content."""
+
+
+def stack_inputs(folder: Path, plans: Mapping[str, bytes], fetch: Fetch) -> set[str]:
+    """Fetch the Compose files that plans use, and return the paths that their services read."""
+
+    def inside(path: str) -> str | None:
+        inner = os.path.relpath(path, folder)
+        return None if inner.partition("/")[0] == ".." else inner
+
+    def read(path: str) -> bytes | None:
+        return None if (inner := inside(path)) is None else fetch(inner)
+
+    found: set[str | None] = set()
+    for files, profiles in dict.fromkeys(_uses(folder, plans, read)):
+        stack = load_stack(str(folder), files, Selection(profiles), allowed=KINDS, read=read)
+        for service in stack.services.values():
+            found.update(inside(each.path) for each in service_inputs(stack, service))
+    return set(filter(None, found))
+
+
+def _uses(
+    folder: Path, plans: Mapping[str, bytes], read: Fetch
+) -> Iterator[tuple[tuple[str, ...], tuple[str, ...]]]:
+    """Yield the files and profiles of each `use` of a Compose file."""
+    for path, data in plans.items():
+        for node in parse(decode(data, path))[0].declarations:
+            if not isinstance(node, n.UseStack):
+                continue
+            files: list[str] = []
+            for text in (node.path, *node.files):
+                name = "".join(part for part in text.parts if isinstance(part, str))
+                places = (str(folder / base / name) for base in (posixpath.dirname(path), ""))
+                files += [each for each in places if read(each) is not None][:1]
+            if files:
+                yield tuple(files), tuple(each.id for each in node.profiles)
