@@ -47,6 +47,11 @@ class ContextArchive:
         text = self.text.encode("utf-8", "surrogateescape")
         digest = hashlib.sha256(text)
         with tarfile.open(fileobj=file or io.BytesIO(), mode="w") as archive:
+            # The `docker` program recognizes an archive by its first block, so the first entry
+            # must not need an extended header.
+            root = tarfile.TarInfo(".")
+            root.type, root.mode = tarfile.DIRTYPE, 0o755
+            archive.addfile(root)
             for name in walk(self.folder, self.rules, self.outputs):
                 self.check()
                 path = os.path.join(self.folder, name)
