@@ -1,22 +1,27 @@
-"""The command `planc init`: creates a starter project with a working example plan."""
+"""The command `planc init`: creates a project for a Compose stack, or an example project."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+import os
+import shlex
+import sys
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import ExitStack
 from importlib import resources
 from importlib.resources.abc import Traversable
 from pathlib import Path
 
 from planc.cli.arguments import Parser
 from planc.errors import UsageError
-from planc.exit_status import CLEAN
+from planc.exit_status import CANNOT_RUN, CLEAN
 
 
 def main(arguments: Sequence[str]) -> int:
     parser = Parser(
         "init",
-        "Create a small working project: a plan, a service, a library and planc.yaml.",
-        examples=["planc init demo"],
+        "Create a small working project: a plan, a service, a library and planc.yaml. "
+        "Next to a Compose file, write a plan for its stack instead.",
+        examples=["planc init demo", "planc init"],
     )
     parser.add_argument(
         "folder",
@@ -25,16 +30,99 @@ def main(arguments: Sequence[str]) -> int:
         metavar="DIR",
         help="the folder of the project (default: the working directory)",
     )
-    folder = Path(parser.read(arguments).folder)
-    files = [(name, data) for name, data in starter_files() if not _is_preserved(folder / name)]
-    refuse_to_overwrite(folder, [name for name, _ in files])
-    for name, data in files:
-        path = folder / name
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_bytes(data)
-        print(f"wrote {path}")
-    _next_steps(folder)
+    parser.add_argument(
+        "--example", action="store_true", help="write the example even next to a Compose file"
+    )
+    given = parser.read(arguments)
+    folder = Path(given.folder)
+    if not given.example and (compose_file := _compose_file(folder)):
+        return _init_stack(folder, compose_file)
+    files = {name: data for name, data in starter_files() if not _is_preserved(folder / name)}
+    _write(folder, files, "name another folder: planc init DIR")
+    _next_steps(
+        folder,
+        {
+            "planc check": "reports errors",
+            "planc run": "runs the plan on the simulator",
+            "planc run --on local": "runs it on real processes",
+            "planc mutate": "shows that the scenarios catch the planted bug",
+            "planc mutate --controls": "shows that each expectation can fail",
+        },
+    )
     return CLEAN
+
+
+def _compose_file(folder: Path) -> str | None:
+    from planc_vocabulary.compose.loader import DEFAULT_FILES
+
+    return next((name for name in DEFAULT_FILES if os.path.lexists(folder / name)), None)
+
+
+def _init_stack(folder: Path, compose_file: str) -> int:
+    from planc.cli.console import colored
+    from planc.diagnostics.render import render
+    from planc.scaffold.project_files import stack_project
+
+    root = Path(os.path.abspath(folder))
+    project = stack_project(root, compose_file)
+    files = {name: text.encode() for name, text in project.files.items()}
+    _write(folder, files, "run it with `planc run`, or rename it to get a new one")
+    if project.errors:
+        print(render(project.errors, project.sources, color=colored(sys.stdout)), end="")
+        print("fix that, then run `planc run`" if files else "nothing was written")
+        return CANNOT_RUN
+    print(f"read {compose_file} ({project.plan.summary})")
+    for note in project.plan.notes:
+        print(f"note: {note}")
+    if ".gitignore" not in files:
+        print(f"note: add .planc/ and {project.config.reports}/ to .gitignore")
+    for remedy in _missing_for_docker(root):
+        print(f"before the first run: {remedy}")
+    on = "" if project.config.backend == "docker" else " --on docker"
+    _next_steps(
+        folder,
+        {
+            f"planc run{on}": "restarts each service, and cuts and slows each dependency",
+            f"planc hunt{on} --for 5m": "tries random faults",
+        },
+    )
+    return CLEAN
+
+
+def _missing_for_docker(root: Path) -> Iterator[str]:
+    """Yield the reason why containers cannot run on this host, with the fix."""
+    from planc.project.host_capabilities import HostCapabilities
+
+    try:
+        here = HostCapabilities(root).here("docker", ["restart"])
+    except UsageError as error:
+        yield f"{error.message}; {error.help}"
+    else:
+        if here and "restart" in here.missing:
+            yield "; ".join([here.missing["restart"], *here.remedies])
+
+
+def _write(folder: Path, files: Mapping[str, bytes], help: str) -> None:
+    """Write all files or none."""
+    refuse_to_overwrite(folder, list(files), help)
+    with ExitStack() as undo:
+        try:
+            for name, data in files.items():
+                path = folder / name
+                for parent in reversed([each for each in path.parents if not each.exists()]):
+                    parent.mkdir()
+                    undo.callback(parent.rmdir)
+                with path.open("xb") as file:
+                    undo.callback(path.unlink)
+                    file.write(data)
+        except OSError as error:
+            raise UsageError(
+                f"cannot write `{path}`: {error.strerror}; nothing was written",
+                "check the permissions and the free space of the folder",
+            ) from error
+        undo.pop_all()
+    for name in files:
+        print(f"wrote {folder / name}")
 
 
 def starter_files() -> Iterator[tuple[str, bytes]]:
@@ -49,15 +137,12 @@ def _is_preserved(path: Path) -> bool:
     return path.name == ".gitignore" and path.exists()
 
 
-def refuse_to_overwrite(folder: Path, names: Sequence[str]) -> None:
+def refuse_to_overwrite(folder: Path, names: Sequence[str], help: str) -> None:
     if folder.exists() and not folder.is_dir():
         raise UsageError(f"`{folder}` is a file", "name a folder: planc init DIR")
-    existing = [name for name in names if (folder / name).exists()]
+    existing = [name for name in names if os.path.lexists(folder / name)]
     if existing:
-        raise UsageError(
-            f"`{folder / existing[0]}` already exists; nothing was written",
-            "name another folder: planc init DIR",
-        )
+        raise UsageError(f"`{folder / existing[0]}` already exists; nothing was written", help)
 
 
 def _walk_files(folder: Traversable, prefix: str) -> Iterator[tuple[str, bytes]]:
@@ -68,14 +153,8 @@ def _walk_files(folder: Traversable, prefix: str) -> Iterator[tuple[str, bytes]]
             yield f"{prefix}{entry.name}", entry.read_bytes()
 
 
-def _next_steps(folder: Path) -> None:
-    cd_prefix = "" if folder == Path(".") else f"cd {folder} && "
+def _next_steps(folder: Path, commands: Mapping[str, str]) -> None:
+    cd_prefix = "" if folder == Path(".") else f"cd {shlex.quote(str(folder))} && "
     print("\ntry it:")
-    for command, description in (
-        ("planc check", "reports errors"),
-        ("planc run", "runs the plan on the simulator"),
-        ("planc run --on local", "runs it on real processes"),
-        ("planc mutate", "shows that the scenarios catch the planted bug"),
-        ("planc mutate --controls", "shows that each expectation can fail"),
-    ):
+    for command, description in commands.items():
         print(f"  {cd_prefix}{command:<23} # {description}")

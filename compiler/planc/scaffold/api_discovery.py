@@ -1,0 +1,135 @@
+"""Search for a project's OpenAPI files, and for the Compose service that serves each of them."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from urllib.parse import SplitResult
+
+from planc.analysis.schema_file_loader import load_document
+from planc.scaffold.openapi_requests import Request, read_api, server_urls
+from planc_vocabulary.compose.ports import WELL_KNOWN_NAMES
+from planc_vocabulary.compose.service_links import host_names
+from planc_vocabulary.compose.stack import Stack, StackService
+from planc_vocabulary.json_schema import BadSchema
+
+_SKIPPED = frozenset(
+    {"node_modules", "vendor", "venv", "site-packages", "target", "dist", "testdata", "fixtures"}
+)
+_MAX_DEPTH, _MAX_FILES, _MAX_BYTES = 6, 20_000, 8 * 2**20
+_VERSION = re.compile(rb"""(?m)(?:^|^\xef\xbb\xbf|["'])(?:openapi|swagger)["']?\s*:\s*["']?[23]""")
+_LOCAL_URL = re.compile(r"(?:localhost|127\.0\.0\.1|0\.0\.0\.0)[\"']?[:,] ?(\d{2,5})\b")
+
+
+@dataclass(frozen=True)
+class ServedApi:
+    path: str
+    """The OpenAPI file, relative to the project root."""
+    service: str
+    port: int
+    requests: list[Request]
+
+
+def discover_apis(
+    root: Path, stack: Stack, services: Sequence[str], notes: list[str]
+) -> list[ServedApi]:
+    """Return at most one API for each of `services`. `notes` receives what was left out."""
+    candidates = [stack.services[name] for name in services]
+    found: dict[str, ServedApi] = {}
+    for path in _openapi_files(root):
+        try:
+            document = load_document(root, path, set())
+        except BadSchema as error:
+            notes.append(f"{path} is not used, because {error}")
+            continue
+        if not isinstance(document.contents, dict) or "paths" not in document.contents:
+            continue
+        urls = server_urls(document.contents)
+        server = _server(root / path, urls, stack, candidates)
+        if server is None:
+            notes.append(f"{path} is not used: add the port of its service to `expose` or `ports`")
+        elif server[0] not in found:
+            service, port, prefix = server
+            api = read_api(document, prefix)
+            notes += (f"{path}: left out {each}" for each in api.omitted)
+            if api.requests:
+                found[service] = ServedApi(path, service, port, api.requests)
+    return list(found.values())
+
+
+def _openapi_files(root: Path) -> Iterator[str]:
+    seen = 0
+    for folder, folders, names in os.walk(root):
+        is_deepest = len(Path(folder).relative_to(root).parts) == _MAX_DEPTH
+        kept = (name for name in folders if name not in _SKIPPED and not name.startswith("."))
+        folders[:] = [] if is_deepest else sorted(kept)
+        for path in (Path(folder, name) for name in sorted(names)):
+            if (seen := seen + 1) > _MAX_FILES:
+                return
+            if path.suffix in (".json", ".yaml", ".yml") and _declares_version(path):
+                yield path.relative_to(root).as_posix()
+
+
+def _declares_version(path: Path) -> bool:
+    try:
+        if path.is_symlink() or not path.is_file() or path.stat().st_size > _MAX_BYTES:
+            return False
+        data = path.read_bytes()
+    except OSError:
+        return False
+    # In UTF-16, every second byte of ASCII text is zero.
+    return bool(_VERSION.search(data.removeprefix(b"\xff\xfe").replace(b"\0", b"")))
+
+
+def _server(
+    file: Path, urls: Sequence[SplitResult], stack: Stack, services: Sequence[StackService]
+) -> tuple[str, int, str] | None:
+    """Return the service, its port and the prefix of all paths."""
+    for url in urls:
+        for service in services:
+            for port in service.settings.get("ports", ()):
+                if url.port and port.get("published") == str(url.port):
+                    return service.name, port["target"], url.path
+            if url.hostname in host_names(service):
+                return service.name, url.port or _http_port(stack, service, urls) or 80, url.path
+    ports = {each.name: _http_port(stack, each, urls) for each in services}
+    serving = [each for each in services if ports[each.name]]
+    if not serving:
+        return None
+    best = max(serving, key=lambda service: _likelihood(file, service))
+    return best.name, ports[best.name], urls[0].path if urls else ""
+
+
+def _likelihood(file: Path, service: StackService) -> tuple[int, ...]:
+    """Rank a service by the evidence that a file describes it."""
+    settings = service.settings
+    sources = [settings.get("build", {}).get("context")]
+    sources += [e.get("source") for e in settings.get("volumes", ()) if e["type"] == "bind"]
+    # A viewer for API documentation mounts the file too.
+    is_viewer = re.search("swagger|redoc", settings.get("image", ""))
+    return (
+        not is_viewer,
+        max((len(Path(e).parts) for e in sources if e and file.is_relative_to(e)), default=0),
+        service.name in (file.parent.name, *re.split(r"[._-]", file.stem)),
+        bool(re.search("api|backend", service.name)),
+        "ports" in settings,
+        "build" in settings,
+    )
+
+
+def _http_port(stack: Stack, service: StackService, urls: Sequence[SplitResult]) -> int:
+    """Return the port on which a service is most likely to serve HTTP, or 0."""
+    declared = list(stack.port_names.get(service.name, {}).values())
+    check = " ".join(service.settings.get("healthcheck", {}).get("test", ()))
+    variable = service.settings.get("environment", {}).get("PORT", "")
+    candidates = [
+        *(url.port for url in urls if url.port in declared),
+        *(port for port in declared if WELL_KNOWN_NAMES.get(port) == "http"),
+        *map(int, _LOCAL_URL.findall(check) if re.search("http|curl|wget", check) else ()),
+        *declared,
+        *([int(variable)] if re.fullmatch(r"[1-9][0-9]{1,3}", variable) else ()),
+    ]
+    return next((e for e in candidates if e and WELL_KNOWN_NAMES.get(e, "http") == "http"), 0)

@@ -1,0 +1,204 @@
+"""`planc init` next to a Compose file writes a plan for that stack."""
+
+from __future__ import annotations
+
+import json
+import re
+import shutil
+from pathlib import Path
+
+import pytest
+
+from planc.cli.main import main
+from planc.cli.verbs import init
+from planc_vocabulary.compose.loader import DEFAULT_FILES
+
+SUITE = Path(__file__).parents[2] / "plans/compose"
+STACK = """\
+services:
+  web-app:
+    image: web
+    ports: ["9000:3000"]
+    links: [search]
+    environment:
+      DB: jdbc:postgresql://postgres:secret@store:5432/search
+      BROKERS: other:1,queue:9092
+      POSTGRES_USER: postgres
+  search: {image: search}
+  queue: {image: queue}
+  postgres: {image: unrelated}
+  db:
+    image: db
+    networks: {default: {aliases: [store]}}
+  schema: {image: schema, depends_on: [db]}
+  seed-data: {image: seed, depends_on: [db]}
+  worker:
+    image: worker
+    depends_on: {schema: {condition: service_completed_successfully}}
+  debug: {image: debug, profiles: [debug]}
+"""
+FILE = {"name": "f", "in": "formData", "required": True, "type": "file"}
+SWAGGER = {
+    "swagger": "2.0",
+    "host": "localhost:9000",
+    "basePath": "/v1/",
+    "parameters": {"Id": {"name": "id", "in": "path", "type": "integer", "minimum": 7}},
+    "paths": {
+        "/pets/{id}": {
+            "parameters": [{"$ref": "#/parameters/Id"}],
+            "get": {"operationId": "get", "responses": {"404": {}}},
+            "delete": {},
+            "put": {"parameters": [{"name": "b", "in": "body", "schema": {"$ref": "pet.yaml"}}]},
+        },
+        "/login": {
+            "post": {
+                "parameters": [
+                    {"name": "u", "in": "formData", "required": True, "type": "string"},
+                    {"name": "X-Id", "in": "header", "required": True, "enum": ["{a}"]},
+                    {"name": "q", "in": "query", "required": True, "default": ["a b", "c"]},
+                ]
+            }
+        },
+        "/photo": {"post": {"parameters": [FILE]}},
+        "/broken": {"get": {"parameters": [3]}},
+    },
+}  # fmt: skip
+PET = r"""
+type: object
+example: {"in": "a \"{b}\"\n# c", "x-y": -1.5e-7, true: null, "if": [false, {}]}
+"""
+MISSING_FOR_DOCKER = init._missing_for_docker
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    # The probe of the engine is another process.
+    monkeypatch.setattr(init, "_missing_for_docker", lambda root: ())
+
+
+def plan(capsys: pytest.CaptureFixture[str]) -> str:
+    """Run `planc init`, and return its plan with single spaces."""
+    for command in (["init"], ["check"], ["fmt", "--check"], ["lint"]):
+        assert main(command) == 0, capsys.readouterr().out
+    return re.sub(" +", " ", Path("plans/stack.plan").read_text())
+
+
+def files() -> dict[Path, bytes]:
+    return {path: path.read_bytes() for path in Path().rglob("*") if path.is_file()}
+
+
+@pytest.mark.parametrize("name", DEFAULT_FILES)
+def test_each_standard_name_is_found(name: str, capsys: pytest.CaptureFixture[str]) -> None:
+    Path(name).write_bytes(b"\xef\xbb\xbfservices:\r\n  only: {image: x}\r\n")
+    assert f'use "{name}"' in plan(capsys)
+    assert "  planc run  " in capsys.readouterr().out
+
+
+def test_services_and_dependencies_get_faults_and_jobs_do_not(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    Path("compose.yaml").write_text(STACK)
+    text = plan(capsys)
+    services = ["web_app", "search", "queue", "postgres", "db", "worker"]
+    links = {("web_app", "search"), ("web_app", "db"), ("web_app", "queue"), ("worker", "db")}
+    assert re.findall(r"restart (\w+)", text) == services
+    assert re.findall(r"wait until ready\((\w+)\)", text) == services
+    assert set(re.findall(r"partition (\w+) \| (\w+)", text)) == links
+    assert set(re.findall(r"slow links between (\w+) and (\w+)", text)) == links
+    assert text.count("recovery()") == len(services) + 2 * len(links)
+    assert "extend seed_data {" in text
+    assert "secret" not in text
+
+
+def test_a_swagger_file_becomes_a_client(capsys: pytest.CaptureFixture[str]) -> None:
+    Path("compose.yaml").write_text(STACK)
+    Path("spec.json").write_text(json.dumps(SWAGGER))
+    Path("pet.yaml").write_text(PET)
+    text = plan(capsys)
+    assert "client web_app_client over http on port 3000" in text
+    assert 'get_get() GET "/v1/pets/7"' in text
+    assert 'POST "/v1/login?q=a+b&q=c" header "X-Id" "{{a}}"' in text
+    assert 'body "u=example"' in text
+    assert r'"a \"{{b}}\"\n# c"' in text
+    assert "mix get_get 34%, put_pets_id 33%, post_login 33%" in text
+    output = capsys.readouterr().out
+    assert "left out POST /photo: it uploads a file" in output
+    assert "left out GET /broken: its description is malformed" in output
+
+
+def test_an_openapi_file_belongs_to_the_service_that_is_built_from_its_folder(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    shutil.copytree(SUITE, ".", ignore=shutil.ignore_patterns("*.plan"), dirs_exist_ok=True)
+    text = plan(capsys)
+    assert "workload gateway_traffic on gateway" in text
+    assert 'set_price() PUT "/prices/example" json { cents: 1 }' in text
+    assert "wait until call gateway_client.get_order() on gateway has code < 500" in text
+
+
+def test_the_files_of_the_project_are_kept(capsys: pytest.CaptureFixture[str]) -> None:
+    Path("compose.yaml").write_text(STACK)
+    for name in ("reports/sales.csv", "generated/api.py", ".gitignore", "pyproject.toml"):
+        Path(name).parent.mkdir(exist_ok=True)
+        Path(name).write_text("# mine\n")
+    before = files()
+    plan(capsys)
+    assert before.items() <= files().items()
+    assert "reports: planc-reports" in Path("planc.yaml").read_text()
+    before = files()
+    assert main(["init"]) == 2
+    assert "stack.plan` already exists" in capsys.readouterr().err
+    assert files() == before
+
+
+def test_an_existing_configuration_is_used(capsys: pytest.CaptureFixture[str]) -> None:
+    Path("compose.yaml").write_text(STACK)
+    Path("planc.yaml").write_text("plans: chaos\n")
+    assert main(["init"]) == 0
+    assert Path("chaos/stack.plan").exists()
+    assert "planc run --on docker" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize("broken", ["    depends_on: [nothing]", "   ports: [", "    restart: 7"])
+def test_a_broken_file_is_reported_with_its_line(
+    broken: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    Path("compose.yaml").write_text(f"services:\n  a:\n    image: x\n{broken}\n")
+    assert main(["init"]) == 2
+    assert re.search(r"error\[PLC\d+\].*compose.yaml:4:", capsys.readouterr().out, re.DOTALL)
+    assert list(files()) == [Path("compose.yaml")]
+
+
+def test_a_refused_service_can_be_left_out_of_the_plan(capsys: pytest.CaptureFixture[str]) -> None:
+    Path("compose.yaml").write_text("services:\n  a: {image: x, privileged: true}\n")
+    assert main(["init"]) == 2
+    assert "refused" in capsys.readouterr().out
+    assert Path("planc.yaml").exists()
+
+
+def test_the_example_is_still_available() -> None:
+    Path("compose.yaml").write_text(STACK)
+    assert main(["init", "--example"]) == 0
+    assert Path("plans/first.plan").exists()
+
+
+@pytest.mark.process
+def test_a_missing_engine_is_reported_with_a_fix(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr(init, "_missing_for_docker", MISSING_FOR_DOCKER)
+    monkeypatch.setenv("DOCKER_HOST", f"unix://{Path.cwd()}/missing.sock")
+    Path("compose.yaml").write_text(STACK)
+    assert main(["init"]) == 0
+    assert re.search("before the first run: .*install docker", capsys.readouterr().out)
+
+
+@pytest.mark.process
+def test_the_pytest_setup_of_the_project_is_ignored(capfd: pytest.CaptureFixture[str]) -> None:
+    Path("conftest.py").write_text("import a_package_of_the_application\n")
+    Path("pyproject.toml").write_text('[tool.pytest.ini_options]\naddopts = "--no-such-option"\n')
+    assert main(["init"]) == 0
+    with Path("planc.yaml").open("a") as config:
+        config.write("pytest: isolated\n")
+    assert main(["run", "-k", "latest"]) == 0, capfd.readouterr()
