@@ -40,6 +40,10 @@ class LibraryUse:
     """Relative to the project root, so that it resolves wherever a finding is saved."""
     alias: str | None
     names: frozenset[str]
+    options: str = ""
+    """The clauses `with`, `profiles` and `without` of a Compose file."""
+    is_required: bool = False
+    """Whether it declares or extends groups that start although the scenario does not name them."""
 
 
 @dataclass(frozen=True)

@@ -15,6 +15,7 @@ from planc.errors import UsageError
 from planc.hunt.base_scenario import COUNTED_LOAD_SECONDS, BaseScenario, LibraryUse, Load, Step
 from planc.hunt.case_expansion import expand_cases
 from planc.hunt.cluster_variants import apply_cluster_variants, collect_cluster_variants
+from planc.hunt.compose_stacks import stack_use, with_compose_links
 from planc.hunt.fault_model import (
     FaultKinds,
     build_fault_models,
@@ -59,7 +60,7 @@ _SETTLE = n.Wait(GENERATED, quantity(_SETTLE_SECONDS, "s"))
 """Replaces a wait for a condition that may never hold under other faults. It also precedes the
 calls after the load."""
 _CHECKS_AND_MARKS = (n.Always, n.Never, n.Expect, n.Eventually, n.Stays, n.Mark)
-_MAY_NAME_FILES = (n.PythonCall, n.Service, n.Client, n.Mock, n.Machine, n.Schedule)
+_MAY_NAME_FILES = (n.PythonCall, n.Service, n.Client, n.Mock, n.Machine, n.Schedule, n.Extend)
 
 
 def load_base_scenarios(
@@ -197,7 +198,10 @@ class _PlanLoader:
             target_index=steps.target_index,
             invariants=invariants,
             fault_models=tuple(
-                build_fault_models(plan, scenario, self._facts.tested_faults, self._config)
+                with_compose_links(
+                    build_fault_models(plan, scenario, self._facts.tested_faults, self._config),
+                    self._file,
+                )
             ),
             services=frozenset(each.key for each in services),
             planted_bugs=frozenset(plant.name for each in services for plant in each.plants),
@@ -237,22 +241,30 @@ class _PlanLoader:
     def _needed_declarations(self, roots: Sequence[n.Node]) -> tuple[n.Node, ...]:
         """Return the plan's declarations that some nodes depend on, in source order."""
         declared = {declared_name(each): each for each in self._file.tree.declarations}
+        extensions = [each for each in self._file.tree.declarations if isinstance(each, n.Extend)]
         needed: set[str] = set()
-        pending = list(roots)
+        pending = [*roots, *extensions]
         while pending:
             for name in names_in(pending.pop()):
                 if name in declared and name not in needed:
                     needed.add(name)
                     pending.append(declared[name])
-        return tuple(each for name, each in declared.items() if name in needed)
+        return tuple(
+            each
+            for each in self._file.tree.declarations
+            if isinstance(each, n.Extend) or declared_name(each) in needed
+        )
 
     def _needed_libraries(self, roots: tuple[n.Node, ...]) -> Iterator[LibraryUse]:
         needed = frozenset(names_in(roots))
         for use in self._file.uses:
             alias = use.node.alias.id if use.node.alias else None
             exported = [alias] if alias else map(declared_name, use.file.tree.declarations)
-            if names := needed.intersection(exported):
-                yield LibraryUse(use.file.path, alias, names)
+            parts = (each for file in use.file.reach() for each in file.tree.declarations)
+            is_required = any(isinstance(each, n.UseStack | n.Extend) for each in parts)
+            if (names := needed.intersection(exported)) or is_required:
+                yield LibraryUse(use.file.path, alias, names, is_required=is_required)
+        yield from map(stack_use, self._file.stacks)
 
 
 class _Steps:

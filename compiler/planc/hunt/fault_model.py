@@ -159,7 +159,7 @@ def build_fault_models(
 
 def is_stack(clusters: Sequence[m.Cluster]) -> bool:
     """Return whether clusters are services that depend on each other."""
-    return any(cluster.depends for cluster in clusters)
+    return any(cluster.depends or cluster.stack for cluster in clusters)
 
 
 def _is_job(plan: m.Plan, cluster: m.Cluster) -> bool:

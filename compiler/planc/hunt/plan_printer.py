@@ -59,8 +59,8 @@ class _PlanPrinter:
         header = "\n".join((" {", *map(text, base.header), "}")) if base.header else ""
         yield from (f'plan "{FINDING_TITLE_PREFIX}{title}"{header}', "")
         for use in base.uses:
-            if use.names & used:
-                yield f'use "{use.path}"' + (f" as {use.alias}" if use.alias else "")
+            if use.is_required or use.names & used:
+                yield f'use "{use.path}"{use.options}' + (f" as {use.alias}" if use.alias else "")
         yield ""
         for declaration in declarations:
             yield from (*self._step(declaration), "")
