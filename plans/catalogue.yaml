@@ -164,3 +164,9 @@ models_and_api:
     api-compat:         "v1 clients work against a v2 server; the incompatible change is found"
     api-browser:        "a web page served by the system is driven in a real browser and a screenshot kept"
     flow-e2e:           "login, submit, observe, recover: a whole user journey over several services"
+stack:
+  rows:
+    stk-retry:          "a request that a proxy retries takes effect once"
+    stk-outbox:         "an acknowledged order reaches the worker although the queue was unreachable"
+    stk-cache:          "a cache that missed an invalidation serves no stale value"
+    stk-reconnect:      "a service reconnects after its database has restarted"

@@ -1,0 +1,3 @@
+FROM planc.invalid/python
+COPY api.py /
+CMD ["python", "/api.py"]

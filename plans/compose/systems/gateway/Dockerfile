@@ -1,0 +1,3 @@
+FROM planc.invalid/node
+COPY gateway.js /
+CMD ["node", "/gateway.js"]

@@ -1,0 +1,3 @@
+FROM planc.invalid/python
+COPY worker.py /
+CMD ["python", "/worker.py"]
