@@ -7,6 +7,7 @@ import functools
 import os
 import sys
 from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -16,7 +17,10 @@ from planc_runtime.backends.docker import engine_probe
 from planc_runtime.backends.docker.cluster_environment import DockerWorld
 from planc_runtime.backends.docker.node import DockerNode
 from planc_runtime.engine.nodes.program_lookup import REQUIRE_SYSTEMS
+from planc_runtime.interfaces.container import Container
+from planc_runtime.interfaces.images import ProjectRun
 from planc_runtime.interfaces.node import Launch, NodeInfo, StopPolicy
+from support.base_image import import_image
 
 _examined = functools.cache(engine_probe.probe)
 
@@ -37,6 +41,7 @@ class Stage:
 
     def __init__(self, world: DockerWorld) -> None:
         self.world = world
+        self.launches: dict[DockerNode, Launch] = {}
 
     def place(self, name: str) -> DockerNode:
         return self.world.node(self.world.place(name, {"tcp": 7101}))
@@ -53,6 +58,59 @@ class Stage:
         info = NodeInfo(place.name, place.address, place.ports, place.data, "c", 1, ())
         policy = StopPolicy(kill_after=launch.pop("kill_after", 5.0))
         await node.start(Launch(info, argv=argv, stop=policy, **launch))
+
+    async def containers(
+        self, run: ProjectRun | None = None, **containers: Container
+    ) -> list[DockerNode]:
+        """Prepare nodes as the engine does, without starting them."""
+        nodes = [self.place(name) for name in containers]
+        for node, container in zip(nodes, containers.values(), strict=True):
+            self.launches[node] = launch_of(node.placement.name, container)
+        launches = {node.placement.name: self.launches[node] for node in nodes}
+        await self.world.prepare_containers(launches, run or ProjectRun())
+        return nodes
+
+    async def output(self, node: DockerNode, **changes: Any) -> list[str]:
+        """Run a node to its end, with changes to its container, and return the new log lines."""
+        launch, before = self.launches[node], node.log.size()
+        assert launch.container is not None
+        await node.start(replace(launch, container=replace(launch.container, **changes)))
+        await node.wait_exit()
+        return node.log.read(before).decode().splitlines()
+
+
+def launch_of(service: str, container: Container | None, **launch: Any) -> Launch:
+    info = NodeInfo(service, "", {}, Path(), "c", 1, ())
+    return Launch(info, service=service, container=container, **launch)
+
+
+def script(text: str) -> tuple[str, ...]:
+    return ("sh", "-c", text)
+
+
+def server_image() -> str:
+    """Import an image that starts like the official ones: as root, in a volume that it hands to
+    the server's user.
+    """
+    require_engine()
+    entry = (
+        '#!/bin/sh\n[ "$(id -u)" = 0 ] || exec "$@"\nchown -R server /data\n'
+        'exec setpriv --reuid server --regid server --clear-groups "$@"\n'
+    )
+    return import_image(
+        "planc-test/server:1",
+        users={"server": 999},
+        files={"/entry.sh": entry, "/data/seed": "from the image\n"},
+        changes=[
+            'ENTRYPOINT ["/entry.sh"]',
+            'CMD ["sh", "-c", "echo $(id -u) $PWD $FLAVOR $(cat seed)"]',
+            "WORKDIR /data",
+            "VOLUME /data",
+            "ENV FLAVOR=plain",
+            "EXPOSE 80 53/udp",
+            "STOPSIGNAL SIGQUIT",
+        ],
+    )
 
 
 Run = Callable[..., Any]
