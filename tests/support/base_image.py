@@ -14,6 +14,7 @@ engine already has an identical one. The script needs only the standard library.
 from __future__ import annotations
 
 import argparse
+import contextlib
 import hashlib
 import io
 import os
@@ -62,6 +63,7 @@ def import_image(
     options = [f"--change={change}" for change in (*changes, f"LABEL {_LABEL}={digest}")]
     command = ["docker", "import", *options, "-", name]
     with (
+        contextlib.suppress(BrokenPipeError),  # The engine has refused, and docker says why.
         subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as docker,
         tarfile.open(fileobj=docker.stdin, mode="w|") as archive,
     ):

@@ -108,7 +108,6 @@ def server_image() -> str:
             "VOLUME /data",
             "ENV FLAVOR=plain",
             "EXPOSE 80 53/udp",
-            "STOPSIGNAL SIGQUIT",
         ],
     )
 

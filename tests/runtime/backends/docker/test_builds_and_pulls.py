@@ -8,6 +8,7 @@ import contextlib
 import json
 import os
 import random
+import re
 import shutil
 import subprocess
 import time
@@ -207,6 +208,8 @@ def test_the_context_has_the_files_that_docker_sends(project: Project, seed: int
         draw.choice(["", "", "!", "/", "./"]) + "/".join(draw.choices(parts, k=draw.randint(1, 3)))
         for _ in range(6)
     ]
+    # Older versions of Docker overlook an exception that has a wildcard before its last part.
+    patterns = [line for line in patterns if not re.match(r"!.*[*?].*/|!.*\*\*", line)]
     project.write(**{".dockerignore": "\r\n".join(["# a comment", *patterns])})
     program = build_tools.buildkit_program(os.environ["PATH"]) or pytest.skip("needs BuildKit")
     sent, dockerfile = project.folder.parent / "sent", project.folder.parent / "Dockerfile"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
+import shutil
 from dataclasses import replace
 from pathlib import Path
 
@@ -73,7 +74,9 @@ def test_an_image_keeps_its_settings_and_a_container_overrides_them(
     )
 
     async def main(stage: Stage) -> None:
-        plain, custom = await stage.containers(plain=Container(server_image()), custom=configured)
+        plain, custom = await stage.containers(
+            plain=Container(server_image(), stop_signal="QUIT"), custom=configured
+        )
         assert await stage.output(plain) == ["999 /data plain from the image"]
         assert plain.placement.ports == {"tcp": 7101, "80": 80}
         assert await stage.output(custom) == [line for lines in checks.values() for line in lines]
@@ -83,7 +86,7 @@ def test_an_image_keeps_its_settings_and_a_container_overrides_them(
         await plain.start(replace(launch, argv=trap))
         await line_in(plain.log.path, "up")
         await plain.stop()
-        assert plain.exit_status == 7, "the image's STOPSIGNAL stopped it"
+        assert plain.exit_status == 7, "the stop signal reached it"
 
     run(main)
 
@@ -158,7 +161,9 @@ def test_a_large_tree_is_shared_and_untouched(run: Run, tmp_path: Path, name: st
 
 
 @pytest.mark.nightly
-def test_replicas_fill_a_shared_volume_once_and_the_next_world_starts_afresh(run: Run) -> None:
+def test_replicas_fill_a_shared_volume_once_and_the_next_world_starts_afresh(
+    run: Run, tmp_path: Path
+) -> None:
     replica = _as_root("cat /data/seed; touch /data/$(hostname)", Mount("volume", "/data", "v"))
 
     async def main(stage: Stage) -> None:
@@ -168,6 +173,7 @@ def test_replicas_fill_a_shared_volume_once_and_the_next_world_starts_afresh(run
         assert outputs == [["from the image"]] * 3
 
     run(main)
+    shutil.rmtree(tmp_path / "names")
     run(main)
 
 

@@ -47,8 +47,7 @@ class ContextArchive:
         text = self.text.encode("utf-8", "surrogateescape")
         digest = hashlib.sha256(text)
         with tarfile.open(fileobj=file or io.BytesIO(), mode="w") as archive:
-            # The `docker` program recognizes an archive by its first block, so the first entry
-            # must not need an extended header.
+            # `docker` recognizes an archive only if its first header is a plain one.
             root = tarfile.TarInfo(".")
             root.type, root.mode = tarfile.DIRTYPE, 0o755
             archive.addfile(root)
