@@ -5,7 +5,7 @@ from __future__ import annotations
 import fnmatch
 import os
 import stat
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from random import Random
@@ -16,10 +16,13 @@ from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
 
 _MAX_LISTED = 4
 
+Volumes = Mapping[str, Path]
+"""The host's directory for each mount point of a container."""
+
 
 class SizeChange(NamedTuple):
     file: str
-    """Relative to the data directory."""
+    """Relative to the data directory, or absolute in a container."""
     before: int
     after: int | None
     """The remaining size in bytes, or None if the file was deleted."""
@@ -29,10 +32,34 @@ class SizeChange(NamedTuple):
         return f"{self.file}, {remaining} of {self.before}"
 
 
-def matching_files(data: Path, pattern: str) -> dict[str, int]:
+def matching_files(data: Path, pattern: str, volumes: Volumes | None = None) -> dict[str, int]:
     """Return the sizes of the regular files in `data` that match, sorted by path. Links are
     skipped.
+
+    The files of volumes follow under their paths in the container. A pattern matches such a path,
+    or its part inside the volume.
     """
+    sizes = _sizes(data, pattern)
+    found = {data / name for name in sizes} if volumes else set()
+    for point, folder in sorted((volumes or {}).items()):
+        # A node could have replaced a directory that is mounted with a link to the user's files.
+        for name, size in {} if folder.is_symlink() else _sizes(folder, "*").items():
+            matched = f"{point}/{name}" if pattern.startswith("/") else name
+            if fnmatch.fnmatch(matched, pattern) and folder / name not in found:
+                found.add(folder / name)
+                sizes[f"{point}/{name}"] = size
+    return sizes
+
+
+def locate(data: Path, name: str, volumes: Volumes | None = None) -> Path:
+    """Return the host's path of a file that `matching_files` has named."""
+    for point, folder in sorted((volumes or {}).items(), reverse=True):
+        if name.startswith(f"{point}/"):
+            return folder / name[len(point) + 1 :]
+    return data / name
+
+
+def _sizes(data: Path, pattern: str) -> dict[str, int]:
     sizes = {}
     for path in sorted(Path(folder, name) for folder, _, names in os.walk(data) for name in names):
         name = path.relative_to(data).as_posix()
@@ -59,16 +86,18 @@ def open_writable(path: Path) -> Iterator[int]:
         os.close(handle)
 
 
-def damage(data: Path, pattern: str, what: Damage, draw: Random) -> list[SizeChange]:
+def damage(
+    data: Path, pattern: str, what: Damage, draw: Random, volumes: Volumes | None = None
+) -> list[SizeChange]:
     """Damage every file in `data` whose relative path matches, and return the sizes read back."""
     result = []
-    for name, before in matching_files(data, pattern).items():
-        remaining = what(before, draw)
+    for name, before in matching_files(data, pattern, volumes).items():
+        file, remaining = locate(data, name, volumes), what(before, draw)
         with suppress(FileNotFoundError):
             if remaining is None:
-                (data / name).unlink()
+                file.unlink()
             else:
-                with open_writable(data / name) as handle:
+                with open_writable(file) as handle:
                     os.ftruncate(handle, remaining)
                     remaining = os.fstat(handle).st_size
             result.append(SizeChange(name, before, remaining))

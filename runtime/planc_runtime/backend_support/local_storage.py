@@ -68,13 +68,14 @@ class LocalFiles:
         os.chown(self._root, uid, gid)
 
     def download(self, target: Path) -> None:
-        _copy_files(self._root, target)
+        copy_files(self._root, target)
 
     def upload(self, source: Path) -> None:
-        _copy_files(source, self._root)
+        copy_files(source, self._root)
 
 
-def _copy_files(source: Path, target: Path) -> None:
+def copy_files(source: Path, target: Path) -> None:
+    """Copy all regular files, with their permissions and owners."""
     for name in matching_files(source, "*"):
         (target / name).parent.mkdir(parents=True, exist_ok=True)
         (target / name).unlink(missing_ok=True)

@@ -9,14 +9,6 @@ from typing import Any
 
 _LIFECYCLE = frozenset({"crash", "stop", "restart", "pause", "signal", "probe"})
 _QUOTA = "throttle_cpu"
-FILES = frozenset({"fill_disk", "lose_unsynced"})
-"""Capabilities that require all file changes to be intercepted."""
-NEED_INTERCEPTION = FILES | {"slow_disk", "fail_fsync"}
-"""Capabilities that require the program to start with its system calls intercepted."""
-IMAGE_REASON = (
-    "the container engine starts the programs of an image, so planc cannot intercept their "
-    "system calls"
-)
 
 
 def detect(

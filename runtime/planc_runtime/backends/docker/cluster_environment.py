@@ -13,14 +13,12 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
-from planc_runtime.backend_support.file_damage import damage as damaged
 from planc_runtime.backend_support.file_damage import damage_evidence
 from planc_runtime.backend_support.launch import node_coverage
 from planc_runtime.backends.docker import (
     capabilities,
     host_command_server,
     host_commands,
-    launcher,
     pause_fault,
 )
 from planc_runtime.backends.docker.config import DockerConfig
@@ -32,10 +30,12 @@ from planc_runtime.backends.docker.exit_events import ExitWatcher
 from planc_runtime.backends.docker.host_faults import DockerHostFaults
 from planc_runtime.backends.docker.host_image_builder import ensure_image
 from planc_runtime.backends.docker.images.store import ImageStore
+from planc_runtime.backends.docker.instrumentation import Instrumentation
 from planc_runtime.backends.docker.netns_client import ContainerNetwork, open_network
 from planc_runtime.backends.docker.netns_holder_containers import NetworkHolders
 from planc_runtime.backends.docker.node import DockerNode, HostFaultCalls
 from planc_runtime.backends.docker.node_commands import ContainerCommands
+from planc_runtime.backends.docker.node_disk import FileAccess, remove_journals
 from planc_runtime.backends.docker.ownership_labels import Labels
 from planc_runtime.backends.docker.reaper_client import Reaper, remove_orphans
 from planc_runtime.backends.docker.storage.bind_copies import BindCopies
@@ -120,14 +120,24 @@ class DockerWorld:
         self._specs = SpecBuilder(
             self._settings, self._run_labels, image, names, self._images, self._volumes
         )
-        api = ExecApi(self._engine.socket, lambda pid: network.rpc.request("kill_command", pid=pid))
-        self._commands = ContainerCommands(
-            self._engine, api, self._nodes, image, self._has_image, self._idle_spec
-        )
-        NODE_PROGRAMS.set(self._commands.run_for_client)
         self.capabilities, self.missing = capabilities.detect(
             network.capabilities, network.missing, await self._engine.request(self._engine.info)
         )
+        directory, faults = self._settings.directory, self._settings.faults & self.capabilities
+        self._instrumentation = Instrumentation(
+            self._engine, network.rpc, faults, directory, self._volumes.root
+        )
+        api = ExecApi(self._engine.socket, lambda pid: network.rpc.request("kill_command", pid=pid))
+        self._commands = ContainerCommands(
+            self._engine,
+            api,
+            self._instrumentation,
+            self._nodes,
+            image,
+            self._has_image,
+            self._spec,
+        )
+        NODE_PROGRAMS.set(self._commands.run_for_client)
         self._began = self._loop.time()
 
     @property
@@ -158,7 +168,15 @@ class DockerWorld:
         )
         self._holders.add(name)
         fault_calls = HostFaultCalls(self._send_state, self._forget)
-        node = DockerNode(placement, self._engine, self._specs, self._holders, fault_calls)
+        node = DockerNode(
+            placement,
+            self._engine,
+            self._specs,
+            self._holders,
+            fault_calls,
+            self._instrumentation,
+            FileAccess(self.network.rpc),
+        )
         self._nodes[name] = node
         return placement
 
@@ -211,13 +229,12 @@ class DockerWorld:
     def _has_image(self, launch: Launch) -> bool:
         return launch.container is not None or self.uses_image(launch.service)
 
-    async def _idle_spec(self, node: DockerNode, launch: Launch) -> ContainerSpec:
+    async def _spec(self, node: DockerNode, launch: Launch) -> ContainerSpec:
+        """Return the settings of a node's container, which may not have been created yet."""
         if node.container is not None:
-            spec = node.container.spec
-        else:
-            holder = await self._holders.of(node.placement.name, launch.container)
-            spec = await self._specs.make(launch, node.placement, holder)
-        return launcher.idle(spec, self._settings.directory.absolute() / "names")
+            return node.container.spec
+        holder = await self._holders.of(node.placement.name, launch.container)
+        return await self._specs.make(launch, node.placement, holder)
 
     async def impair(self, pairs: Pairs, rule: LinkRule) -> FaultHandle:
         await self._holders.ready({name for pair in pairs for name in pair})
@@ -239,19 +256,20 @@ class DockerWorld:
         return await self._faults.flip_bits(self._nodes[node], glob, count)
 
     async def damage_files(self, node: str, glob: str, damage: Damage, draw: Random) -> Evidence:
-        data = self._nodes[node].placement.data
-        return damage_evidence(
-            node, glob, await asyncio.to_thread(damaged, data, glob, damage, draw)
-        )
+        changes = await asyncio.to_thread(self._nodes[node].files.damage, glob, damage, draw)
+        return damage_evidence(node, glob, changes)
 
     async def set_disk(self, node: str, rule: DiskRule) -> FaultHandle:
         wanted = {"fill_disk": rule.full, "slow_disk": rule.delay, "fail_fsync": rule.fail_sync}
-        self._require(node, *(name for name, requested in wanted.items() if requested))
+        self._require(*(name for name, requested in wanted.items() if requested))
         return await self._faults.set_disk(self._nodes[node], rule)
 
     async def lose_unsynced(self, node: str) -> Evidence:
-        self._require(node, "lose_unsynced")
-        return await self._faults.cut_power(self._nodes[node], self._specs.store(node))
+        self._require("lose_unsynced")
+        running = [other for other in self._nodes.values() if other.incarnation is not None]
+        in_use = [folder.resolve() for other in running for folder in other.volumes().values()]
+        stores = self._instrumentation.stores(node)
+        return await self._faults.cut_power(self._nodes[node], stores, in_use)
 
     def set_names(
         self,
@@ -287,17 +305,12 @@ class DockerWorld:
         ]
         return float(self.network.rpc.request("cpu_wait", pids=pids)["seconds"])
 
-    def _require(self, node: str, *wanted: str) -> None:
-        """Raise NotSupported unless the node's program was started with its system calls
-        intercepted.
-        """
-        container = self._nodes[node].container
+    def _require(self, *wanted: str) -> None:
+        """Raise NotSupported unless programs were started with their system calls intercepted."""
         for capability in wanted:
             reason = self.missing.get(capability, "")
             if capability not in self._settings.faults:
                 reason = "the fault was not declared before the nodes started (Settings.faults)"
-            elif container is not None and not container.spec.watched:
-                reason = capabilities.IMAGE_REASON
             if reason:
                 raise NotSupported(self.name, f"{capability.replace('_', ' ')} here: {reason}")
 
@@ -326,6 +339,7 @@ class DockerWorld:
             await self._end_nodes()
             if self._network is not None:
                 await self._holders.close()
+                self._remove_journals()
             await self._reaper.finish()
         finally:
             # Without this, a second Ctrl-C would leave the containers running until this process
@@ -337,6 +351,10 @@ class DockerWorld:
             self._engine.close()
             (self._settings.directory / host_command_server.SOCKET).unlink(missing_ok=True)
             node_coverage.remove_partial_data(self._settings.directory)
+
+    def _remove_journals(self) -> None:
+        with contextlib.suppress(CannotRun, OSError):
+            FileAccess(self.network.rpc)(remove_journals, self._settings.directory.absolute())
 
     async def _end_nodes(self) -> None:
         """Kill the nodes, or stop them gracefully if they must save coverage data."""

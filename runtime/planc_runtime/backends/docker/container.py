@@ -32,8 +32,6 @@ class ContainerSpec:
     labels: Mapping[str, str]
     network: str
     """The container whose network namespace this one shares."""
-    watched: bool = False
-    """True if the netns server intercepts its file system calls."""
     user: str = ""
     """The user, as the engine accepts it. The empty text is the user of the image."""
     volumes: Mapping[str, Path] = field(default_factory=dict)

@@ -8,14 +8,12 @@ same paths. That is why a plan for `local` also works on `docker`. For a node wi
 
 from __future__ import annotations
 
-import json
-import sys
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.backend_support.launch import command_line
+from planc_runtime.backend_support.launch import command_line, user_prefix
 from planc_runtime.backends.docker import container_options, host_image_builder
-from planc_runtime.backends.docker.capabilities import FILES, NEED_INTERCEPTION
 from planc_runtime.backends.docker.container import ContainerSpec
 from planc_runtime.backends.docker.image_process import image_process, own_user
 from planc_runtime.backends.docker.images.image import Image
@@ -26,11 +24,6 @@ from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.container import Container
 from planc_runtime.interfaces.node import Launch, Placement
 
-_SHIM = (
-    "import sys; sys.path.insert(0, sys.argv.pop(1));"
-    "from planc_runtime.backends.docker.seccomp_shim import main; main()"
-)
-_STORES = "disks"
 _BIN_DIRECTORIES = ("bin", "sbin", "shims")
 _LIBRARIES = ("lib", "libexec")
 _RESOLVER_FILES = {
@@ -71,22 +64,24 @@ class SpecBuilder:
         return await self._on_image(launch, placement, holder, image)
 
     def _on_host_files(self, launch: Launch, placement: Placement, holder: str) -> ContainerSpec:
-        watched = bool(self._settings.faults & NEED_INTERCEPTION)
-        argv = command_line.command(launch, placement)
+        prefix = user_prefix.of(launch)
+        argv = command_line.command(
+            replace(launch, argv=launch.argv and launch.argv[len(prefix) :]), placement
+        )
         program = Path(argv[0])
-        if watched:
-            argv = [*self._interception_prefix(placement), *argv]
+        # The prefix lets the user traverse a closed directory above its data.
+        capabilities = ["DAC_READ_SEARCH"] if any("dac_read_search" in w for w in prefix) else []
         return ContainerSpec(
             name=placement.name,
             image=self._host_image,
-            argv=tuple(argv),
+            argv=(*prefix, *argv),
             env=command_line.environment(launch, self._settings.directory),
             folder=launch.cwd or placement.data,
             mounts=tuple(self._mounts(launch, placement, program)),
             labels=self._run_labels.of(placement.name),
             network=holder,
-            watched=watched,
             user=own_user(),
+            host_config={"CapAdd": capabilities},
         )
 
     async def _on_image(
@@ -118,23 +113,6 @@ class SpecBuilder:
             config=container_options.config_of(container),
             host_config={**container_options.host_config_of(container), "Tmpfs": storage.tmpfs},
         )
-
-    def store(self, node: str) -> Path:
-        """Return the directory of a node's write journal."""
-        return self._settings.directory.absolute() / _STORES / node
-
-    def _interception_prefix(self, placement: Placement) -> list[str]:
-        """Return the command prefix that intercepts a program's system calls; see
-        `seccomp_shim`.
-        """
-        declared_faults = self._settings.faults
-        store = str(self.store(placement.name)) if "lose_unsynced" in declared_faults else None
-        if store is not None:
-            # Create it here, so that the user can delete the files that the server writes as root.
-            self.store(placement.name).mkdir(parents=True, exist_ok=True)
-        files = {"data": str(placement.data), "store": store} if declared_faults & FILES else None
-        start = ["-I", "-S", "-c", _SHIM, str(host_image_builder.PACKAGES)]
-        return [sys.executable, *start, str(self._names), json.dumps(files)]
 
     def _mounts(self, launch: Launch, placement: Placement, program: Path | None) -> list[Any]:
         """Return a node's mounts. `program` is a program of this host, or None for an image."""

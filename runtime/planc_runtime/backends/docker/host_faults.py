@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -17,7 +17,7 @@ from planc_runtime.linux.host_faults.bit_flips import BitFlipper
 from planc_runtime.linux.host_faults.effect_counter import EffectCounter
 from planc_runtime.linux.host_faults.fault_handle import HostFaultHandle, inactive_handle, inject
 from planc_runtime.linux.host_faults.fault_rule_merging import State
-from planc_runtime.linux.host_faults.power_loss import roll_back
+from planc_runtime.linux.host_faults.power_loss import roll_back_all
 
 SendState = Callable[[int, State], Awaitable[State]]
 
@@ -63,32 +63,38 @@ class DockerHostFaults:
 
         return await inject(node.host_rules.disks, rule, begin, end)
 
-    async def cut_power(self, node: DockerNode, store: Path) -> Evidence:
-        """Discard the unsynced writes of a node that is down."""
+    async def cut_power(
+        self, node: DockerNode, stores: Mapping[Path, Path], in_use: Sequence[Path]
+    ) -> Evidence:
+        """Discard the unsynced writes of a node that is down.
+
+        `in_use` are the volumes of running nodes, which must not change under them.
+        """
         name = node.placement.name
         if node.incarnation is not None:
             return skipped(
                 f"{name} is running; only a node that is down can lose its unsynced writes"
             )
-        return readback_evidence.power_cut(
-            name, await asyncio.to_thread(roll_back, node.placement.data, store)
-        )
+        loss = await asyncio.to_thread(node.files.access, roll_back_all, stores, in_use)
+        evidence = readback_evidence.power_cut(name, loss)
+        if loss is not None and not loss.seen:
+            advice = "only its volumes and its data directory lose writes"
+            return replace(evidence, proof=f"{evidence.proof}; {advice}")
+        return evidence
 
     async def set_resources(self, node: DockerNode, rule: ResourceRule) -> HostFaultHandle:
         name, host_rules = node.placement.name, node.host_rules
         if rule.files and node.incarnation is None:
             no_process = skipped(f"{name} has no process to open files")
             return inactive_handle(no_process)
-        share = _CpuQuota(node, rule)
+        share, meter = _CpuQuota(node, rule), EffectCounter()
 
         async def begin() -> Evidence:
             proofs = []
             for state in states():
-                proofs.append(
-                    readback_evidence.limit_applied(
-                        name, state, await self._send_state(node, state)
-                    )
-                )
+                incarnation, reply = node.incarnation, await self._send_state(node, state)
+                meter.begin(node.final_counters, incarnation, reply and reply["met"])
+                proofs.append(readback_evidence.limit_applied(name, state, reply))
             if rule.cpu is not None:
                 proofs.append(await share.begin())
             return readback_evidence.weakest(proofs)
@@ -96,8 +102,11 @@ class DockerHostFaults:
         async def end() -> Evidence:
             proofs = []
             for state in states():
-                reply = await self._send_state(node, state)
-                proofs.append(readback_evidence.limit_removed(name, rule, state["what"], reply))
+                incarnation, reply = node.incarnation, await self._send_state(node, state)
+                affected = meter.end(node.final_counters, incarnation, reply and reply["met"])
+                removed = readback_evidence.limit_removed(name, rule, state["what"], reply)
+                effect = fault_effect_reports.limit_effect(replace(rule, cpu=None), name, affected)
+                proofs.append(replace(removed, effect=effect))
             if rule.cpu is not None:
                 proofs.append(await share.end())
             return readback_evidence.weakest(proofs)
@@ -110,7 +119,7 @@ class DockerHostFaults:
         return await inject(host_rules.resources, rule, begin, end)
 
     async def flip_bits(self, node: DockerNode, pattern: str, count: int) -> Evidence:
-        return self._flips.flip(node.placement, pattern, count)
+        return self._flips.flip(node.placement, pattern, count, node.files.flip)
 
     async def _send_state(self, node: DockerNode, state: State) -> State | None:
         """Send a state to the netns server. Return None if the node has no running process."""

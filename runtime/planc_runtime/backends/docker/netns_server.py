@@ -11,32 +11,25 @@ It is started as `python -I -S -c ... main(folder)` and connects to a socket in 
 
 from __future__ import annotations
 
-import contextlib
-import json
 import os
 import selectors
 import signal
 import socket
-import struct
 import sys
-import time
-from collections.abc import Iterator, Set
+from collections.abc import Set
+from pathlib import Path
 from typing import Any
 
-from planc_runtime.backends.docker import host_command_server, seccomp_shim
+from planc_runtime.backends.docker import host_command_server, node_disk
+from planc_runtime.backends.docker.launcher_server import ContainerInjectors, tree_root
 from planc_runtime.linux.detection import network_mode
 from planc_runtime.linux.host_faults import feature_probe
-from planc_runtime.linux.host_faults.injector import HostFaultInjector, State
+from planc_runtime.linux.host_faults.injector import State
 from planc_runtime.linux.netns.rpc_server import ROOT, NetnsServer, Reply
 from planc_runtime.linux.process import libc, process_tree_signals, procfs
 from planc_runtime.linux.process.cpu_contention_meter import CpuWaitMeter
 
 SOCKET = "netns.sock"
-_START_TIMEOUT = 10.0
-"""Seconds that a container may take to start the node's program, and the program to identify
-itself. This takes milliseconds unless the host is overloaded.
-"""
-_TICK = 0.001
 
 
 class ContainerNetnsServer(NetnsServer):
@@ -46,47 +39,21 @@ class ContainerNetnsServer(NetnsServer):
 
     def __init__(self, channel: socket.socket, names: str, selector: selectors.BaseSelector):
         super().__init__(channel, names)
-        self._selector = selector
         self._cpu_meter = CpuWaitMeter()
-        self._injectors: dict[int, HostFaultInjector] = {}
-        """The injectors by the pid of each container's init process."""
-
-        self._shim_listener = _listen()
-        self._command_listener = host_command_server.listen(os.path.dirname(names))
-        for listener in (self._shim_listener, self._command_listener):
-            selector.register(listener, selectors.EVENT_READ)
-
-    def timeout(self) -> float | None:
-        waits = [machine.timeout() for machine in self._injectors.values()]
-        return min((wait for wait in waits if wait is not None), default=None)
+        self.injectors = ContainerInjectors(selector)
+        self._directory = os.path.dirname(names)
+        self._command_listener = host_command_server.listen(self._directory)
+        selector.register(self._command_listener, selectors.EVENT_READ)
 
     def process_events(self, ready: Set[object]) -> None:
         """Accept new programs, and handle pending system calls and clock updates."""
-        if self._shim_listener in ready:
-            self._accept_shim()
+        self.injectors.process_events(ready)
         if self._command_listener in ready:
             host_command_server.accept(self._command_listener, self.enter_host)
-        for machine in self._injectors.values():
-            machine.process_events(ready)
 
-    def _accept_shim(self) -> None:
-        """Accept the listener of a starting program, whose parent is its container's init
-        process.
-        """
-        connection, _ = self._shim_listener.accept()
-        connection.settimeout(_START_TIMEOUT)
-        with connection, contextlib.suppress(OSError):
-            files = json.loads(connection.recv(4096))
-            _, passed, _, _ = socket.recv_fds(connection, 1, 1)
-            peer = connection.getsockopt(
-                socket.SOL_SOCKET, socket.SO_PEERCRED, struct.calcsize("3i")
-            )
-            process = procfs.read(struct.unpack("3i", peer)[0])
-            if process is not None and passed:
-                self._injector(process.parent).watch(passed[0], files)
-
-    def _injector(self, pid: int) -> HostFaultInjector:
-        return self._injectors.setdefault(pid, HostFaultInjector(self._selector, pid))
+    def close(self) -> None:
+        node_disk.remove_journals(Path(self._directory))
+        super().close()
 
     def _do_probe(self) -> Reply:
         """Probe the network and process capabilities of this kernel."""
@@ -99,22 +66,22 @@ class ContainerNetnsServer(NetnsServer):
     def _do_number(self, name: str) -> Reply:
         return self._bridge.number(name), []
 
+    def _do_expect(self, key: str, **settings: Any) -> Reply:
+        """Announce a launcher; see `ContainerInjectors.expected`."""
+        self.injectors.expected[key] = settings
+        return None, []
+
     def _do_host_fault(self, pid: int, state: State) -> Reply:
-        """Apply or remove a fault for all descendants of a container's init process."""
-        deadline = time.monotonic() + _START_TIMEOUT
-        while not procfs.descendants(pid) and procfs.read(pid) and time.monotonic() < deadline:
-            time.sleep(_TICK)
-        with _as_owner_of(pid):
-            return self._injector(pid).apply(state), []
+        return self.injectors.apply(pid, state), []
 
     def _do_ended(self, pid: int) -> Reply:
-        """Release a container that has exited, and return its effect counters."""
-        machine = self._injectors.pop(pid, None)
-        if machine is None:
-            return {}, []
-        machine.end()
-        machine.close()
-        return machine.syncs(), []
+        return self.injectors.release(pid), []
+
+    def _do_file_task(self, descriptor: int) -> Reply:
+        """Run a function for `FileAccess`, without delaying the intercepted calls of nodes."""
+        host_command_server.in_background(lambda: node_disk.serve_file_task(descriptor))
+        os.close(descriptor)
+        return None, []
 
     def _do_kill_command(self, pid: int) -> Reply:
         """Kill a command in a container, which the engine has started in a session of its own."""
@@ -125,10 +92,10 @@ class ContainerNetnsServer(NetnsServer):
         return None, []
 
     def _do_cpu_wait(self, pids: list[int]) -> Reply:
-        return {"seconds": self._cpu_meter.read(pids)}, []
+        return {"seconds": self._cpu_meter.read(map(tree_root, pids))}, []
 
     def _do_measure(self, pid: int) -> Reply:
-        pids = [process.pid for process in procfs.descendants(pid)]
+        pids = [process.pid for process in procfs.descendants(tree_root(pid))]
         found: dict[str, Any] = {
             "memory": sum(map(procfs.resident_bytes, pids)),
             "files": sum(map(procfs.open_files, pids)),
@@ -146,30 +113,6 @@ def _session(name: str) -> int | None:
         return None
 
 
-@contextlib.contextmanager
-def _as_owner_of(pid: int) -> Iterator[None]:
-    """Take the real uid and gid of a process, as changing its limits requires. Stay root in
-    effect.
-    """
-    owner = os.stat(f"/proc/{pid}")
-    os.setresgid(owner.st_gid, -1, -1)
-    os.setresuid(owner.st_uid, -1, -1)
-    try:
-        yield
-    finally:
-        os.setresuid(0, -1, -1)
-        os.setresgid(0, -1, -1)
-
-
-def _listen() -> socket.socket:
-    """Listen for programs that request interception, under any user."""
-    listener = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-    listener.bind(seccomp_shim.SOCKET)
-    os.chmod(seccomp_shim.SOCKET, 0o666)
-    listener.listen()
-    return listener
-
-
 def main() -> None:
     folder = sys.argv[1]
     libc.set_process_name("planc netns")
@@ -181,7 +124,7 @@ def main() -> None:
         server = ContainerNetnsServer(channel, folder, selector)
         selector.register(server.channel, selectors.EVENT_READ)
         while True:
-            ready = {key.fileobj for key, _ in selector.select(server.timeout())}
+            ready = {key.fileobj for key, _ in selector.select(server.injectors.timeout())}
             if server.channel in ready and not server.handle_requests():
                 break
             server.process_events(ready)

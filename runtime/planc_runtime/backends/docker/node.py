@@ -10,8 +10,9 @@ import time
 from collections.abc import Awaitable, Callable, Hashable
 from typing import NamedTuple
 
+from planc_runtime.backend_support.file_damage import Volumes
 from planc_runtime.backend_support.launch.config_files import write_files
-from planc_runtime.backend_support.local_storage import LocalFiles, LocalLog
+from planc_runtime.backend_support.local_storage import LocalLog
 from planc_runtime.backends.docker.container import Container, status_of
 from planc_runtime.backends.docker.container_options import CPU_PERIOD, MIN_CPU_QUOTA
 from planc_runtime.backends.docker.container_spec_builder import SpecBuilder
@@ -23,7 +24,9 @@ from planc_runtime.backends.docker.image_process import (
     stop_policy,
 )
 from planc_runtime.backends.docker.images.image import Image
+from planc_runtime.backends.docker.instrumentation import Instrumentation
 from planc_runtime.backends.docker.netns_holder_containers import NetworkHolders
+from planc_runtime.backends.docker.node_disk import FileAccess, NodeDisk
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
 from planc_runtime.interfaces.images import Healthcheck
@@ -68,10 +71,13 @@ class DockerNode:
         specs: SpecBuilder,
         holders: NetworkHolders,
         fault_calls: HostFaultCalls,
+        instrumentation: Instrumentation,
+        access: FileAccess,
     ) -> None:
         self._placement = placement
         self.log = LocalLog(placement)
-        self.files = LocalFiles(placement)
+        self.files = NodeDisk(placement, self.volumes, access)
+        self._instrumentation = instrumentation
         self._engine = engine
         self._specs = specs
         self._holders = holders
@@ -92,6 +98,9 @@ class DockerNode:
     @property
     def placement(self) -> Placement:
         return self._placement
+
+    def volumes(self) -> Volumes:
+        return {} if self.container is None else dict(self.container.spec.volumes)
 
     @property
     def incarnation(self) -> Incarnation | None:
@@ -143,7 +152,9 @@ class DockerNode:
         if self._incarnation is None and spec.user != own_user() and not launch.user:
             # Only the image knows which user its server runs as.
             self._placement.data.chmod(0o777)
-        write_files(launch, self._placement)
+        spec = await self._instrumentation.prepare(spec, self._placement, self.host_rules.states())
+        if launch.files:
+            self.files.access(write_files, launch, self._placement)
         if self.container is None or self.container.spec != spec:
             if self.container is not None:
                 await self.container.remove()

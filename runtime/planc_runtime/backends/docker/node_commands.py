@@ -16,11 +16,14 @@ import os
 import shutil
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import replace
+from pathlib import Path
 
-from planc_runtime.backend_support.launch import command_line
+from planc_runtime.backend_support.launch import command_line, user_prefix
+from planc_runtime.backends.docker import launcher
 from planc_runtime.backends.docker.container import Container, ContainerSpec
 from planc_runtime.backends.docker.engine_client import EngineClient
 from planc_runtime.backends.docker.exec_api import ExecApi, NotExecutable, NotRunning
+from planc_runtime.backends.docker.instrumentation import Instrumentation
 from planc_runtime.backends.docker.node import DockerNode
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.node import Launch, NodeState
@@ -36,25 +39,27 @@ _MAX_LISTED = 3
 class ContainerCommands:
     """The runner for one world.
 
-    `host_image` is the image of the nodes that run from this host's files. `idle_spec` returns the
-    settings of a container like a node's own, in which nothing runs.
+    `host_image` is the image of the nodes that run from this host's files. `spec_of` returns the
+    settings of a node's container.
     """
 
     def __init__(
         self,
         engine: EngineClient,
         api: ExecApi,
+        instrumentation: Instrumentation,
         nodes: Mapping[str, DockerNode],
         host_image: str,
         has_image: Callable[[Launch], bool],
-        idle_spec: Callable[[DockerNode, Launch], Awaitable[ContainerSpec]],
+        spec_of: Callable[[DockerNode, Launch], Awaitable[ContainerSpec]],
     ) -> None:
         self._engine = engine
         self._api = api
+        self._instrumentation = instrumentation
         self._nodes = nodes
         self._host_image = host_image
         self._has_image = has_image
-        self._idle_spec = idle_spec
+        self._spec_of = spec_of
         self._absent: set[tuple[str, str]] = set()
         """The pairs of a container and a program that it lacks and this host provides."""
         self.remarks: dict[str, None] = {}
@@ -64,10 +69,13 @@ class ContainerCommands:
 
         Return None if a program of this host must run instead. That is so if the container lacks
         the program, except for a step on a running node that has an image. It is also so for a node
-        without an image or a user while it is not running.
+        without an image while it is not running.
         """
         node, has_image = self._nodes[name], self._has_image(command.launch)
         argv = command.argv if has_image else _resolved(command)
+        if not has_image and not _is_mounted(node, argv[0]):
+            return None
+        argv = argv if has_image else (*user_prefix.of(command.launch), *argv)
         running = node.state is NodeState.RUNNING and node.container is not None
         try:
             if running:
@@ -78,7 +86,7 @@ class ContainerCommands:
             if command.probe:
                 state = "paused" if node.state is NodeState.PAUSED else "not running"
                 return {"exit": 1, "output": "", "errors": f"{name} is {state}"}
-            if not has_image and not command.launch.user:
+            if not has_image:
                 return None
             return await self._in_temporary_container(node, command.launch, argv)
         except NotExecutable as error:
@@ -90,7 +98,19 @@ class ContainerCommands:
         assert node.container is not None
         if (node.container.id, argv[0]) in self._absent:
             raise NotExecutable(os.strerror(errno.ENOENT))
-        return await self._api.run(node.container.id, argv, _NO_COVERAGE)
+        return await self._execute(node, node.container, argv)
+
+    async def _execute(
+        self, node: DockerNode, container: Container, argv: tuple[str, ...]
+    ) -> CommandResult:
+        """Run a program in a container, with the clock of a node."""
+        if node.host_rules.clocks:
+            clock = node.host_rules.clock()
+            argv = await self._instrumentation.with_clock(container.spec, argv, clock)
+        result = await self._api.run(container.id, argv, _NO_COVERAGE)
+        if result["errors"] == launcher.FAILED:
+            raise NotExecutable(os.strerror(errno.ENOENT))
+        return result
 
     def _without_program(
         self, node: DockerNode, command: NodeCommand, reason: str, running: bool
@@ -115,11 +135,12 @@ class ContainerCommands:
         self, node: DockerNode, launch: Launch, argv: tuple[str, ...]
     ) -> CommandResult:
         name = node.placement.name
-        container = await Container.make(self._engine, await self._idle_spec(node, launch))
+        spec = self._instrumentation.idle(await self._spec_of(node, launch))
+        container = await Container.make(self._engine, spec)
         try:
             await container.start(node.log.path)
             before = await self._changed_files(container)
-            result = await self._api.run(container.id, argv, _NO_COVERAGE)
+            result = await self._execute(node, container, argv)
             if lost := sorted(await self._changed_files(container) - before):
                 self.remarks[
                     f"{argv[0]} ran in a temporary container, because {name} was not running; its "
@@ -172,6 +193,14 @@ class ContainerCommands:
             if current is None or current == known.id:
                 raise
             return await self._api.run(current, argv, _NO_COVERAGE)
+
+
+def _is_mounted(node: DockerNode, program: str) -> bool:
+    """Return False for a program of this host that a node's container cannot see."""
+    if node.container is None or not os.path.isabs(program) or not os.path.exists(program):
+        return True
+    path = Path(program).resolve()
+    return any(path.is_relative_to(mount["Target"]) for mount in node.container.spec.mounts)
 
 
 def _cause(reason: str) -> str:

@@ -7,6 +7,7 @@ import pwd
 import re
 from pathlib import Path
 
+from planc_runtime.backend_support.launch import user_prefix
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.node import NodeFiles
 
@@ -30,7 +31,12 @@ def as_user(user: str, argv: tuple[str, ...], data: Path, files: NodeFiles) -> t
             "service",
         ) from None
     files.set_owner(account.pw_uid, account.pw_gid)
-    setpriv = ("setpriv", f"--reuid={account.pw_uid}", f"--regid={account.pw_gid}", "--init-groups")
+    setpriv = (
+        user_prefix.PROGRAM,
+        f"--reuid={account.pw_uid}",
+        f"--regid={account.pw_gid}",
+        "--init-groups",
+    )
     return (*setpriv, *_access_options(user, data), *argv)
 
 

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import os
 import random
+from collections.abc import Callable
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from planc_runtime.backend_support.file_damage import matching_files, open_writable
+from planc_runtime.backend_support.file_damage import Volumes, locate, matching_files, open_writable
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
 from planc_runtime.interfaces.node import Placement
 
@@ -19,7 +21,7 @@ _MAX_ATTEMPTS = 5
 
 class Flip(NamedTuple):
     file: str
-    """Relative to the data directory."""
+    """Relative to the data directory, or absolute in a container."""
     offset: int
     bit: int
 
@@ -31,14 +33,20 @@ class BitFlipper:
         self._seed = seed
         self._request_count = 0
 
-    def flip(self, placement: Placement, pattern: str, count: int) -> Evidence:
+    def flip(
+        self,
+        placement: Placement,
+        pattern: str,
+        count: int,
+        flip_files: Callable[[str, int, random.Random], list[Flip]] | None = None,
+    ) -> Evidence:
         """Flip bits in a node's files, and return the positions as evidence after reading them
-        back.
+        back. `flip_files` replaces `flip` for a node whose files are not just its data directory.
         """
         name = placement.name
         self._request_count += 1
         draw = random.Random(f"{self._seed}/{name}/bits/{self._request_count}")
-        flipped = flip(placement.data, pattern, count, draw)
+        flipped = (flip_files or partial(flip, placement.data))(pattern, count, draw)
         if not flipped:
             return skipped(
                 f"no file with content matches {pattern!r} in the data directory of {name}"
@@ -51,19 +59,23 @@ class BitFlipper:
         )
 
 
-def flip(data: Path, pattern: str, count: int, draw: random.Random) -> list[Flip]:
+def flip(
+    data: Path, pattern: str, count: int, draw: random.Random, volumes: Volumes | None = None
+) -> list[Flip]:
     """Flip `count` distinct bits in the files of `data` whose relative path matches.
 
     Return the flips that were read back. The list is empty if no matching file has content.
     """
     flipped: dict[Flip, None] = {}
     for _ in range(_MAX_ATTEMPTS):
-        sizes = matching_files(data, pattern)
+        sizes = matching_files(data, pattern, volumes)
         total = sum(sizes.values()) * 8
         if (wanted := min(count, total) - len(flipped)) <= 0:
             break
         chosen = [_locate_bit(sizes, bit) for bit in draw.sample(range(total), wanted)]
-        flipped |= dict.fromkeys(p for p in chosen if p not in flipped and _flip(data, p))
+        flipped |= dict.fromkeys(
+            p for p in chosen if p not in flipped and _flip(locate(data, p.file, volumes), p)
+        )
     return list(flipped)
 
 
@@ -76,9 +88,9 @@ def _locate_bit(sizes: dict[str, int], bit: int) -> Flip:
     raise AssertionError("the number is below the sum of the sizes")
 
 
-def _flip(data: Path, position: Flip) -> bool:
+def _flip(file: Path, position: Flip) -> bool:
     """Flip one bit and return whether that worked. The file may have been removed or truncated."""
-    with suppress(FileNotFoundError), open_writable(data / position.file) as handle:
+    with suppress(FileNotFoundError), open_writable(file) as handle:
         if byte := os.pread(handle, 1, position.offset):
             changed = bytes([byte[0] ^ 1 << position.bit])
             os.pwrite(handle, changed, position.offset)

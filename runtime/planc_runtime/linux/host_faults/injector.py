@@ -27,6 +27,7 @@ from planc_runtime.linux.host_faults.write_journal import Journal
 from planc_runtime.linux.process import procfs
 from planc_runtime.linux.proxy.route_resolver import RouteResolver
 from planc_runtime.linux.proxy.syscall_redirector import Redirector
+from planc_runtime.linux.syscalls.container_paths import ContainerPaths
 from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
 
 State = dict[str, Any]
@@ -43,7 +44,7 @@ class HostFaultInjector:
         self._syncs: SyncHandler | None = None
         self._writes: WriteInterceptor | None = None
         self._free_space: FreeSpaceHandler | None = None
-        self._journal: Journal | None = None
+        self._journals: list[Journal] = []
         self._rlimit_hits: RlimitHitCounter | None = None
         self._first_disk: State | None = None
         """The initial disk state, kept until the seccomp listener is available."""
@@ -58,16 +59,22 @@ class HostFaultInjector:
 
         `files` selects what is intercepted in addition to syncs: file changes, as {"data":
         directory, "store": directory or None}, and refused requests, as "exhaust_files" or
-        "limit_memory". See `syscall_sets.calls_for`.
+        "limit_memory". See `syscall_sets.calls_for`. A container also has "volumes", which are
+        further directories with their stores, and the "mounts" of `ContainerPaths`.
         """
         self._broker = SyscallBroker(listener)
         self._syncs = SyncHandler(self._broker)
         self._rlimit_hits = RlimitHitCounter(self._broker, files or {})
         if files is not None and "data" in files:
-            if files["store"] is not None:
-                self._journal = Journal.open(files["data"], files["store"])
-            self._writes = WriteInterceptor(self._broker, files["data"], self._journal)
-            self._free_space = FreeSpaceHandler(self._broker, files["data"])
+            stores = {files["data"]: files["store"], **files.get("volumes", {})}
+            disks = {
+                os.path.realpath(data): None if store is None else Journal.open(data, store)
+                for data, store in stores.items()
+            }
+            self._journals = [journal for journal in disks.values() if journal is not None]
+            container = ContainerPaths(files["mounts"]) if "mounts" in files else None
+            self._writes = WriteInterceptor(self._broker, disks, container)
+            self._free_space = FreeSpaceHandler(self._broker, disks, container)
             self._syncs.on_sync = self._writes.record_sync
             self._syncs.on_failure = self._writes.record_failed_sync
         self._rlimit_hits.memory = self._memory_limited
@@ -144,8 +151,8 @@ class HostFaultInjector:
         """Finalize the counters and save the journal after the node has exited."""
         if self._syncs is not None:
             self._syncs.end()
-        if self._journal is not None:
-            self._journal.save()
+        for journal in self._journals:
+            journal.save()
 
     def close(self) -> None:
         """Close the listener after all filtered processes have exited."""

@@ -6,7 +6,7 @@ import contextlib
 import os
 import shutil
 import stat
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
@@ -45,6 +45,39 @@ def roll_back(data: Path, store: Path) -> Loss | None:
     fresh.seen = journal.seen
     fresh.save()
     return Loss(files, lost, names, journal.seen, journal.unseen)
+
+
+def roll_back_all(stores: Mapping[Path, Path], in_use: Sequence[Path]) -> Loss | None:
+    """Roll back several directories, each with its store. Return None if a journal is missing.
+
+    A directory that overlaps one of `in_use` stays as it is, and its unsynced changes are reported
+    as untracked.
+    """
+    total = Loss(0, 0, 0, 0, [])
+    for data, store in stores.items():
+        shared = any(data.is_relative_to(other) or other.is_relative_to(data) for other in in_use)
+        loss = _leave(data, store) if shared else roll_back(data, store)
+        if loss is None:
+            return None
+        total = Loss(
+            total.files + loss.files,
+            total.bytes + loss.bytes,
+            total.names + loss.names,
+            total.seen + loss.seen,
+            list(dict.fromkeys([*total.unseen, *loss.unseen])),
+        )
+    return total if stores else None
+
+
+def _leave(data: Path, store: Path) -> Loss | None:
+    """Reset a journal without rolling anything back."""
+    if not journal_path(store).exists():
+        return None
+    journal = Journal.open(str(data), str(store))
+    unsynced = _count(journal)[0] or journal.names.durable
+    shutil.rmtree(store)
+    Journal.open(str(data), str(store)).save()
+    return Loss(0, 0, 0, 0, ["writes to a volume that a running node shares"] if unsynced else [])
 
 
 def _count(journal: Journal) -> tuple[int, int]:

@@ -29,7 +29,7 @@ class Limits:
         current = read(pid, self._kind)
         before = self._before.setdefault(pid, current)
         soft = soft if before.soft == resource.RLIM_INFINITY else min(soft, before.soft)
-        resource.prlimit(pid, self._kind, (soft, before.hard))
+        _prlimit(pid, self._kind, (soft, before.hard))
         return read(pid, self._kind)
 
     def restore(self, pid: int, parent: int) -> Limit | None:
@@ -38,7 +38,7 @@ class Limits:
         if before is None:
             return None
         self._before.setdefault(pid, before)
-        resource.prlimit(pid, self._kind, (before.soft, before.hard))
+        _prlimit(pid, self._kind, (before.soft, before.hard))
         return read(pid, self._kind)
 
     def forget(self) -> None:
@@ -46,7 +46,26 @@ class Limits:
 
 
 def read(pid: int, kind: int) -> Limit:
-    return Limit(*resource.prlimit(pid, kind))
+    return Limit(*_prlimit(pid, kind))
+
+
+def _prlimit(pid: int, kind: int, *limits: tuple[int, int]) -> tuple[int, int]:
+    """Call prlimit. Without CAP_SYS_RESOURCE, root needs the real uid and gid of the process."""
+    try:
+        return resource.prlimit(pid, kind, *limits)
+    except PermissionError:
+        if os.geteuid() != 0:
+            raise
+    with open(f"/proc/{pid}/status", errors="replace") as status:
+        uid, gid = (int(line.split()[1]) for line in status if line.startswith(("Uid:", "Gid:")))
+    own_uid, own_gid = os.getuid(), os.getgid()
+    os.setresgid(gid, -1, -1)
+    os.setresuid(uid, -1, -1)
+    try:
+        return resource.prlimit(pid, kind, *limits)
+    finally:
+        os.setresuid(own_uid, -1, -1)
+        os.setresgid(own_gid, -1, -1)
 
 
 def lowest_free_descriptor(pid: int) -> int:

@@ -9,9 +9,11 @@ from __future__ import annotations
 import ctypes
 import os
 import struct
+from collections.abc import Iterable
 
 from planc_runtime.linux.syscalls import syscall_sets
 from planc_runtime.linux.syscalls.caller_state import AT_FDCWD, Caller
+from planc_runtime.linux.syscalls.container_paths import ContainerPaths
 from planc_runtime.linux.syscalls.seccomp import Call
 from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
 
@@ -24,11 +26,14 @@ _libc = ctypes.CDLL(None, use_errno=True)
 
 
 class FreeSpaceHandler:
-    """The handler for free space queries in a node's data directory."""
+    """The handler for free space queries in the resolved directories of a node's disk."""
 
-    def __init__(self, broker: SyscallBroker, data: str) -> None:
+    def __init__(
+        self, broker: SyscallBroker, folders: Iterable[str], container: ContainerPaths | None = None
+    ) -> None:
         self._broker = broker
-        self._data = os.path.realpath(data)
+        self._prefixes = tuple(f"{folder}/" for folder in folders)
+        self._container = container
         self._names = syscall_sets.numbers(syscall_sets.FREE_SPACE)
         self.full = False
         self.asked = 0
@@ -42,16 +47,14 @@ class FreeSpaceHandler:
             self._broker.respond(call)
 
     def _deny(self, call: Call) -> bool:
-        """Write a result without free space. Return False if the path is outside the data
-        directory.
-        """
-        caller, (path_or_fd, buffer) = Caller(call.thread), call.arguments[:2]
+        """Write a result without free space. Return False if the path is outside the disk."""
+        caller, (path_or_fd, buffer) = Caller(call.thread, self._container), call.arguments[:2]
         try:
             if self._names[call.number] == "fstatfs":
                 real_path, accessible_path = caller.target(path_or_fd), caller.opened(path_or_fd)
             else:
-                real_path = accessible_path = os.path.realpath(caller.path(AT_FDCWD, path_or_fd))
-            if real_path != self._data and not real_path.startswith(f"{self._data}/"):
+                real_path = accessible_path = caller.path(AT_FDCWD, path_or_fd, follow=True)
+            if not f"{real_path}/".startswith(self._prefixes):
                 return False
             self._broker.write(call, buffer, without_free_space(_statfs(accessible_path)))
         except OSError:

@@ -2,20 +2,21 @@
 power loss.
 
 Interception costs a few microseconds per write, including writes to sockets, so it is enabled only
-in scenarios with such faults. Calls outside the node's data directory continue unchanged.
+in scenarios with such faults. Calls outside the node's disk continue unchanged.
 """
 
 from __future__ import annotations
 
 import errno
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import NamedTuple
 
 from planc_runtime.linux.host_faults.file_content_undo_log import END
 from planc_runtime.linux.host_faults.write_journal import Journal
 from planc_runtime.linux.syscalls import syscall_sets
 from planc_runtime.linux.syscalls.caller_state import AT_FDCWD, Caller, Cursor
+from planc_runtime.linux.syscalls.container_paths import ContainerPaths
 from planc_runtime.linux.syscalls.seccomp import Call
 from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
 
@@ -38,12 +39,21 @@ class Write(NamedTuple):
 
 
 class WriteInterceptor:
-    """The handler for calls that change files. It records them in the journal, if there is one."""
+    """The handler for calls that change files. It records them in the journals, if there are any.
 
-    def __init__(self, broker: SyscallBroker, data: str, journal: Journal | None) -> None:
+    `disks` has the resolved directories of the node's disk, each with its journal.
+    """
+
+    def __init__(
+        self,
+        broker: SyscallBroker,
+        disks: Mapping[str, Journal | None],
+        container: ContainerPaths | None = None,
+    ) -> None:
         self._broker = broker
-        self._data_prefix = os.path.realpath(data) + "/"
-        self._journal = journal
+        self._prefixes = tuple(f"{folder}/" for folder in disks)
+        self._journals = [journal for journal in disks.values() if journal is not None]
+        self._container = container
         self._names = syscall_sets.numbers(syscall_sets.FILES)
         self.full = False
         self.refused = 0
@@ -51,46 +61,59 @@ class WriteInterceptor:
         broker.handle(syscall_sets.NAMES, self._on_name)
         broker.handle((syscall_sets.SYNC,), self._on_sync)
 
+    def _journal_of(self, path: str) -> Journal | None:
+        """Return the journal of a file or directory."""
+        return next((each for each in self._journals if each.holds(f"{path}/")), None)
+
+    def _count(self, path: str) -> None:
+        """Count a call as evidence that a power cut could have had an effect.
+
+        An image writes wherever it likes, so only calls that reach its volumes count.
+        """
+        if (journal := self._journal_of(path)) is not None:
+            journal.seen += 1
+        elif self._container is None:
+            self._journals[0].seen += 1
+
     def record_sync(self, call: Call) -> None:
         """Record a sync that is about to execute."""
-        if (journal := self._journal) is None:
+        if not self._journals:
             return
-        journal.seen += 1
-        journal.notice_new_files()
-        caller = Caller(call.thread)
-        match syscall_sets.numbers(syscall_sets.SYNCS)[call.number]:
-            case "fsync" | "fdatasync":
-                path, handle = caller.target(call.arguments[0]), call.arguments[0]
-                if journal.holds(path) or path == str(journal.data):
-                    journal.synced_file(caller.opened(handle), path)
-            case "syncfs":
-                journal.synced()
-            case "msync":
-                path, inode = caller.mapped(call.arguments[0])
-                if journal.holds(path):
-                    # A removed file stays in the store while a durable entry needs it.
-                    link_path = journal.names.link_path(inode)
-                    journal.synced_file(str(link_path) if link_path.exists() else path, path)
+        self._notice_new_files()
+        caller, handle = Caller(call.thread, self._container), call.arguments[0]
+        name = syscall_sets.numbers(syscall_sets.SYNCS)[call.number]
+        path, inode = caller.mapped(handle) if name == "msync" else (caller.target(handle), 0)
+        self._count(path)
+        if name == "syncfs":
+            for each in self._journals:
+                each.synced()
+        elif (journal := self._journal_of(path)) is None:
+            return
+        elif name == "msync":
+            # A removed file stays in the store while a durable entry needs it.
+            link_path = journal.names.link_path(inode)
+            journal.synced_file(str(link_path) if link_path.exists() else path, path)
+        elif name in ("fsync", "fdatasync"):
+            journal.synced_file(caller.opened(handle), path)
 
     def record_failed_sync(self, call: Call) -> None:
         """Record a sync that is about to fail with EIO."""
-        if (journal := self._journal) is None:
-            return
-        caller = Caller(call.thread)
-        match syscall_sets.numbers(syscall_sets.SYNCS)[call.number]:
-            case "syncfs":
-                for file in journal.changed_files():
-                    journal.sync_failed(file)
-            case "msync":
-                if journal.holds(path := caller.mapped(call.arguments[0])[0]):
-                    journal.sync_failed(path)
-            case _:
-                if journal.holds(caller.target(call.arguments[0])):
-                    journal.sync_failed(caller.opened(call.arguments[0]))
+        caller, handle = Caller(call.thread, self._container), call.arguments[0]
+        for journal in self._journals:
+            match syscall_sets.numbers(syscall_sets.SYNCS)[call.number]:
+                case "syncfs":
+                    for file in journal.changed_files():
+                        journal.sync_failed(file)
+                case "msync":
+                    if journal.holds(path := caller.mapped(handle)[0]):
+                        journal.sync_failed(path)
+                case _:
+                    if journal.holds(caller.target(handle)):
+                        journal.sync_failed(caller.opened(handle))
 
     def _on_sync(self, call: Call) -> None:
-        if self._journal is not None:
-            self._journal.synced()
+        for journal in self._journals:
+            journal.synced()
         self._broker.respond(call)
 
     def _on_write(self, call: Call) -> None:
@@ -99,11 +122,15 @@ class WriteInterceptor:
     def _on_name(self, call: Call) -> None:
         self._respond(call, self._check_name)
 
+    def _notice_new_files(self) -> None:
+        for journal in self._journals:
+            journal.notice_new_files()
+
     def _respond(self, call: Call, check: Callable[[Caller, str, tuple[int, ...]], int]) -> None:
         try:
-            if self._journal is not None:
-                self._journal.notice_new_files()
-            error = check(Caller(call.thread), self._names[call.number], call.arguments)
+            self._notice_new_files()
+            caller = Caller(call.thread, self._container)
+            error = check(caller, self._names[call.number], call.arguments)
         except OSError:
             # The caller has exited or the file does not exist, so let the kernel handle the call.
             error = 0
@@ -120,81 +147,71 @@ class WriteInterceptor:
         if name == "truncate":
             return self._truncate(caller, arguments)
         if name == "io_submit":
-            if self._journal is not None:
-                self._journal.record_untracked("written by io_submit")
+            for each in self._journals:
+                each.record_untracked("written by io_submit")
             return 0
         descriptor = arguments[_DESCRIPTOR.get(name, 0)]
         path = caller.target(descriptor)
-        if not path.startswith(self._data_prefix):
+        if not path.startswith(self._prefixes):
             return 0
-        file_stat = caller.stat(descriptor)
+        file_stat, journal = caller.stat(descriptor), self._journal_of(path)
         if name == "mmap":
-            if self._journal is not None and not arguments[3] & _ANONYMOUS:
-                self._journal.mapping(caller.opened(descriptor), file_stat)
+            if journal is not None and not arguments[3] & _ANONYMOUS:
+                journal.mapping(caller.opened(descriptor), file_stat)
             return 0
         write = _EXTENTS[name](caller, arguments, file_stat.st_size)
         if self.full and write.needs_space and write.high > file_stat.st_size:
             return errno.ENOSPC
-        if self._journal is not None:
-            self._journal.seen += 1
+        if journal is not None:
+            journal.seen += 1
             if write.syncs:
-                self._journal.synced_file(caller.opened(descriptor), path, (write.low, write.high))
+                journal.synced_file(caller.opened(descriptor), path, (write.low, write.high))
             else:
-                self._journal.contents.changing(
+                journal.contents.changing(
                     caller.opened(descriptor), file_stat, write.low, write.high
                 )
         return 0
 
     def _truncate(self, caller: Caller, arguments: tuple[int, ...]) -> int:
-        path = os.path.realpath(caller.path(AT_FDCWD, arguments[0]))
-        if self._journal is not None and path.startswith(self._data_prefix):
-            self._journal.contents.changing(path, os.stat(path), arguments[1], END)
+        path = caller.path(AT_FDCWD, arguments[0], follow=True)
+        if (journal := self._journal_of(path)) is not None:
+            journal.contents.changing(path, os.stat(path), arguments[1], END)
         return 0
 
     # --- names --------------------------------------------------------------------------------
 
     def _check_name(self, caller: Caller, name: str, arguments: tuple[int, ...]) -> int:
         if name in _MKDIR_ARGUMENTS:
-            folder, path_index = _MKDIR_ARGUMENTS[name]
-            path = caller.path(
-                AT_FDCWD if folder is None else arguments[folder], arguments[path_index]
-            )
-            if not path.startswith(self._data_prefix) or os.path.lexists(path):
+            path = _path(caller, arguments, *_MKDIR_ARGUMENTS[name])
+            if not path.startswith(self._prefixes) or os.path.lexists(path):
                 return 0
-            if self._journal is not None and not self.full:
-                self._journal.names.making_folder(path)
+            if (journal := self._journal_of(path)) is not None and not self.full:
+                journal.names.making_folder(path)
             return errno.ENOSPC if self.full else 0
-        if self._journal is None:
+        if not self._journals:
             return 0
-        self._journal.seen += 1
         if name in _OPEN_ARGUMENTS:
             self._open(caller, name, arguments)
             return 0
-        paths = [
-            caller.path(
-                AT_FDCWD if descriptor is None else arguments[descriptor], arguments[path_index]
-            )
-            for descriptor, path_index in _PATH_ARGUMENTS[name]
-        ]
+        paths = [_path(caller, arguments, *indexes) for indexes in _PATH_ARGUMENTS[name]]
+        self._count(paths[-1])
         for path in paths:
-            if not path.startswith(self._data_prefix):
+            if (journal := self._journal_of(path)) is None or not journal.holds(path):
                 continue
             if name == "rmdir" or (name == "unlinkat" and arguments[2] & _REMOVE_FOLDER):
-                self._journal.names.removing_folder(path)
+                journal.names.removing_folder(path)
             else:
-                self._journal.names.touch(path)
+                journal.names.touch(path)
         exchanges = name == "renameat2" and arguments[4]
-        if len(paths) == 2 and paths[1].startswith(self._data_prefix) and not exchanges:
-            self._journal.names.replacing(*paths)
+        if len(paths) == 2 and not exchanges and (journal := self._journal_of(paths[1])):
+            journal.names.replacing(*paths)
         return 0
 
     def _open(self, caller: Caller, name: str, arguments: tuple[int, ...]) -> None:
-        assert self._journal is not None
         folder, path_index = _OPEN_ARGUMENTS[name]
-        path = caller.path(AT_FDCWD if folder is None else arguments[folder], arguments[path_index])
-        if os.path.islink(path):
-            path = os.path.realpath(path)
-        if not path.startswith(self._data_prefix):
+        path = _path(caller, arguments, folder, path_index, follow=True)
+        self._count(path)
+        if (journal := self._journal_of(path)) is None:
             return
         match name:
             case "creat":
@@ -204,9 +221,21 @@ class WriteInterceptor:
             case _:
                 flags = arguments[path_index + 1]
         if flags & os.O_CREAT:
-            self._journal.creating(path)
+            journal.creating(path)
         if flags & os.O_TRUNC and os.path.isfile(path) and not flags & os.O_EXCL:
-            self._journal.contents.changing(path, os.stat(path), 0, END)
+            journal.contents.changing(path, os.stat(path), 0, END)
+
+
+def _path(
+    caller: Caller,
+    arguments: tuple[int, ...],
+    folder: int | None,
+    path_index: int,
+    *,
+    follow: bool = False,
+) -> str:
+    descriptor = AT_FDCWD if folder is None else arguments[folder]
+    return caller.path(descriptor, arguments[path_index], follow=follow)
 
 
 # --- argument positions ---

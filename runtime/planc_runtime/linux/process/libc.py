@@ -14,7 +14,8 @@ from collections.abc import Callable
 _PR_SET_PDEATHSIG = 1
 _PR_SET_NAME = 15
 _PR_SET_CHILD_SUBREAPER = 36
-_PTRACE_TRACEME, _PTRACE_DETACH = 0, 17
+_PTRACE_TRACEME, _PTRACE_DETACH, _PTRACE_SEIZE = 0, 17, 0x4206
+_PTRACE_O_TRACEEXEC = 0x10
 
 _SYS_PIDFD_OPEN = 434
 """The number is the same on every architecture."""
@@ -58,6 +59,11 @@ def trace_me() -> None:
     _ptrace(_PTRACE_TRACEME, 0)
 
 
+def trace_exec(pid: int) -> None:
+    """Make another process stop and notify this one after its next exec."""
+    _ptrace(_PTRACE_SEIZE, pid, _PTRACE_O_TRACEEXEC)
+
+
 def end_trace(pid: int) -> None:
     """Detach from a stopped process and let it continue."""
     _ptrace(_PTRACE_DETACH, pid)
@@ -74,8 +80,8 @@ def peer_of(connection: socket.socket) -> tuple[int, int, int]:
     return struct.unpack("iII", connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, size))
 
 
-def _ptrace(request: int, pid: int) -> None:
-    if _libc.ptrace(ctypes.c_long(request), ctypes.c_long(pid), None, None) != 0:
+def _ptrace(request: int, pid: int, data: int = 0) -> None:
+    if _libc.ptrace(ctypes.c_long(request), ctypes.c_long(pid), None, ctypes.c_long(data)) != 0:
         code = ctypes.get_errno()
         raise OSError(code, os.strerror(code))
 

@@ -11,6 +11,8 @@ import os
 import struct
 from typing import NamedTuple
 
+from planc_runtime.linux.syscalls.container_paths import ContainerPaths, resolve
+
 _PATH_LIMIT = 4096
 AT_FDCWD = -100
 """AT_FDCWD, the directory descriptor that means the working directory."""
@@ -29,15 +31,19 @@ class Cursor(NamedTuple):
 
 
 class Caller:
-    """A blocked thread, whose process must be a descendant of this one."""
+    """A blocked thread, whose process must be a descendant of this one or in a container.
 
-    def __init__(self, thread: int) -> None:
+    With `container`, all paths are returned as paths of the host, or as "" if they have none.
+    """
+
+    def __init__(self, thread: int, container: ContainerPaths | None = None) -> None:
         self._proc = f"/proc/{thread}"
+        self._container = container
 
     def target(self, descriptor: int) -> str:
         """Return the path or kernel name of an open file, or "" if the descriptor is not open."""
         try:
-            return os.readlink(self.opened(descriptor))
+            return self._on_host(os.readlink(self.opened(descriptor)))
         except OSError:
             return ""
 
@@ -68,13 +74,28 @@ class Caller:
         """Read an 8-byte number from an address. Return None for a null pointer."""
         return int.from_bytes(self.memory(address, 8), "little") if address else None
 
-    def path(self, descriptor: int, address: int) -> str:
-        """Return a path argument as an absolute path, with the links in its directory resolved."""
+    def path(self, descriptor: int, address: int, *, follow: bool = False) -> str:
+        """Return a path argument as an absolute path, with the links in its directory resolved.
+
+        With `follow`, a link at its end is resolved too.
+        """
         name = os.fsdecode(self._string(address))
         if not name.startswith("/"):
             name = os.path.join(self._folder(signed(descriptor)), name)
+        if follow:
+            return self._on_host(self._resolve(name))
         folder, base = os.path.split(name.rstrip("/"))
-        return os.path.join(os.path.realpath(folder), base)
+        return self._on_host(os.path.join(self._resolve(folder), base))
+
+    def _resolve(self, path: str) -> str:
+        if self._container is None:
+            return os.path.realpath(path)
+        return resolve(f"{self._proc}/root", path)
+
+    def _on_host(self, path: str) -> str:
+        if self._container is None:
+            return path
+        return self._container.on_host(f"{self._proc}/root", path)
 
     def mapped(self, address: int) -> tuple[str, int]:
         """Return the path and inode of the file that is mapped at an address, or ("", 0)."""
@@ -83,7 +104,8 @@ class Caller:
                 fields = line.split(None, 5)
                 low, _, high = fields[0].partition("-")
                 if int(low, 16) <= address < int(high, 16):
-                    return fields[5].rstrip("\n") if len(fields) > 5 else "", int(fields[4])
+                    path = fields[5].rstrip("\n") if len(fields) > 5 else ""
+                    return self._on_host(path), int(fields[4])
         return "", 0
 
     def heap_end(self) -> int | None:

@@ -16,8 +16,8 @@ from typing import NamedTuple
 from planc_runtime.linux.syscalls import syscall_sets
 from planc_runtime.linux.syscalls.syscall_sets import Architecture, SyscallRule
 
-_NO_NEW_PRIVS = 38
-_SET_FILTER, _NEW_LISTENER = 1, 8
+NO_NEW_PRIVS = 38
+SET_FILTER, NEW_LISTENER = 1, 8
 _RECEIVE, _SEND, _WAITS = 0xC050_2100, 0xC018_2101, 0x4008_2102
 _ADD, _AND_SEND = 0x4018_2103, 2
 _CONTINUE = 1
@@ -48,13 +48,13 @@ def listen(watched: tuple[SyscallRule, ...]) -> int:
     """
     kind = syscall_sets.architecture()
     libc = ctypes.CDLL(None, use_errno=True)
-    program = _filter(kind, watched)
+    program = filter_program(kind, watched)
     buffer = ctypes.create_string_buffer(program, len(program))
     header = struct.pack("@HxxxxxxP", len(program) // 8, ctypes.addressof(buffer))
-    arguments = (_SET_FILTER, _NEW_LISTENER, ctypes.create_string_buffer(header, len(header)))
+    arguments = (SET_FILTER, NEW_LISTENER, ctypes.create_string_buffer(header, len(header)))
     listener = libc.syscall(kind.seccomp, *arguments)
     if listener < 0 and ctypes.get_errno() == errno.EACCES:
-        libc.prctl(_NO_NEW_PRIVS, 1, 0, 0, 0)
+        libc.prctl(NO_NEW_PRIVS, 1, 0, 0, 0)
         listener = libc.syscall(kind.seccomp, *arguments)
     if listener < 0:
         code = ctypes.get_errno()
@@ -129,7 +129,7 @@ def _reply(listener: int, reply: bytes) -> bool:
     return True
 
 
-def _filter(kind: Architecture, watched: tuple[SyscallRule, ...]) -> bytes:
+def filter_program(kind: Architecture, watched: tuple[SyscallRule, ...]) -> bytes:
     """Return the BPF program that the kernel runs for every system call."""
     lines = [
         (_LOAD, 0, 0, _ARCHITECTURE),

@@ -1,0 +1,123 @@
+"""Preparation of containers for the faults that must be installed before a program starts."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from planc_runtime.backends.docker import launcher
+from planc_runtime.backends.docker.container import ContainerSpec
+from planc_runtime.backends.docker.engine_client import EngineClient
+from planc_runtime.backends.docker.node_disk import JOURNALS
+from planc_runtime.interfaces.node import Placement
+from planc_runtime.linux.host_faults.fault_rule_merging import State
+from planc_runtime.linux.netns.rpc_client import NetnsClient
+from planc_runtime.linux.syscalls import syscall_sets
+from planc_runtime.linux.syscalls.syscall_sets import SyscallRule
+
+_FILES = frozenset({"fill_disk", "lose_unsynced"})
+"""Faults that require all changes to a node's files to be intercepted."""
+_LIMITS = frozenset({"exhaust_files", "limit_memory"})
+"""Faults whose effect is a refused request for a resource."""
+_INTERCEPTED = _FILES | _LIMITS | {"slow_disk", "fail_fsync"}
+_CLOCKS = frozenset({"skew", "jump", "drift"})
+
+
+class Instrumentation:
+    """The launchers and write journals of one world.
+
+    `faults` are those that the scenario uses and the host supports. A journal keeps hard links, so
+    those of data directories are in `directory` and those of volumes are in `volume_root`.
+    """
+
+    def __init__(
+        self,
+        engine: EngineClient,
+        rpc: NetnsClient,
+        faults: frozenset[str],
+        directory: Path,
+        volume_root: Path,
+    ) -> None:
+        self._engine = engine
+        self._rpc = rpc
+        self._faults = faults
+        self._directory = directory.absolute()
+        self._names = self._directory / "names"
+        self._volume_root = volume_root
+        self._stores: dict[str, dict[Path, Path]] = {}
+
+    async def prepare(
+        self, spec: ContainerSpec, placement: Placement, states: Sequence[State]
+    ) -> ContainerSpec:
+        """Return the settings of a node's container, with a launcher if the scenario needs one.
+
+        `states` are the active faults. Call this before every start.
+        """
+        if not self._faults & (_INTERCEPTED | _CLOCKS):
+            return spec
+        files: State = dict.fromkeys(self._faults & _LIMITS, True)
+        if self._faults & _FILES:
+            files.update(self._disk(spec, placement))
+        calls: tuple[SyscallRule, ...] = ()
+        if self._faults & _INTERCEPTED:
+            calls = syscall_sets.SYNCS + syscall_sets.calls_for(files)
+        # The engine applies a CPU quota.
+        states = [state for state in states if state["what"] != "cpu"]
+        self._rpc.request("expect", key=spec.name, files=files, states=states, command=False)
+        code = launcher.build(spec.name, spec.argv[0], await self._path(spec), calls, use_init=True)
+        program = launcher.install(self._names, f"node-{spec.name}", code)
+        return replace(launcher.with_programs(spec, self._names), argv=(program, *spec.argv))
+
+    async def with_clock(
+        self, spec: ContainerSpec, argv: tuple[str, ...], clock: State
+    ) -> tuple[str, ...]:
+        """Return a command that runs in a node's container with the node's wrong clock."""
+        if not self._faults & _CLOCKS:
+            return argv
+        path = await self._path(spec)
+        key = (
+            "command-" + hashlib.sha256(repr((spec.name, path, argv[0])).encode()).hexdigest()[:16]
+        )
+        self._rpc.request("expect", key=key, files=None, states=[clock], command=True)
+        code = launcher.build(key, argv[0], path, (), use_init=False)
+        return (launcher.install(self._names, key, code), *argv)
+
+    def idle(self, spec: ContainerSpec) -> ContainerSpec:
+        return launcher.idle(spec, self._names)
+
+    def stores(self, node: str) -> dict[Path, Path]:
+        """Return the directory of the write journal for each directory of a node's disk."""
+        return self._stores.get(node, {})
+
+    def _disk(self, spec: ContainerSpec, placement: Placement) -> State:
+        """Describe a node's disk for `HostFaultInjector.watch`."""
+        data = placement.data.resolve()
+        volumes = {point: folder.resolve() for point, folder in spec.volumes.items()}
+        stores = self._stores.setdefault(spec.name, {data: self._directory / JOURNALS / spec.name})
+        for folder in sorted(each for each in volumes.values() if not os.path.isfile(each)):
+            if not any(folder.is_relative_to(known) for known in stores):
+                stores[folder] = self._volume_root / JOURNALS / f"{spec.name}-{len(stores)}"
+        journaled = "lose_unsynced" in self._faults
+        folders = {
+            str(folder): str(store) if journaled else None for folder, store in stores.items()
+        }
+        mounts = {
+            **dict.fromkeys(mount["Target"] for mount in spec.mounts),
+            **dict.fromkeys(spec.host_config.get("Tmpfs", ())),
+            str(placement.data): str(data),
+            **{point: str(folder) for point, folder in volumes.items()},
+        }
+        store = folders.pop(str(data))
+        return {"data": str(data), "store": store, "volumes": folders, "mounts": mounts}
+
+    async def _path(self, spec: ContainerSpec) -> str:
+        """Return the PATH of a container."""
+        if "PATH" in spec.env:
+            return spec.env["PATH"]
+        image = await self._engine.request(self._engine.client.api.inspect_image, spec.image)
+        variables = (image["Config"] or {}).get("Env") or ()
+        paths = [entry.removeprefix("PATH=") for entry in variables if entry.startswith("PATH=")]
+        return str(paths[-1]) if paths else launcher.DEFAULT_PATH
