@@ -10,12 +10,13 @@ import argparse
 import json
 import os
 import platform
+import re
 import sys
 from collections.abc import Iterator, Mapping
 from importlib.metadata import entry_points
 from typing import Any
 
-from planc_runtime.backends.docker import engine_probe
+from planc_runtime.backends.docker import capabilities, engine_probe
 from planc_runtime.backends.local.cluster_environment import ON_ANY_NETWORK
 from planc_runtime.engine.startup.backend_registry import BUILT_IN, GROUP, find_backend
 from planc_runtime.errors import PlancError
@@ -25,6 +26,8 @@ from planc_runtime.linux.host_faults import feature_probe
 from planc_runtime.linux.netns.network_capabilities import NetworkMode
 from planc_runtime.linux.netns.rpc_server import LOOPBACK, REDIRECT, ROOT, USERNS
 from planc_vocabulary.network_mode_variable import active_variable
+
+_OF_KERNEL = re.compile(r"kernel has no|vDSO|architecture")
 
 DESCRIPTIONS = {
     ROOT: "network namespaces created by root",
@@ -63,7 +66,7 @@ def examine() -> dict[str, Any]:
     return {
         "kernel": platform.release(),
         "machine": platform.machine(),
-        "backends": {"local": local, **_unavailable_docker(engine, local)},
+        "backends": {"local": local, **_docker_limits(engine, local)},
         "rung": selected.name,
         "network_abilities": sorted(selected.capabilities),
         "missing": _sorted(selected.missing),
@@ -83,13 +86,19 @@ def examine() -> dict[str, Any]:
     }
 
 
-def _unavailable_docker(engine: dict[str, Any], local: dict[str, Any]) -> dict[str, Any]:
+def _docker_limits(engine: dict[str, Any], local: dict[str, Any]) -> dict[str, Any]:
     """Report every capability of `docker` as missing if there is no container engine.
 
-    With an engine, the capabilities are known only after a world has probed the engine's kernel.
+    An engine has the privileges that this process may lack, so only the limits of the kernel and
+    the architecture remain. Without any, there is no entry, and the engine is probed every time.
     """
     if engine["carries"]:
-        return {}
+        limits = {name: why for name, why in local["missing"].items() if _OF_KERNEL.search(why)}
+        if not engine["cpu_quota"]:
+            limits["throttle_cpu"] = capabilities.NO_QUOTA
+        abilities = sorted({*local["abilities"], *local["missing"]} - set(limits))
+        docker = {"rung": "docker", "abilities": abilities, "missing": limits, "remedies": []}
+        return {"docker": docker} if limits else {}
     missing = dict.fromkeys(sorted({*local["abilities"], *local["missing"]}), engine["missing"])
     docker = {"rung": "docker", "abilities": [], "missing": missing, "remedies": [engine["remedy"]]}
     return {"docker": docker}

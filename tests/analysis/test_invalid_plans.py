@@ -21,6 +21,7 @@ SHOWN_ELSEWHERE = {
     "PLC0603": "tests/pipeline/test_backends.py",
     "PLC0605": "tests/cli/test_backend_availability.py",
     "PLC0660": "tests/ground_truth/test_check_predicts_run.py",
+    "PLC0669": "tests/pipeline/test_backend_differences.py",
     "PLC0661": "tests/ground_truth/test_check_predicts_run.py",
 }
 

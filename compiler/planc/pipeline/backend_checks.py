@@ -46,6 +46,7 @@ def check_backends(
             )
             diagnostics += strict.all()
             prerequisites = Prerequisites(Path(root), config, plan, backend)
+            diagnostics += prerequisites.differences(selected)
             for scenario in selected:
                 # Prerequisites are irrelevant if the backend cannot run the scenario at all.
                 if f'needed by "{scenario.name}"' not in reported_labels:

@@ -16,10 +16,10 @@ from planc import model as m
 from planc.analysis.python_module_checks import pythonpath
 from planc.config import Config
 from planc.diagnostics import Diagnostic
+from planc.pipeline.backend_differences import difference_notes
 from planc.pipeline.project_diagnostics import code_of
 from planc.pipeline.python_reference_checks import PythonReferenceChecker
 from planc.source import Span
-from planc.vocabulary.backends.docker_capabilities import NEED_INTERCEPTION
 from planc_vocabulary import program_lookup
 from planc_vocabulary.limits import LOCAL_NODES
 from planc_vocabulary.measures import MEASURES
@@ -65,6 +65,12 @@ class Prerequisites:
                 if isinstance(part, m.ExecCall):
                     found += self._program(part.command, services)
         return self._to_diagnostics("not-installed", scenario, found)
+
+    def differences(self, scenarios: Iterable[m.Scenario]) -> list[Diagnostic]:
+        """Report what runs, but behaves differently than on `local`."""
+        if self.backend != "docker":
+            return []
+        return difference_notes(map(self._parts, scenarios), self._has_image)
 
     def _to_diagnostics(
         self, name: str, scenario: m.Scenario, found: Iterable[Problem]
@@ -120,14 +126,6 @@ class Prerequisites:
         nodes = sum(len(each.node_names) for each in clusters)
         if self.backend == "local" and (message := LOCAL_NODES.violation(nodes)):
             yield scenario.title.span, message, LOCAL_NODES.fix
-        services = [part for part in parts if isinstance(part, m.Service)]
-        if services and all(map(self._has_image, services)):
-            for part in parts:
-                if isinstance(part, m.FaultInjection) and part.capability in NEED_INTERCEPTION:
-                    message = (
-                        f"`docker` cannot inject `{part.capability}` into a service with an image"
-                    )
-                    yield part.span, message, "run the service without an image"
 
     def _has_image(self, service: m.Service) -> bool:
         images = self._options.get("images")
@@ -171,9 +169,7 @@ class Prerequisites:
         if service.cwd and is_static and not any((folder / cwd).is_dir() for folder in folders):
             fix = "the path is relative to this file or to the project root"
             yield service.cwd.span, f"there is no directory `{cwd}`", fix
-        switches_user = (
-            self.backend == "local" and service.command is not None and os.geteuid() == 0
-        )
+        switches_user = service.command is not None and os.geteuid() == 0
         if (
             service.user
             and switches_user

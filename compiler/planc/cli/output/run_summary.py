@@ -38,6 +38,7 @@ def show_run(result: RunResult, request: RunRequest, compiled: Compiled, run: Ru
     not_run = f", {omitted} did not run," if omitted else ""
     print(f"\n{totals(outcomes)}{not_run} in {result.wall:.1f} s", end="")
     print(f" on {request.backend}, {verdicts.seeds(outcomes)}")
+    verdicts.show_unavailable(console, outcomes, request.backend)
     print(f"report: {display_path(reports / 'index.html')}")
     files = [path for plan in compiled.plans if (path := reports / plan.key / "junit.xml").exists()]
     if len(files) > MAX_LISTED_FILES:

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import re
 import textwrap
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -53,6 +54,23 @@ def show_table(console: Console, outcomes: Sequence[ScenarioResult]) -> None:
             title,
         )
     console.print(table)
+
+
+def show_unavailable(console: Console, outcomes: Sequence[ScenarioResult], backend: str) -> None:
+    """Warn that scenarios were skipped for lack of a program or a capability.
+
+    The exit status does not show that, so such a run could be mistaken for a complete one.
+    """
+    reasons = Counter(_first_line(each.because) for each in outcomes if each.unavailable)
+    if not reasons:
+        return
+    count = f"{reasons.total()} of {len(outcomes)} scenario{'s' * (len(outcomes) > 1)}"
+    headline = f"warning: {count} did not run on {backend}, so nothing was checked there"
+    _print(console, headline, 2, "bold yellow")
+    for reason, number in reasons.most_common(REMARKS):
+        _print(console, f"  {number} skipped: {reason}", 4, "yellow")
+    advice = f"`planc check --on {backend}` predicts this; `--fail-on-unavailable` fails such a run"
+    _print(console, f"  {advice}", 4, "yellow")
 
 
 def _first_line(text: str) -> str:

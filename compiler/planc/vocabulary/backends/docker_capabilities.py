@@ -6,17 +6,9 @@ from planc.vocabulary.backends.capability_types import Backend, Mode, Support, e
 from planc.vocabulary.backends.local_capabilities import LOCAL
 
 _LOCAL = LOCAL.modes[0].support
-NEED_INTERCEPTION = ("slow_disk", "fail_fsync", "fill_disk", "lose_unsynced")
-"""Capabilities that require the program to start with its system calls intercepted."""
 
 _SUPPORT: dict[str, Support] = {
     **_LOCAL,
-    **{
-        name: _LOCAL[name]._replace(
-            means=f"{_LOCAL[name].means}; not possible for services that have an image"
-        )
-        for name in NEED_INTERCEPTION
-    },
     "crash": exact("SIGKILL to the container's init process, which terminates all other processes"),
     "stop": exact("the service's stop signal to the container, then SIGKILL if it is ignored"),
     "restart": exact("the same container starts again and keeps all its files"),

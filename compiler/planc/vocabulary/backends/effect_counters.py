@@ -57,9 +57,9 @@ EFFECT_COUNTERS: Mapping[str, EffectCounter] = {
     "fail_fsync": EffectCounter("syncs that failed"),
     "lose_unsynced": EffectCounter("file changes and syncs before the power cut"),
     "flip_bits": EffectCounter("", "planc cannot observe whether the files are read again"),
-    "limit_memory": EffectCounter("memory allocations that were refused", "not on docker"),
+    "limit_memory": EffectCounter("memory allocations that were refused"),
     "throttle_cpu": EffectCounter("times that the node was throttled after it used its share"),
-    "exhaust_files": EffectCounter("calls that could not get a file descriptor", "not on docker"),
+    "exhaust_files": EffectCounter("calls that could not get a file descriptor"),
     "fail_names": EffectCounter(
         "name lookups that failed",
         "only on sim; elsewhere, a node reads a hosts file, and those reads are not counted",

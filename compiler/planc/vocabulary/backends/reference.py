@@ -10,6 +10,7 @@ from itertools import groupby
 from pathlib import Path
 
 from planc.vocabulary.backends import BACKENDS, CAPABILITIES, Mode
+from planc.vocabulary.backends.docker_differences import DIFFERENCES
 from planc.vocabulary.backends.effect_counters import EFFECT_COUNTERS
 from planc.vocabulary.faults import FAULTS
 
@@ -50,6 +51,14 @@ as `make T lie`.
 
 | capability | what is counted while the fault is active | exceptions |
 | --- | --- | --- |"""
+_DIFFERENCES = """
+## How docker differs from local
+
+Apart from the capabilities above, a plan behaves the same on both backends, except as follows.
+`planc check --on docker` adds a note where a plan first depends on one of these differences.
+
+| subject | on `local`, they | on `docker`, they | advice | `check` reports it for |
+| --- | --- | --- | --- | --- |"""
 
 
 def render() -> str:
@@ -75,6 +84,11 @@ def render() -> str:
             for capability in CAPABILITIES
             for line in _support_lines(capability, backend.modes)
         ]
+    lines.append(_DIFFERENCES)
+    lines += [
+        _row([row.subject.rstrip(","), *row[1:4], row.reported_for or "-"])
+        for row in DIFFERENCES.values()
+    ]
     return "\n".join(lines) + "\n"
 
 

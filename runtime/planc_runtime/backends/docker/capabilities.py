@@ -9,6 +9,7 @@ from typing import Any
 
 _LIFECYCLE = frozenset({"crash", "stop", "restart", "pause", "signal", "probe"})
 _QUOTA = "throttle_cpu"
+NO_QUOTA = "the kernel of the container engine does not support CPU quotas"
 
 
 def detect(
@@ -19,6 +20,4 @@ def detect(
     reasons = {name: why for name, why in missing.items() if name != _QUOTA}
     if engine.get("CpuCfsQuota", True):
         return found | {_QUOTA}, reasons
-    return found, reasons | {
-        _QUOTA: "the kernel of the container engine does not support CPU quotas"
-    }
+    return found, reasons | {_QUOTA: NO_QUOTA}

@@ -9,10 +9,10 @@ import contextlib
 import contextvars
 import itertools
 from collections.abc import Mapping, Sequence
-from pathlib import Path
 from random import Random
 from typing import Any
 
+from planc_runtime.backend_support.data_path import make_folder, short_data_path
 from planc_runtime.backend_support.file_damage import damage_evidence
 from planc_runtime.backend_support.launch import node_coverage
 from planc_runtime.backends.docker import (
@@ -78,6 +78,7 @@ class DockerWorld:
         self._run_labels = reaper.run_labels
         self._images = ImageStore(engine, options)
         self._nodes: dict[str, DockerNode] = {}
+        self._data = short_data_path(settings)
         self._ports = itertools.count(_FIRST_PORT)
         self._faults = DockerHostFaults(self._send_state, settings.seed)
         self._watch = ExitWatcher(engine, self._run_labels, self._on_exit)
@@ -105,7 +106,7 @@ class DockerWorld:
 
     async def _set_up(self) -> None:
         for name in ("data", "logs"):
-            _make(self._settings.directory / name)
+            make_folder(self._settings.directory / name)
         scratch = Scratch(self._run_labels)
         copies = BindCopies(self._engine, scratch, self._run_labels)
         self._volumes = Volumes(self._engine, scratch, copies)
@@ -155,8 +156,8 @@ class DockerWorld:
         """Reserve an address, ports and directories. Port 0 requests any port."""
         if name in self._nodes:
             raise PlancError(f"a node {name!r} already exists")
-        data = self._settings.directory.absolute() / "data" / name
-        _make(data)
+        data = self._data / name
+        make_folder(data)
         address, address6 = self.network.reserve(name)
         placement = Placement(
             name=name,
@@ -296,6 +297,14 @@ class DockerWorld:
         )
         return found
 
+    def listeners(self, node: str) -> list[str]:
+        """See `ReportsListeners`."""
+        incarnation = self._nodes[node].incarnation
+        found: list[str] = self.network.rpc.request(
+            "listeners", pid=incarnation.pid if incarnation else -1
+        )
+        return found
+
     def cpu_wait(self) -> float:
         """See `MeasuresCpuWait`."""
         pids = [
@@ -368,10 +377,3 @@ class DockerWorld:
                 task.cancel()
         with contextlib.suppress(asyncio.TimeoutError):
             await asyncio.wait_for(asyncio.gather(*self._exit_tasks), _STOP_TIMEOUT)
-
-
-def _make(folder: Path) -> None:
-    try:
-        folder.mkdir(parents=True, exist_ok=True)
-    except OSError as error:
-        raise CannotRun(f"cannot create the directory {folder}: {error.strerror}") from None

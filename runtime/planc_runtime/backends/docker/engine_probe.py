@@ -23,5 +23,6 @@ def probe() -> dict[str, Any]:
         "socket": engine.socket,
         "version": info.get("ServerVersion", ""),
         "storage": info.get("Driver", ""),
+        "cpu_quota": info.get("CpuCfsQuota", True),
         "cgroups": info.get("CgroupVersion", ""),
     }

@@ -94,6 +94,10 @@ class ContainerNetnsServer(NetnsServer):
     def _do_cpu_wait(self, pids: list[int]) -> Reply:
         return {"seconds": self._cpu_meter.read(map(tree_root, pids))}, []
 
+    def _do_listeners(self, pid: int) -> Reply:
+        found = (procfs.listening(each.pid) for each in procfs.descendants(tree_root(pid)))
+        return sorted({endpoint for endpoints in found for endpoint in endpoints}), []
+
     def _do_measure(self, pid: int) -> Reply:
         pids = [process.pid for process in procfs.descendants(tree_root(pid))]
         found: dict[str, Any] = {

@@ -11,7 +11,6 @@ from collections.abc import Awaitable, Callable, Hashable
 from typing import NamedTuple
 
 from planc_runtime.backend_support.file_damage import Volumes
-from planc_runtime.backend_support.launch.config_files import write_files
 from planc_runtime.backend_support.local_storage import LocalLog
 from planc_runtime.backends.docker.container import Container, status_of
 from planc_runtime.backends.docker.container_options import CPU_PERIOD, MIN_CPU_QUOTA
@@ -100,7 +99,10 @@ class DockerNode:
         return self._placement
 
     def volumes(self) -> Volumes:
-        return {} if self.container is None else dict(self.container.spec.volumes)
+        """Return the host's path for each volume of the node's container."""
+        volumes = {} if self.container is None else self.container.spec.volumes
+        data = self._placement.data
+        return {point: path.resolve() if path == data else path for point, path in volumes.items()}
 
     @property
     def incarnation(self) -> Incarnation | None:
@@ -153,8 +155,7 @@ class DockerNode:
             # Only the image knows which user its server runs as.
             self._placement.data.chmod(0o777)
         spec = await self._instrumentation.prepare(spec, self._placement, self.host_rules.states())
-        if launch.files:
-            self.files.access(write_files, launch, self._placement)
+        self.files.write_launch_files(launch)
         if self.container is None or self.container.spec != spec:
             if self.container is not None:
                 await self.container.remove()

@@ -12,17 +12,18 @@ import pickle
 import shutil
 import socket
 from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 from random import Random
 from typing import Any, TypeVar
 
 from planc_runtime.backend_support import file_damage
 from planc_runtime.backend_support.file_damage import SizeChange, Volumes
-from planc_runtime.backend_support.launch.config_files import write_file
+from planc_runtime.backend_support.launch.config_files import write_file, write_files
 from planc_runtime.backend_support.local_storage import LocalFiles, copy_files
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import Damage
-from planc_runtime.interfaces.node import Placement
+from planc_runtime.interfaces.node import Launch, Placement
 from planc_runtime.linux.host_faults import bit_flips
 from planc_runtime.linux.netns.rpc_client import NetnsClient
 
@@ -82,16 +83,26 @@ class NodeDisk:
     def __init__(
         self, placement: Placement, volumes: Callable[[], Volumes], access: FileAccess
     ) -> None:
-        self._data = placement.data
-        self._local = LocalFiles(placement)
+        self._shown = placement.data
+        # The netns server does not see the link that shortens the path.
+        self._data = placement.data.resolve()
+        self._placement = replace(placement, data=self._data)
+        self._local = LocalFiles(self._placement)
         self._volumes = volumes
         self.access = access
 
     def read(self, path: str) -> bytes:
+        if Path(path).is_relative_to(self._shown):
+            path = str(self._data / Path(path).relative_to(self._shown))
         return self.access(_read, self._data, path, self._volumes())
 
     def write(self, path: str, text: str, mode: int | None = None) -> None:
-        self.access(write_file, self._data.resolve(), path, text, mode)
+        self.access(write_file, self._data, path, text, mode)
+
+    def write_launch_files(self, launch: Launch) -> None:
+        """Write the files of a launch. Raises CannotRun."""
+        if launch.files:
+            self.access(write_files, launch, self._placement)
 
     def glob(self, pattern: str) -> list[str]:
         return self.access(_glob, self._local, self._data, pattern, self._volumes())

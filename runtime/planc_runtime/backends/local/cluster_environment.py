@@ -7,7 +7,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import contextvars
-import os
 import shutil
 import time
 from collections.abc import Mapping, Sequence
@@ -15,6 +14,7 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
+from planc_runtime.backend_support.data_path import make_folder, short_data_path
 from planc_runtime.backend_support.file_damage import damage as damaged
 from planc_runtime.backend_support.file_damage import damage_evidence
 from planc_runtime.backend_support.launch import node_coverage
@@ -46,9 +46,6 @@ _NEED_FILE_INTERCEPTION = frozenset({"fill_disk", "lose_unsynced"})
 LIMITS = frozenset({"exhaust_files", "limit_memory"})
 """Faults whose effect is a refused request for a resource."""
 
-_MAX_DATA_PATH = 60
-"""The longest data path that leaves 47 of the 107 bytes of a Unix socket path to the node."""
-
 _STORES = "unsynced"
 """The subdirectory of the scenario for the write journals."""
 
@@ -78,7 +75,7 @@ class LocalWorld:
         self._commands = CommandLauncher(control, settings.directory)
         self._cpu_meter = CpuWaitMeter()
         self._nodes: dict[str, LocalNode] = {}
-        self._data = _short_data_path(settings)
+        self._data = short_data_path(settings)
         self._loop = asyncio.get_running_loop()
         self._started_at = self._loop.time()
 
@@ -86,8 +83,8 @@ class LocalWorld:
     async def open(cls, settings: Settings) -> LocalWorld:
         """Create the network and start the supervisor. Raises CannotRun if either fails."""
         logs = settings.directory / "logs"
-        _make(settings.directory / "data")
-        _make(logs)
+        make_folder(settings.directory / "data")
+        make_folder(logs)
         network, control = await open_network(settings, logs / _SUPERVISOR_LOG)
         return cls(settings, network, control)
 
@@ -113,7 +110,7 @@ class LocalWorld:
             raise PlancError(f"a node {name!r} already exists")
         address = self._network.place(name)
         data = self._data / name
-        _make(data)
+        make_folder(data)
         placement = Placement(
             name=name,
             address=address,
@@ -323,21 +320,3 @@ def _remove_empty(log: Path) -> None:
     with contextlib.suppress(OSError):
         if log.stat().st_size == 0:
             log.unlink()
-
-
-def _short_data_path(settings: Settings) -> Path:
-    """Return a path to the data directories that is short enough for Unix sockets inside them."""
-    data = settings.directory.absolute() / "data"
-    if settings.alias is None or len(os.fsencode(data)) <= _MAX_DATA_PATH:
-        return data
-    _make(settings.alias.parent)
-    settings.alias.unlink(missing_ok=True)
-    settings.alias.symlink_to(data)
-    return settings.alias
-
-
-def _make(folder: Path) -> None:
-    try:
-        folder.mkdir(parents=True, exist_ok=True)
-    except OSError as error:
-        raise CannotRun(f"cannot create the directory {folder}: {error.strerror}") from None
