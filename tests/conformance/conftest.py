@@ -32,7 +32,7 @@ PLACES = [
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
-    if "backend" not in metafunc.fixturenames:
+    if "backend" not in metafunc.fixturenames or "place" in metafunc.fixturenames:
         return
     exercised = getattr(metafunc.function, "capabilities", set())
     everywhere = (

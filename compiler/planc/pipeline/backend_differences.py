@@ -59,7 +59,7 @@ def _uses(
     for part in parts:
         if isinstance(part, m.Client) and part.over == "exec":
             yield "exec-client", part.span
-        elif isinstance(part, m.ExecCall) and _is_on_node(part):
+        elif isinstance(part, m.ExecCall) and part.on is not None:
             yield "programs", part.span
             if any(fault.capability in _STOPPING_FAULTS for fault in faults):
                 yield "stopped-node", part.span
@@ -74,10 +74,6 @@ def _of_service(service: m.Service, has_image: bool) -> Iterator[tuple[str, Span
         yield "host-files", service.cwd.span
     if service.command is not None and _BACKGROUND.search(_literal_text(service.command)):
         yield "daemon", service.command.span
-
-
-def _is_on_node(call: m.ExecCall) -> bool:
-    return call.on is not None and getattr(call.on, "name", None) != "host"
 
 
 def _literal_text(text: m.Expression) -> str:

@@ -22,7 +22,7 @@ DIFFERENCES = {
         "the programs of `exec ... on NODE`",
         "are those of this host",
         "are those of the node's image",
-        "write `on host` to run a program of this host",
+        "add the program to the image, or run it on a node without an image",
         "`exec` on a node, if a service has an image",
     ),
     "stopped-node": Difference(

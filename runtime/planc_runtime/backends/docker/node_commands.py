@@ -123,7 +123,7 @@ class ContainerCommands:
         if shutil.which(command.host_program) is None:
             raise CannotRun(f"{lacks}: {_cause(reason)}")
         if running and not command.probe:
-            advice = "write `on host` to run a program of this host"
+            advice = "add it to the image, or run it on a node without an image"
             self.remarks[f"{lacks}, so `exec` failed without running it; {advice}"] = None
             return {"exit": _CANNOT_EXECUTE, "output": "", "errors": f"{lacks}; {advice}"}
         if running and node.container is not None:

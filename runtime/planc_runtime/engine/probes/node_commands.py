@@ -1,7 +1,4 @@
-"""Runner of a plan's commands on a node's host, with the node's directory and environment.
-
-Commands marked `on host` run on the controller's host instead.
-"""
+"""Runner of a plan's commands on a node's host, with the node's directory and environment."""
 
 from __future__ import annotations
 
