@@ -3,28 +3,21 @@
 from __future__ import annotations
 
 import json
-import os
-import pwd
-import shutil
-import subprocess
 import sys
 import sysconfig
-import tempfile
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
 from planc import model as m
 from planc import pipeline
-from planc_runtime.backends.docker.engine_client import EngineClient
+from planc_runtime.engine.startup.backend_registry import find_backend
+from planc_runtime.interfaces.backend import Backend
 from planc_runtime.testing.conformance import plan_suite
 from planc_vocabulary.protocols import PROTOCOLS
 from support.base_image import import_image
 from support.docker import require_engine
 from support.ordinary_user import OrdinaryUser
-from planc_runtime.engine.startup.backend_registry import find_backend
-from planc_runtime.interfaces.backend import Backend
 
 NOT_SETTINGS = {*m.Declaration.__dataclass_fields__, "kind", "folder"}
 CONTAINERS_ONLY = {"compose", "image", "build", "entrypoint", "container", "volumes"}
