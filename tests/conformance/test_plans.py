@@ -11,6 +11,7 @@ import pytest
 
 from planc import model as m
 from planc import pipeline
+from planc.model.base import fields
 from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.interfaces.backend import Backend
 from planc_runtime.testing.conformance import plan_suite
@@ -19,13 +20,13 @@ from support.base_image import import_image
 from support.docker import require_engine
 from support.ordinary_user import OrdinaryUser
 
-NOT_SETTINGS = {*m.Declaration.__dataclass_fields__, "kind", "folder"}
+NOT_SETTINGS = {*dict(fields(m.Declaration)), "kind", "folder"}
 CONTAINERS_ONLY = {"compose", "image", "build", "entrypoint", "container", "volumes"}
 """Settings that only `docker` has, so that the backends cannot differ in them."""
 
 
 def test_every_setting_of_a_service_has_a_case() -> None:
-    settings = set(m.Service.__dataclass_fields__) - NOT_SETTINGS - CONTAINERS_ONLY
+    settings = set(dict(fields(m.Service))) - NOT_SETTINGS - CONTAINERS_ONLY
     assert plan_suite.covered("setting") == settings, f"add a scenario to {plan_suite.PROJECT}"
 
 

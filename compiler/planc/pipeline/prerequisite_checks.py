@@ -52,6 +52,7 @@ class Prerequisites:
             if self.backend == "sim"
             else self._unsupported_on_real_backend(scenario, parts)
         )
+        found = iter([*self._unsupported_stack(parts)] or found)
         return self._to_diagnostics("backend-cannot-start", scenario, found)
 
     def missing(self, scenario: m.Scenario) -> list[Diagnostic]:
@@ -101,6 +102,12 @@ class Prerequisites:
 
     # --- unsupported features ---
 
+    def _unsupported_stack(self, parts: list[m.Part]) -> Iterator[Problem]:
+        stacks = [part for part in parts if isinstance(part, m.Service) and part.compose]
+        if stacks and self.backend != "docker":
+            message = f"`{self.backend}` cannot run a Compose stack"
+            yield stacks[0].span, message, "run it `--on docker`"
+
     def _unsupported_on_sim(self, parts: list[m.Part]) -> Iterator[Problem]:
         for part in parts:
             match part:
@@ -128,6 +135,8 @@ class Prerequisites:
             yield scenario.title.span, message, LOCAL_NODES.fix
 
     def _has_image(self, service: m.Service) -> bool:
+        if service.compose is not None:
+            return True
         images = self._options.get("images")
         own = images.get(service.name) if isinstance(images, dict) else None
         return bool(own or self._options.get("image"))

@@ -15,6 +15,7 @@ from planc_runtime.backend_support.local_storage import LocalLog
 from planc_runtime.backends.docker.container import Container, status_of
 from planc_runtime.backends.docker.container_options import CPU_PERIOD, MIN_CPU_QUOTA
 from planc_runtime.backends.docker.container_spec_builder import SpecBuilder
+from planc_runtime.backends.docker.container_user import user_ids
 from planc_runtime.backends.docker.engine_client import EngineClient
 from planc_runtime.backends.docker.image_process import (
     has_listener,
@@ -81,6 +82,7 @@ class DockerNode:
         self._specs = specs
         self._holders = holders
         self._fault_calls = fault_calls
+        self._shares_data = False
         self._starting = asyncio.Lock()
         self._policy = StopPolicy()
         self._incarnation: Incarnation | None = None
@@ -151,16 +153,14 @@ class DockerNode:
         holder = await self._holders.of(self._placement.name, launch.container)
         spec = await self._specs.make(launch, self._placement, holder)
         self._launch, self._image = launch, await self._specs.images.of(launch)
-        if self._incarnation is None and spec.user != own_user() and not launch.user:
-            # Only the image knows which user its server runs as.
-            self._placement.data.chmod(0o777)
         spec = await self._instrumentation.prepare(spec, self._placement, self.host_rules.states())
-        self.files.write_launch_files(launch)
         if self.container is None or self.container.spec != spec:
             if self.container is not None:
                 await self.container.remove()
                 self.container = None
             self.container = await Container.make(self._engine, spec)
+        await self.share_data(self.container)
+        self.files.write_launch_files(launch)
         before, self._incarnation = self._incarnation, Incarnation()
         try:
             self._incarnation.pid = await self.container.start(self.log.path)
@@ -168,6 +168,17 @@ class DockerNode:
             self._incarnation = before
             raise
         return self._incarnation
+
+    async def share_data(self, container: Container) -> None:
+        """Let the user of a container write to the data directory and own the plan's files."""
+        user = container.spec.user
+        if self._shares_data or user == own_user():
+            return
+        self._shares_data = True
+        # An image that starts as root may run its server as any user.
+        self._placement.data.chmod(0o777)
+        if user and (ids := await self._engine.request(user_ids, self._engine, container.id, user)):
+            self.files.set_owner(*ids)
 
     async def _apply_faults(self, incarnation: Incarnation) -> None:
         """Apply the active host faults to a new incarnation."""

@@ -138,6 +138,7 @@ class ContainerCommands:
         spec = self._instrumentation.idle(await self._spec_of(node, launch))
         container = await Container.make(self._engine, spec)
         try:
+            await node.share_data(container)
             await container.start(node.log.path)
             before = await self._changed_files(container)
             result = await self._execute(node, container, argv)

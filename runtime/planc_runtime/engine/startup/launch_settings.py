@@ -234,7 +234,8 @@ def template_variables(node: ClusterNode, info: NodeInfo) -> dict[str, Any]:
 def with_user(
     service: Service, argv: tuple[str, ...] | None, node: ClusterNode, scope: Scope, world: World
 ) -> tuple[str, ...] | None:
-    """Return a command that runs as the service's user. Containers manage their own users."""
-    if argv is None or service.user is None or world.name != "local":
+    """Return a command that runs as the service's user. The engine sets the user of an image."""
+    uses_this_host = world.name in ("local", "docker") and not runs_from_image(service, world)
+    if argv is None or service.user is None or not uses_this_host:
         return argv
     return as_user(render_template(service.user, scope), argv, node.placement.data, node.files)

@@ -13,8 +13,10 @@ import pytest
 
 from planc_runtime.backends.docker.config import DockerConfig
 from planc_runtime.backends.docker.engine_client import EngineClient
-from planc_runtime.errors import NotSupported
+from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.fault_rules import DiskRule
+from planc_runtime.interfaces.node import Launch, NodeInfo
+from planc_runtime.interfaces.node_commands import NodeCommand
 from support.docker import Run, Stage, require_engine
 
 pytestmark = pytest.mark.system
@@ -78,11 +80,27 @@ async def _post(client: httpx.AsyncClient, path: str, body: dict[str, str]) -> d
             await asyncio.sleep(0.05)
 
 
-def test_disk_faults_on_an_image_are_refused_with_the_reason(run: Run, image: str) -> None:
+@pytest.mark.nightly
+def test_disk_faults_and_commands_need_no_shell_or_library(run: Run, image: str) -> None:
     async def main(stage: Stage) -> None:
         node = stage.place("n1")
-        await stage.begin(node, ("/server/etcd", "--version"), service="etcd")
-        with pytest.raises(NotSupported, match=r"slow disk here: .* programs of an image"):
-            await stage.world.set_disk("n1", DiskRule(delay=0.1))
+        url = f"http://{node.placement.address}:2379"
+        argv = ("/server/etcd", "--listen-client-urls", url, "--advertise-client-urls", url)
+        await stage.begin(node, argv, service="etcd", user="4321")
+        async with httpx.AsyncClient(base_url=url) as client:
+            await _post(client, "/v3/kv/put", {"key": "aw==", "value": "dg=="})
+            fault = await stage.world.set_disk("n1", DiskRule(delay=0.01))
+            await _post(client, "/v3/kv/put", {"key": "bg==", "value": "dg=="})
+            await _post(client, "/v3/kv/put", {"key": "bw==", "value": "dg=="})
+        effect = (await fault.heal()).effect
+        assert effect is not None
+        assert any(effect.met.values())
+        launch = Launch(NodeInfo("n1", "", {}, node.placement.data, "c", 1, ()), service="etcd")
+        version = NodeCommand(("/server/etcd", "--version"), launch, "/server/etcd")
+        assert "etcd Version" in (await stage.world.run_in_node("n1", version))["output"]
+        await node.kill()
+        assert "etcd Version" in (await stage.world.run_in_node("n1", version))["output"]
+        with pytest.raises(CannotRun, match="the image of n1 cannot execute 'etdc'"):
+            await stage.world.run_in_node("n1", NodeCommand(("etdc",), launch, "etdc"))
 
     run(main, DockerConfig(images={"etcd": image}), faults={"slow_disk"})

@@ -120,13 +120,13 @@ scenario "a power cut loses exactly the unsynced write" {
   exec "redis-cli config set appendfsync no" on cache
   call kv.put("unsynced") on cache
   lose unsynced writes of cache for 100ms
-  eventually call kv.fetch() on cache has value == "synced" within 60s
+  eventually within 60s call kv.fetch() on cache has value == "synced"
 }
 scenario "a crash alone loses nothing" {
   exec "redis-cli config set appendfsync no" on cache
   call kv.put("unsynced") on cache
   crash cache for 100ms
-  eventually call kv.fetch() on cache has value == "unsynced" within 60s
+  eventually within 60s call kv.fetch() on cache has value == "unsynced"
 }
 scenario "a full disk, a slow disk and a failing fsync" {
   fill disk of cache
@@ -155,7 +155,7 @@ scenario "a command edits the volume of a node that is down" {
   expect exec "redis-cli ping" on cache fails
   exec "sh -c 'rm -r appendonly*; echo edited > note'" on cache
   start cache
-  eventually call kv.fetch() on cache has value == none within 60s
+  eventually within 60s call kv.fetch() on cache has value == none
   expect file(cache, "/data/note") == "edited\\n"
   expect call shell.ping() on cache has value == "PONG\\n"
 }
@@ -164,7 +164,7 @@ scenario "the clock is wrong, also after a restart" {
   skew cache by 1000h
   expect call kv.time() on cache has value > real + 3500000
   restart cache
-  eventually call kv.time() on cache has value > real + 3500000 within 60s
+  eventually within 60s call kv.time() on cache has value > real + 3500000
   heal
 }
 scenario "the limits reach a process of another user" {

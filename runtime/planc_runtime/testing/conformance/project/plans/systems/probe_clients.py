@@ -18,7 +18,7 @@ def by_name(name: str) -> str:
 
 def is_ready(node: Any) -> bool:
     try:
-        return bool(request(node.address, "GET"))
+        return bool(request(node.host, "GET"))
     except OSError:
         return False
 
