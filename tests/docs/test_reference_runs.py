@@ -73,6 +73,8 @@ mark "b"
 """
 ELSEWHERE = {
     "call, http, exec, python": "commands need real processes: plans/toolbox",
+    "appears": "two services: plans/guarantees",
+    "agrees": "two services: plans/guarantees",
     "byzantine faults": "nodes with hooks: plans/faults",
     "generated values": "a service that takes orders: plans/gateway, plans/models",
 }

@@ -81,7 +81,7 @@ def test_invariants_across_services_are_kept_with_time_to_recover(read):
         "expect call kv.read(k) on n1 agrees with call kv.read(k) on n2 for each kv.write within"
     )
 
-    [base] = read(f"run traffic for 5s {{ at 1s crash n1 for 1s }}\n{appears} 2s\n{agrees} 1min")
+    [base] = read(f"run traffic for 5s {{\nat 1s crash n1\nat 2s {appears} 2s\n}}\n{agrees} 1min")
 
     text = print_plan(Trial(base, (), 1000, 1))
     assert f"{appears} 30s" in text

@@ -286,6 +286,9 @@ class _Steps:
             self.target_index = len(self.steps)
         if isinstance(statement, n.Run):
             self.steps.append(self._load(statement))
+            # The length of the load varies, so its invariants across services follow it instead.
+            timed = (e for s in statement.body for e in (s.body if isinstance(s, n.At) else (s,)))
+            self.steps += map(_with_longer_bound, filter(is_cross_service_check, timed))
         elif is_cross_service_check(statement):
             self.steps.append(_with_longer_bound(statement))
         elif is_history_check(statement) or not any(isinstance(e, Load) for e in self.steps):

@@ -115,6 +115,7 @@ class StatementChecker:
                     evaluator.visit(getattr(statement.expectation, "window", None), names)
             case m.Expect(expectation=m.ExpectAppears() | m.ExpectAgrees() as check):
                 check_amount(evaluator, limits.TIME_BOUND, check.within, names)
+                evaluator.visit(getattr(check, "values", None), names)
                 for call in check.calls:
                     self._check_call(call, names)
             case m.WaitUntil() | m.Eventually():

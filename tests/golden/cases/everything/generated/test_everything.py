@@ -122,14 +122,14 @@ vm = planc.machine(  # :66
     ],
 )
 
-extras = planc.cluster(  # :296
+extras = planc.cluster(  # :302
     "extras",
     planc.nodes(1, everything.in_python, name="p"),
     planc.nodes(1, everything.by_exec, name="e"),
     planc.nodes(1, everything.by_python, name="q"),
 )
 
-shared = planc.workload(  # :338
+shared = planc.workload(  # :344
     "shared",
     on=store,
     client=everything.kv,
@@ -137,7 +137,7 @@ shared = planc.workload(  # :338
     nodes=planc.group(planc.node(store, "gateway"), planc.any_of(1, store)),
 )
 
-outside = planc.mock(  # :344
+outside = planc.mock(  # :350
     "outside",
     [
         planc.route(
@@ -602,22 +602,113 @@ async def test_expectations(s: planc.Scenario) -> None:
             window=planc.during_faults(),
         ),
     )
-    await s.expect(planc.downtime() < 1.0)  # :270
-    await s.expect(planc.recovery() < 3.0)  # :271
-    await s.expect(planc.send_lag() < planc.quantity("1ms"))  # :272
+    await s.expect(  # :270
+        planc.appears(
+            planc.operations_of(everything.kv, "write", acknowledged=True),
+            "exactly once",
+            planc.do_call(everything.kv, "read", "log", on=planc.node(store, "n1")),
+            by=planc.var("v"),
+            within=5.0,
+        ),
+    )
+    await s.expect(  # :271
+        planc.appears(
+            planc.operations_of(
+                everything.kv,
+                "write",
+                of=registers,
+                acknowledged=True,
+            ),
+            "at least once",
+            planc.do_exec("cat log", on=planc.node(store, "n1")),
+            by=planc.record({"id": planc.var("v")}),
+            within=5.0,
+            nothing_else=True,
+        ),
+    )
+    await s.expect(  # :272
+        planc.appears(
+            planc.operations_of(everything.kv, "write", acknowledged=True),
+            "at most once",
+            planc.do_http(
+                "GET",
+                planc.text(planc.url(planc.node(store, "n1"), "client"), "/keys"),
+            ),
+            per=planc.var("k"),
+            within=5.0,
+        ),
+    )
     await s.expect(  # :273
+        planc.agrees(
+            planc.do_call(
+                everything.kv,
+                "read",
+                planc.var("k"),
+                on=planc.node(store, "n1"),
+            ),
+            planc.do_call(
+                everything.kv,
+                "read",
+                planc.var("k"),
+                on=planc.node(store, "n2"),
+            ),
+            each=planc.operations_of(everything.kv, "write", acknowledged=True),
+            within=5.0,
+        ),
+    )
+    await s.expect(  # :274
+        planc.agrees(
+            planc.do_call(
+                everything.kv,
+                "read",
+                planc.var("k"),
+                on=planc.node(store, "n1"),
+            ),
+            planc.do_call(
+                everything.kv,
+                "read",
+                planc.var("k"),
+                on=planc.node(store, "n2"),
+            ),
+            each=planc.operations_of(everything.kv, "write", of=registers),
+            within=5.0,
+        ),
+    )
+    await s.expect(  # :275
+        planc.agrees(
+            planc.do_call(
+                everything.kv,
+                "read",
+                planc.var("key"),
+                on=planc.node(store, "n1"),
+            ),
+            planc.do_call(
+                everything.kv,
+                "read",
+                planc.var("key"),
+                on=planc.node(store, "n2"),
+            ),
+            each=["a", "b"],
+            name="key",
+            within=5.0,
+        ),
+    )
+    await s.expect(planc.downtime() < 1.0)  # :276
+    await s.expect(planc.recovery() < 3.0)  # :277
+    await s.expect(planc.send_lag() < planc.quantity("1ms"))  # :278
+    await s.expect(  # :279
         planc.near(
             planc.share_of_requests(),
             planc.quantity("20%"),
             planc.quantity("10%"),
         ),
     )
-    await s.expect(  # :274
+    await s.expect(  # :280
         planc.memory_growth(planc.leader(store)) < planc.quantity("10MiB"),
     )
-    await s.expect(planc.open_files_of(planc.node(store, "n1")) < 100)  # :275
-    await s.expect(planc.open_files_growth(planc.each(store)) < 10)  # :276
-    await s.expect(  # :277
+    await s.expect(planc.open_files_of(planc.node(store, "n1")) < 100)  # :281
+    await s.expect(planc.open_files_growth(planc.each(store)) < 10)  # :282
+    await s.expect(  # :283
         planc.of_metric(
             "increase",
             "elections_total",
@@ -626,7 +717,7 @@ async def test_expectations(s: planc.Scenario) -> None:
         )
         <= 3,
     )
-    await s.expect(  # :278
+    await s.expect(  # :284
         planc.of_metric(
             "rate",
             "requests_total",
@@ -635,17 +726,17 @@ async def test_expectations(s: planc.Scenario) -> None:
         )
         < 1.0,
     )
-    await s.expect(  # :279
+    await s.expect(  # :285
         planc.near(
             planc.of_metric("max", "process_open_fds", planc.each(store)),
             100,
             planc.quantity("5%"),
         ),
     )
-    await s.expect(  # :280
+    await s.expect(  # :286
         planc.of_metric("min", "heap_bytes", store) > planc.quantity("1MiB"),
     )
-    await s.expect(  # :281
+    await s.expect(  # :287
         planc.not_slower_than_baseline(
             planc.of_metric(
                 "mean",
@@ -655,28 +746,28 @@ async def test_expectations(s: planc.Scenario) -> None:
             by=planc.quantity("10%"),
         ),
     )
-    increase = s.let("increase", 3)  # :282
-    rate = s.let("rate", 4)  # :283
-    min_ = s.let("min", 5)  # :284
-    max_ = s.let("max", 6)  # :285
-    await s.expect(increase + rate + min_ < max_)  # :286
-    await s.expect(  # :287
+    increase = s.let("increase", 3)  # :288
+    rate = s.let("rate", 4)  # :289
+    min_ = s.let("min", 5)  # :290
+    max_ = s.let("max", 6)  # :291
+    await s.expect(increase + rate + min_ < max_)  # :292
+    await s.expect(  # :293
         planc.not_slower_than_baseline(planc.latency("p50"), by=planc.quantity("10%")),
     )
-    await s.expect(planc.every_illegal_transition_is_refused())  # :288
-    await s.expect(  # :289
+    await s.expect(planc.every_illegal_transition_is_refused())  # :294
+    await s.expect(  # :295
         planc.matches_schema(
             reply["json"],
             {"type": "object", "properties": {"a": {"type": "string"}}},
         ),
     )
-    await s.expect(planc.python("checks:conserved_total", planc.history()))  # :290
-    await s.expect(planc.python("checks:fine"))  # :291
-    await s.expect(planc.any_(planc.nodes_of(store)["running"]))  # :292
-    await s.expect(billing["url"] != None)  # :293
+    await s.expect(planc.python("checks:conserved_total", planc.history()))  # :296
+    await s.expect(planc.python("checks:fine"))  # :297
+    await s.expect(planc.any_(planc.nodes_of(store)["running"]))  # :298
+    await s.expect(billing["url"] != None)  # :299
 
 
-@planc.scenario(  # :302
+@planc.scenario(  # :308
     PLAN,
     "every kind of service and client",
     clusters=[extras],
@@ -684,52 +775,52 @@ async def test_expectations(s: planc.Scenario) -> None:
     user_code=[everything.custom, "steps:do"],
 )
 async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
-    value = await s.call(  # :303
+    value = await s.call(  # :309
         everything.cache,
         "read",
         "k",
         on=planc.node(extras, "p"),
     )
-    await s.call(  # :304
+    await s.call(  # :310
         everything.lines,
         "ping",
         planc.text(value),
         on=planc.node(extras, "p"),
     )
-    await s.call(  # :305
+    await s.call(  # :311
         everything.custom,
         "write",
         "k",
         value,
         on=planc.node(extras, "p"),
     )
-    await s.expect(  # :306
+    await s.expect(  # :312
         planc.either(value == None, planc.node(extras, "p")["running"]),
     )
-    async with s.over(5.0) as run:  # :307
-        run.at(  # :308
+    async with s.over(5.0) as run:  # :313
+        run.at(  # :314
             1.0,
-            planc.do_exec("true", on=planc.node(extras, "e")),  # :309
-            planc.do_python("steps:do", 1),  # :310
-            planc.do_http(  # :311
+            planc.do_exec("true", on=planc.node(extras, "e")),  # :315
+            planc.do_python("steps:do", 1),  # :316
+            planc.do_http(  # :317
                 "GET",
                 planc.text(planc.url(planc.node(extras, "p"), "client"), "/"),
             ),
-            planc.do_stays(planc.node(extras, "p")["running"], seconds=1.0),  # :312
-            planc.do_wait_until(planc.node(extras, "p")["running"], within=1.0),  # :313
-            planc.flip_bits("data", planc.node(extras, "p"), count=2),  # :314
-            planc.slow(  # :315
+            planc.do_stays(planc.node(extras, "p")["running"], seconds=1.0),  # :318
+            planc.do_wait_until(planc.node(extras, "p")["running"], within=1.0),  # :319
+            planc.flip_bits("data", planc.node(extras, "p"), count=2),  # :320
+            planc.slow(  # :321
                 planc.links_of(planc.node(extras, "p")),
                 value["delay"],
                 seconds=1.0,
             ),
         )
-    await s.wait(planc.between(planc.quantity("500ms"), 1.5))  # :318
-    await s.wait(planc.between(1.0, 2.0))  # :319
-    await s.expect(planc.is_in(value["a"], [1, 2]) == planc.or_none(value["b"]))  # :320
-    await s.expect(planc.max_(1, 2) == planc.max_(value["c"], 3))  # :321
-    await s.expect(planc.contains(planc.url(extras), "http"))  # :322
-    await s.expect(  # :323
+    await s.wait(planc.between(planc.quantity("500ms"), 1.5))  # :324
+    await s.wait(planc.between(1.0, 2.0))  # :325
+    await s.expect(planc.is_in(value["a"], [1, 2]) == planc.or_none(value["b"]))  # :326
+    await s.expect(planc.max_(1, 2) == planc.max_(value["c"], 3))  # :327
+    await s.expect(planc.contains(planc.url(extras), "http"))  # :328
+    await s.expect(  # :329
         planc.both(
             planc.first(planc.nodes_of(extras))["name"] == "p",
             planc.status_of(planc.last(planc.nodes_of(extras)))["ok"],
@@ -737,21 +828,21 @@ async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
     )
 
 
-@planc.scenario(  # :326
+@planc.scenario(  # :332
     PLAN,
     "how calls end",
     clusters=[extras],
     user_code=["steps:is_done"],
 )
 async def test_how_calls_end(s: planc.Scenario) -> None:
-    await s.eventually(  # :327
+    await s.eventually(  # :333
         planc.answers(
             planc.do_call(everything.cache, "read", "k", on=planc.node(extras, "p")),
             planc.both(planc.var("value") == 1, planc.var("error") == None),
         ),
         within=5.0,
     )
-    await s.wait_until(  # :328
+    await s.wait_until(  # :334
         planc.succeeds(
             planc.do_http(
                 "GET",
@@ -761,9 +852,9 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
         ),
         within=5.0,
     )
-    await s.eventually(planc.python("steps:is_done", extras, 1), within=5.0)  # :329
-    await s.expect(planc.fails(planc.do_call(everything.cache, "read", "k")))  # :330
-    await s.expect(  # :331
+    await s.eventually(planc.python("steps:is_done", extras, 1), within=5.0)  # :335
+    await s.expect(planc.fails(planc.do_call(everything.cache, "read", "k")))  # :336
+    await s.expect(  # :337
         planc.answers(
             planc.do_http(
                 "GET",
@@ -772,11 +863,11 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
             planc.var("status") == 404,
         ),
     )
-    await s.expect(  # :332
+    await s.expect(  # :338
         planc.fails(planc.do_exec("test -e x", on=planc.node(extras, "e"))),
     )
-    async with s.over(5.0) as run:  # :333
-        run.at(  # :334
+    async with s.over(5.0) as run:  # :339
+        run.at(  # :340
             1.0,
             planc.do_expect(
                 planc.times_out(
@@ -791,7 +882,7 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
         )
 
 
-@planc.scenario(  # :349
+@planc.scenario(  # :355
     PLAN,
     "an outside service is slow",
     clusters=[store],
@@ -799,8 +890,8 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
     needs=["isolate", "slow"],
 )
 async def test_an_outside_service_is_slow(s: planc.Scenario) -> None:
-    async with s.over(5.0) as run:  # :350
-        run.at(  # :351
+    async with s.over(5.0) as run:  # :356
+        run.at(  # :357
             1.0,
             planc.slow(
                 planc.links_between(store, outside),
@@ -808,14 +899,14 @@ async def test_an_outside_service_is_slow(s: planc.Scenario) -> None:
                 seconds=2.0,
             ),
         )
-        run.at(2.0, planc.isolate(outside, seconds=planc.for_good()))  # :352
+        run.at(2.0, planc.isolate(outside, seconds=planc.for_good()))  # :358
 
 
-@planc.scenario(PLAN, "reads are fresh", clusters=[store])  # :356
+@planc.scenario(PLAN, "reads are fresh", clusters=[store])  # :362
 async def test_reads_are_fresh(s: planc.Scenario) -> None:
-    async with s.run(registers, seconds=5.0):  # :357
+    async with s.run(registers, seconds=5.0):  # :363
         pass
-    await s.expect(  # :358
+    await s.expect(  # :364
         planc.staleness(
             "max",
             of="read",
@@ -824,9 +915,9 @@ async def test_reads_are_fresh(s: planc.Scenario) -> None:
         )
         < 1.0,
     )
-    await s.expect(planc.staleness("p99") < planc.quantity("500ms"))  # :359
-    await s.expect(planc.staleness("mean") < planc.quantity("100ms"))  # :360
-    await s.expect(  # :361
+    await s.expect(planc.staleness("p99") < planc.quantity("500ms"))  # :365
+    await s.expect(planc.staleness("mean") < planc.quantity("100ms"))  # :366
+    await s.expect(  # :367
         planc.throughput_in_bytes(
             of="read",
             on=registers,
