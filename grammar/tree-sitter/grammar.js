@@ -28,6 +28,7 @@ module.exports = grammar({
       $.use,
       $.let,
       $.service,
+      $.extend,
       $.cluster,
       $.client,
       $.workload,
@@ -69,7 +70,9 @@ module.exports = grammar({
 
     ids_tags: $ => seq('tags', $.ids),
 
-    use: $ => seq('use', $.text, optional(seq('as', $.name))),
+    use: $ => seq('use', $.text, optional(seq('with', $.texts)), optional(seq('profiles', $.ids)), optional(seq('without', $.ids)), optional(seq('as', $.name))),
+
+    texts: $ => list($.text),
 
     let: $ => seq('let', $.name, '=', choice($._expr, $._call)),
 
@@ -83,6 +86,12 @@ module.exports = grammar({
       $.setting_cwd,
       $.setting_user,
       $.setting_setup,
+      $.setting_image,
+      $.setting_build,
+      $.setting_dockerfile,
+      $.setting_target,
+      $.setting_arg,
+      $.setting_entrypoint,
       $.setting_env,
       $.file_of_text,
       $.file_of_project,
@@ -96,6 +105,8 @@ module.exports = grammar({
       $.metrics,
       $.stop_policy,
       $.setting_mortal,
+      $.job,
+      $.restart_policy,
       $.plant,
       $.hook,
       $.after_ready,
@@ -110,6 +121,18 @@ module.exports = grammar({
     setting_user: $ => seq('user', $.text),
 
     setting_setup: $ => seq('setup', $.text),
+
+    setting_image: $ => seq('image', $.text),
+
+    setting_build: $ => seq('build', $.text),
+
+    setting_dockerfile: $ => seq('dockerfile', $.text),
+
+    setting_target: $ => seq('target', $.text),
+
+    setting_arg: $ => seq('arg', $.name, '=', $.text),
+
+    setting_entrypoint: $ => seq('entrypoint', $.text),
 
     setting_env: $ => seq('env', $.name, '=', $.text),
 
@@ -137,9 +160,29 @@ module.exports = grammar({
 
     setting_mortal: $ => 'mortal',
 
+    job: $ => seq('job', optional(seq('within', $._expr))),
+
+    restart_policy: $ => seq('restart', $.id, optional(seq('at', 'most', $._expr, 'times'))),
+
     plant: $ => seq('plant', $.name, $.text, optional(seq('{', items($, $._plant_item), '}'))),
 
     hook: $ => seq('hook', $.name, $._request),
+
+    extend: $ => seq('extend', $.dotted, optional(seq('like', $.dotted)), '{', items($, $._extend_item), '}'),
+
+    _extend_item: $ => choice(
+      $._service_item,
+      $.setting_replicas,
+    ),
+
+    setting_replicas: $ => seq('replicas', $._expr),
+
+    _port_id: $ => choice(
+      $.name,
+      $.port_number,
+    ),
+
+    port_number: $ => $.number,
 
     _port: $ => choice(
       $.port,
@@ -170,7 +213,7 @@ module.exports = grammar({
       $.log_check,
     ),
 
-    tcp_check: $ => seq('tcp', 'on', $.name),
+    tcp_check: $ => seq('tcp', 'on', $._port_id),
 
     log_check: $ => seq('log', $.text),
 
@@ -180,7 +223,7 @@ module.exports = grammar({
       $.python_request,
     ),
 
-    http_request: $ => seq($.name, $.text, optional(seq('on', $.name)), repeat($._http_option)),
+    http_request: $ => seq($.name, $.text, optional(seq('on', $._port_id)), repeat($._http_option)),
 
     _exec_request_request: $ => seq('exec', $.text),
 
@@ -202,6 +245,8 @@ module.exports = grammar({
       $.setting_set,
       $.normal_links,
       $.setting_retransmit,
+      $.depends,
+      $.setting_alias,
       $.after_ready,
     ),
 
@@ -215,9 +260,15 @@ module.exports = grammar({
 
     setting_retransmit: $ => seq('retransmit', $._expr),
 
+    depends: $ => seq('depends', 'on', list($.dependency)),
+
+    setting_alias: $ => seq('alias', list($.text)),
+
+    dependency: $ => seq($.dotted, optional($.name)),
+
     after_ready: $ => seq('after', 'ready', $.block),
 
-    client: $ => seq('client', $.name, 'over', $.name, optional($.text), optional(seq('on', 'port', $.name)), '{', items($, $._client_item), '}'),
+    client: $ => seq('client', $.name, 'over', $.name, optional($.text), optional(seq('on', 'port', $._port_id)), '{', items($, $._client_item), '}'),
 
     _client_item: $ => choice(
       $.operation,
@@ -504,6 +555,8 @@ module.exports = grammar({
       $.play,
       $.heal,
       $.fault,
+      $.upgrade,
+      $.roll_back,
       $.fault_call,
     ),
 
@@ -559,9 +612,34 @@ module.exports = grammar({
 
     heal: $ => seq('heal', optional(choice('all', $.targets))),
 
+    upgrade: $ => seq('upgrade', $.targets, optional(seq('to', $._new_version)), optional(seq('with', list($._version_setting))), optional(seq('as', $.text)), optional($._pace), optional(seq('every', $._expr))),
+
+    roll_back: $ => seq('roll', 'back', $.targets, optional($._pace), optional(seq('every', $._expr))),
+
     fault_call: $ => seq($.dotted, '(', optional($.arguments), ')', optional(seq('for', $._expr))),
 
     block: $ => seq('{', items($, $._statement), '}'),
+
+    _new_version: $ => choice(
+      $.dotted,
+      $.setting_image,
+      $.setting_build,
+    ),
+
+    _version_setting: $ => choice(
+      $.setting_env,
+      $.setting_param,
+      $.setting_arg,
+    ),
+
+    _pace: $ => choice(
+      $.one_by_one,
+      $.all_at_once,
+    ),
+
+    one_by_one: $ => seq('one', 'by', 'one'),
+
+    all_at_once: $ => seq('all', 'at', 'once'),
 
     weighted: $ => seq('weight', $._count, optional(choice($._statement, $.block))),
 
@@ -789,6 +867,8 @@ module.exports = grammar({
       $.expect_schema,
       $.expect_python,
       $.expect_reached,
+      $.expect_appears,
+      $.expect_agrees,
     ),
 
     expect_condition: $ => seq($._expr, optional($._window)),
@@ -816,6 +896,45 @@ module.exports = grammar({
     expect_python: $ => seq('python', $.text, optional(seq('(', optional($.arguments), ')'))),
 
     expect_reached: $ => seq('reached', $.text, optional(seq('of', $.targets)), optional($._window)),
+
+    expect_appears: $ => seq('every', 'acknowledged', $.selection, optional($._operation_id), 'appears', $._multiplicity, 'in', $._asking, 'within', $._moment, optional(seq('and', 'nothing', 'else'))),
+
+    expect_agrees: $ => seq($._asking, 'agrees', 'with', $._asking, optional($._compared_keys), 'within', $._moment),
+
+    selection: $ => seq($.plain, optional(seq('of', $.plain))),
+
+    _operation_id: $ => choice(
+      $.id_by,
+      $.id_per,
+    ),
+
+    id_by: $ => seq('by', $._expr),
+
+    id_per: $ => seq('per', $._expr),
+
+    _multiplicity: $ => choice(
+      $.exactly_once,
+      $.at_least_once,
+      $.at_most_once,
+    ),
+
+    exactly_once: $ => seq('exactly', 'once'),
+
+    at_least_once: $ => seq('at', 'least', 'once'),
+
+    at_most_once: $ => seq('at', 'most', 'once'),
+
+    _compared_keys: $ => choice(
+      $.each_operation,
+      $.each_acknowledged,
+      $.each_value,
+    ),
+
+    each_operation: $ => seq('for', 'each', $.selection),
+
+    each_acknowledged: $ => seq('for', 'each', 'acknowledged', $.selection),
+
+    each_value: $ => seq('for', 'each', $.name, 'in', $._expr),
 
     _model: $ => choice(
       $.id,

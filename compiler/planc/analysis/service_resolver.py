@@ -8,6 +8,7 @@ from planc import model as m
 from planc.analysis.after_ready_resolver import after_ready
 from planc.analysis.call_resolver import CallResolver, with_words
 from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.image_resolver import has_configured_image, image
 from planc.analysis.lifecycle_resolver import job, restart_policy
 from planc.analysis.node_file_resolver import node_files
 from planc.analysis.operator_type_rules import condition
@@ -93,6 +94,8 @@ class _ServiceResolver:
             plants=self.plants(),
             hooks=self.hooks(),
             after_ready=after_ready(body, Scope(self.symbol.file)),
+            image=image(body, self.scope, self.pairs("arg", body.settings("arg"))),
+            entrypoint=self.text("entrypoint"),
             mortal=body.has_flag("mortal"),
             job=job(body, Scope(self.symbol.file)),
             restart=restart_policy(body, Scope(self.symbol.file)),
@@ -101,12 +104,22 @@ class _ServiceResolver:
     # --- the program ----------------------------------------------------------------------------
 
     def check_program(self) -> None:
-        if not self.body.settings("command") and not self.body.settings("python"):
+        has = self.body.settings
+        entrypoint = self.body.setting_line("entrypoint")
+        if has("image") or has("build") or (not entrypoint and (has("command") or has("python"))):
+            return
+        if has_configured_image(self.body, self.symbol.name):
+            return
+        if entrypoint is not None:
+            message = f"`entrypoint` replaces that of an image, but {self.body.what} has none"
+            help = 'add `image "NAME"`, or write `command`'
+            self.body.missing("bad-image", entrypoint.span, message, help)
+        else:
             self.body.missing(
                 "no-program",
                 self.node.name.span,
                 f"{self.body.what} does not declare a program to run",
-                'add `command "..."` or `python "module:function"`',
+                'add `command "..."`, `python "module:function"` or `image "NAME"`',
             )
 
     def text(self, word: str) -> m.Expression | None:

@@ -250,6 +250,8 @@ def compare_services(differ: Differ, old: m.Service, new: m.Service) -> None:
     name = f"`{new.name}`"
     for field in ("command", "python", "cwd", "setup", "user", "status", "metrics", "stop"):
         compare_attribute(differ, "service", f"`{field}` of {name}", old, new, field)
+    for field in ("image", "entrypoint"):
+        compare_attribute(differ, "service", f"`{field}` of {name}", old, new, field)
     for field in ("env", "files", "copies", "modes", "ports", "params"):
         compare_mapping(
             differ, "service", f"`{field.removesuffix('s')}` of {name}", old, new, field

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import posixpath
 from collections.abc import Mapping
 
 from planc import model as m
@@ -66,6 +67,8 @@ class Declarations:
         args += self.exprs.options(command=node.command)
         args += [constant("python", node.python)] if node.python else []
         args += self.exprs.options(cwd=node.cwd, setup=node.setup, user=node.user)
+        if node.image or node.entrypoint:
+            args.append(keyword("container", self.container(node)))
         args += self.pairs("env", node.env) + self.pairs("files", node.files)
         args += self.table("copies", {name: Constant(path) for name, path in node.copies})
         args += self.table("modes", {name: Constant(mode) for name, mode in node.modes})
@@ -89,6 +92,16 @@ class Declarations:
             limit = constants({"limit": policy.limit})
             args.append(keyword("restart", planc("restart_policy", Constant(policy.when), *limit)))
         return args + self.actions.after_ready(node.after_ready)
+
+    def container(self, node: m.Service) -> Call:
+        image, args = node.image, []
+        if image is not None and image.context is not None:
+            context = Constant(posixpath.relpath(f"/{image.context}", f"/{node.folder}"))
+            options = constants({"dockerfile": image.dockerfile})
+            options += self.exprs.options(target=image.target) + self.pairs("args", image.args)
+            args.append(keyword("build", planc("image_build", context, *options)))
+        args += self.exprs.options(image=image and image.name, entrypoint=node.entrypoint)
+        return planc("container", *args)
 
     def compose(self, node: m.Compose) -> Call:
         fixed = constants({"fixed_replicas": node.fixed_replicas or None})

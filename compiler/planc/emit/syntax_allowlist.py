@@ -35,7 +35,7 @@ PLANC = frozenset(
         "plan", "service", "binary", "module", "ready", "status", "stop", "plant", "cluster",
         "nodes", "links", "client", "operation", "workload", "ramp", "keys", "unique", "sized",
         "generated", "steps", "amount",
-        "depends_on", "job", "restart_policy", "version",
+        "container", "image_build", "depends_on", "job", "restart_policy", "version",
         "mock", "route", "reply", "machine", "transition", "schedule",
         "interleaving", "turn", "http", "tcp_open", "log_line", "request",
         "command", "redis", "line", "query", "transaction", "python", "let", "var", "text",

@@ -100,6 +100,17 @@ class AfterReady(Item):
     body: tuple[Statement, ...]
 
 
+class Image(Item):
+    """The image of a service, which has either a name or a build context."""
+
+    name: Expression | None = None
+    context: str | None = None
+    """The directory of the build, relative to the project root."""
+    dockerfile: str | None = None
+    target: Expression | None = None
+    args: tuple[tuple[str, Expression], ...] = ()
+
+
 class Service(Declaration):
     kind: Literal["service"] = "service"
     folder: str
@@ -134,16 +145,21 @@ class Service(Declaration):
     restart: RestartPolicy | None = None
     compose: Compose | None = None
     """The Compose service whose settings this one overrides."""
+    image: Image | None = None
+    entrypoint: Expression | None = None
 
     def port_names(self) -> tuple[str, ...]:
         return tuple(name for name, _ in self.ports)
 
     def accepts_port(self, port: str) -> bool:
         """Return whether a name or number is a port. An image may listen on undeclared ports."""
-        return declares(dict(self.ports), port) or (self.compose is not None and port.isdecimal())
+        in_container = self.compose is not None or self.image is not None
+        return declares(dict(self.ports), port) or (in_container and port.isdecimal())
 
     def has_default_port(self) -> bool:
         """Return whether the first port is used where a plan names none."""
+        if self.image is not None and self.compose is None and not self.ports:
+            return True  # It is the port that the image exposes.
         return len(self.ports) == 1 or (self.compose is not None and bool(self.ports))
 
     def role_names(self) -> tuple[str, ...]:

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.engine.nodes.template_rendering import render_template
+from planc_runtime.engine.nodes.template_rendering import render_argv, render_template
 from planc_runtime.interfaces.container import Build, Container, Mount
 from planc_runtime.plan.expr import Expr
 from planc_runtime.plan.scope import Scope
@@ -20,6 +20,10 @@ _NOT_A_PATH = re.compile(r"[a-z-]+://|git@|service:|env:")
 
 def render_container(container: Container, scope: Scope, folder: Path) -> Container:
     """Return the container of one node. `folder` is the base of relative paths."""
+    if container.entrypoint is not None and not isinstance(container.entrypoint, tuple):
+        # A plan writes it as one command line.
+        argv = render_argv(container.entrypoint, scope)
+        container = dataclasses.replace(container, entrypoint=argv)
     rendered: Container = _render(container, scope)
     return dataclasses.replace(
         rendered,

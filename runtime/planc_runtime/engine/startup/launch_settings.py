@@ -145,8 +145,8 @@ class LaunchBuilder:
             if service.python is None and not runs_from_image(service, self.world):
                 raise NotSupported(
                     self.world.name,
-                    f"run the image of service {service.name!r}",
-                    help="run it --on docker, or give the service a `command` or `python` too",
+                    f"run the image of service {service.name!r}; run it --on docker",
+                    help="a service that also has `command` or `python` runs without its image",
                 )
             return None
         if self.world.name == "sim":
