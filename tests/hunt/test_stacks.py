@@ -104,3 +104,41 @@ def test_a_finding_is_saved_and_replays(stack, capfd: pytest.CaptureFixture[str]
     [finding] = Path("plans").glob("history*.plan")
     assert re.search(r"(crash|restart) db", finding.read_text())
     assert main(["run", str(finding), "--plant", "memory_only"]) == 1, capfd.readouterr()
+
+
+COMPOSE = """services:
+  web-app: {image: web, expose: [80], scale: 2, environment: {DB: "db:5432"}}
+  db: {image: db}
+  schema: {image: schema, depends_on: [db]}
+  worker: {image: worker, depends_on: {schema: {condition: service_completed_successfully}}}
+  debug: {image: debug, profiles: [debug]}
+  proxy: {image: proxy}
+"""
+USE = 'use "compose.yaml" with "more.yaml" profiles debug without proxy'
+EXTEND = 'extend PREFIXdb {\n  env MODE = "test"\n}\n'
+
+
+@pytest.mark.parametrize("form", ["direct", "alias", "library"])
+def test_trials_keep_the_compose_stack_as_the_plan_uses_it(stack, form: str) -> None:
+    prefix = "shop." if form == "alias" else ""
+    head = f"{USE}{' as shop' * bool(prefix)}\n{EXTEND.replace('PREFIX', prefix)}"
+    Path("compose.yaml").write_text(COMPOSE)
+    Path("more.yaml").write_text("services: {db: {restart: always}}\n")
+    if form == "library":
+        Path("plans/shop.plan").write_text(f'library "The shop"\n{head}')
+        head = 'use "plans/shop.plan"\n'
+    check = f"eventually within 5s ready({prefix}web_app)"
+    Path("plans/first.plan").write_text(f'plan "p"\n{head}scenario "s" {{\n  {check}\n}}\n')
+
+    texts = trials(40)
+
+    assert set(head.splitlines()) <= set(texts[0].splitlines())
+    everything = re.sub(r"shop\.(\w+\.)?", "", "".join(texts))
+    for fault in (
+        "partition web_app | db",
+        "partition worker | db",
+        "pause web_app2",
+        "pause debug",
+    ):
+        assert fault in everything
+    assert "schema" not in everything
