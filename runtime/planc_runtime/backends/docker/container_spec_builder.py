@@ -51,13 +51,11 @@ class SpecBuilder:
         self._names = names
         self.images = images
         self._volumes = volumes
-        self._nodes_with_files: set[str] = set()
-        """Only the first launch of a node has its files."""
+        self._first_launches: dict[str, Launch] = {}
 
     async def make(self, launch: Launch, placement: Placement, holder: str) -> ContainerSpec:
         """Build the settings of a node's container. Raises CannotRun if there is nothing to run."""
-        if launch.files:
-            self._nodes_with_files.add(placement.name)
+        self._first_launches.setdefault(placement.name, launch)
         image = await self.images.of(launch)
         if image is None:
             return self._on_host_files(launch, placement, holder)
@@ -88,7 +86,7 @@ class SpecBuilder:
         self, launch: Launch, placement: Placement, holder: str, image: Image
     ) -> ContainerSpec:
         container = launch.container or Container()
-        process = image_process(launch, placement, image, placement.name in self._nodes_with_files)
+        process = image_process(launch, placement, image, self._first_launches[placement.name])
         implied = [path for path in image.words("Volumes") if path != process.data_volume]
         storage = await self._volumes.of(placement.name, container.mounts, implied)
         if process.data_volume is not None:

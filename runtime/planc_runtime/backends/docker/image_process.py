@@ -36,14 +36,18 @@ class ImageProcess:
     """A volume of the image that the node's data directory replaces."""
 
 
-def image_process(launch: Launch, placement: Placement, image: Image, files: bool) -> ImageProcess:
-    """Return how a node starts. `files` is true if the plan writes files to its data directory."""
+def image_process(
+    launch: Launch, placement: Placement, image: Image, first: Launch
+) -> ImageProcess:
+    """Return how a node starts. Its `first` launch decides where its data lies, so that an upgrade
+    to another image finds it.
+    """
     cwd = str(launch.cwd or "")
-    if launch.container is None and (launch.argv or launch.entry):
+    if first.container is None and (launch.argv or launch.entry):
         folder = image.text("WorkingDir")
         is_volume = folder != "" and folder in image.words("Volumes")
         # The command may name the plan's files relative to the working directory.
-        in_data = folder in ("", "/") or (files and not is_volume)
+        in_data = folder in ("", "/") or (bool(first.files) and not is_volume)
         return ImageProcess(
             launch.argv or (*_PYTHON_ENTRY, str(launch.entry)),
             launch.user or image.text("User") or own_user(),
@@ -52,6 +56,7 @@ def image_process(launch: Launch, placement: Placement, image: Image, files: boo
         )
     container = launch.container or Container()
     argv = _argv(launch, container, image)
+    default_folder = str(placement.data) if launch.argv else "/"
     if not argv:
         raise CannotRun(
             f"node {placement.name!r} has nothing to run: {image.name} has no ENTRYPOINT or CMD",
@@ -60,7 +65,7 @@ def image_process(launch: Launch, placement: Placement, image: Image, files: boo
     return ImageProcess(
         argv,
         launch.user or container.user or image.text("User"),
-        cwd or container.working_dir or image.text("WorkingDir") or "/",
+        cwd or container.working_dir or image.text("WorkingDir") or default_folder,
         init=argv[0] != _OWN_INIT if container.init is None else container.init,
     )
 
