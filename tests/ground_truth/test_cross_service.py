@@ -12,6 +12,7 @@ OPERATIONS = f"""{CLIENT}
   broken() GET "/broken"
   slow() GET "/slow" returns json.value
   count() GET "/shipments" returns len(json.value)
+  serials() GET "/serials" returns json.value
   timeout 3s"""
 EXTRAS = """
 import asyncio
@@ -27,6 +28,9 @@ class Extras(Orders):
     async def on_slow(self, key):
         await asyncio.sleep(2)
         return await self.on_shipments(key)
+
+    async def on_serials(self, _):
+        return list(range(1, len(self.rows) + 1))
 
     async def on_later(self, key, value):
         asyncio.get_running_loop().call_later(0.5, self.prices.__setitem__, key, value)
@@ -85,6 +89,17 @@ CASES = {
     "calls": (
         "healthy", f'call api.place("a")\ncall api.place(7)\n{PLACE} {ONCE} 1s',
         "passed", "2 of 2 acknowledged",
+    ),
+    "records as ids": (
+        "healthy", f"call api.place({{ a: 1, b: [2] }})\n{PLACE} {ONCE} 1s", "passed", "1 of 1",
+    ),
+    "rows without the field of the id": (
+        "healthy", f'call api.place("a")\n{PLACE} by "{{v}}" {ONCE} 1s',
+        "inconclusive", "has several fields",
+    ),
+    "a serial number instead of the id": (
+        "healthy", f"{RUN}{PLACE} appears at least once in call api.serials() within 1s",
+        "failed", "check that the query returns the id",
     ),
     "calls with one id": (
         "healthy", f'call api.place("a")\ncall api.place("a")\n{PLACE} {ONCE} 1s',

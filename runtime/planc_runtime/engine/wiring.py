@@ -49,7 +49,7 @@ from planc_runtime.engine.state.cluster_view import ClusterView
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.event_log import EventLog
 from planc_runtime.engine.state.node_observation_history import Observations
-from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.operation_log import FIRST_ID, OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.time_limit import TimeLimit
@@ -79,7 +79,9 @@ from planc_runtime.engine.verdicts.scenario_verdict import ScenarioOutcome
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.faults.injector import FaultInjector
 from planc_runtime.interfaces.backend import World
+from planc_runtime.plan.scenario_requirements import names_in
 from planc_runtime.results.summary import ScenarioSummary
+from planc_runtime.workloads.unique_counter import UniqueCounter
 
 
 def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> Lifecycle:
@@ -88,7 +90,8 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     recorder = Recorder(config, summary, events)
     topology = Topology(world)
     faults = ActiveFaults(topology, config.line, recorder.emit)
-    oplog = OperationLog()
+    first_value = FIRST_ID if "appears" in names_in(config.declaration.body) else 1
+    oplog = OperationLog(values=UniqueCounter(first_value))
     phases = RunPhases(world.now, oplog, faults)
     observations = Observations(world.now)
     view = ClusterView(topology, observations)

@@ -72,7 +72,7 @@ def _failure(findings: Findings, rule: Rule, faults: Sequence[FaultWindow]) -> V
         notes.append(f"{_other_rows(findings)}; check that the query returns the id after `by`")
     shown = [each for found in by_kind.values() for each in found[:_FIRST]]
     rest = [each for found in by_kind.values() for each in found[_FIRST:_LISTED]]
-    lines = [_line(each, faults) for each in shown] + notes + [_line(e, faults) for e in rest]
+    lines = notes + [_line(each, faults) for each in (*shown, *rest)]
     lines += [f"and {n - _LISTED:,} more {k}" for k in by_kind if (n := counts[k]) > _LISTED]
     measured = ", ".join(f"{number:,} {kind}" for kind, number in counts.items() if number)
     data: dict[str, Any] = {"acknowledged": findings.required, "violations": counts}

@@ -13,6 +13,11 @@ from planc_runtime.plan.entities import Client
 from planc_runtime.workloads.spec import Grants
 from planc_runtime.workloads.unique_counter import UniqueCounter
 
+FIRST_ID = 1_000_001
+"""The first unique value in a scenario with `appears`. Smaller ones would match the serial numbers
+and the initial rows of a table by accident.
+"""
+
 
 @dataclass(slots=True)
 class CallHistory:

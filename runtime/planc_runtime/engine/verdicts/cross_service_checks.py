@@ -16,6 +16,7 @@ from planc_runtime.checkers.cross_service.agreement import Comparison
 from planc_runtime.checkers.cross_service.agreement_verdict import Subject, agreement_verdict
 from planc_runtime.checkers.cross_service.appearance_verdict import appearance_verdict
 from planc_runtime.checkers.cross_service.appearances import Request, Rule, Snapshot
+from planc_runtime.checkers.cross_service.row_values import as_record
 from planc_runtime.engine.calls.source_reader import SourceReader, Unreadable
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.overload.detector import OverloadMonitor
@@ -37,6 +38,7 @@ from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.compound_expr import deep_value
 from planc_runtime.plan.cross_service import Agrees, Appears, Operations
+from planc_runtime.plan.expr import describe
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.value_formatting import show
@@ -104,13 +106,18 @@ class CrossServiceChecks:
         """Poll the query until one poll at the deadline succeeds. Also return the last error."""
         snapshots: list[Snapshot] = []
         latest: dict[str, list[Any]] = {}
+        known = (self._request(wanted, each).id for each in self._operations(wanted.operations))
+        are_records = isinstance(next((each for each in known if each is not None), None), Mapping)
         attempts, is_due, pauses = 0, False, _pauses(within)
         while True:
             began = self.context.now()
             is_due = is_due or began >= deadline
             results = await self.reader.read(wanted.query)
             ended = self.context.now()
-            found = {node: ids_in(value, wanted.id) for node, value in results.items()}
+            found = {
+                node: ids_in(value, wanted.id, are_records=are_records)
+                for node, value in results.items()
+            }
             errors = [each.reason for each in found.values() if isinstance(each, Unreadable)]
             for node, ids in found.items():
                 if not isinstance(ids, Unreadable):
@@ -128,7 +135,7 @@ class CrossServiceChecks:
     def _request(self, wanted: Appears, operation: Operation) -> Request:
         scope = self.context.scope(names=names_of(operation, wanted.operations))
         try:
-            found = deep_value(wanted.id, scope)
+            found = as_record(deep_value(wanted.id, scope))
         except Missing:
             found = None
         return Request(operation, is_acknowledged(operation, wanted.operations.client), found)
@@ -152,7 +159,7 @@ class CrossServiceChecks:
                 operation,
             )
         pending = [
-            (first, second, Subject((_name(first), _name(second)), Comparison(since, within), last))
+            (first, second, Subject(_names(first, second), Comparison(since, within), last))
             for first, second, last in calls.values()
         ]
         subjects = [subject for _, _, subject in pending]
@@ -245,5 +252,12 @@ def _is_unsettled(comparison: Comparison) -> bool:
     return comparison.read_at is None or bool(comparison.differences)
 
 
-def _name(step: Step) -> str:
-    return step.describe().removeprefix("call ")
+def _names(first: Step, second: Step) -> tuple[str, str]:
+    """Describe two calls, with their targets if nothing else distinguishes them."""
+
+    def name(step: Step) -> str:
+        text, on = step.describe().removeprefix("call "), step.options.get("on")
+        is_ambiguous = on is not None and first.describe() == second.describe()
+        return f"{text} on {describe(on)}" if is_ambiguous else text
+
+    return name(first), name(second)

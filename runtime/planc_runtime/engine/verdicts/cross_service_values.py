@@ -33,8 +33,11 @@ def names_of(operation: Operation, selection: Operations) -> dict[str, Any]:
     return names if operation.value is None else {RESULT: operation.value, **names}
 
 
-def ids_in(result: Any, identity: Any) -> list[Any] | Unreadable:
-    """Return the id of each row of a query's result, in the form that `identity` has."""
+def ids_in(result: Any, identity: Any, *, are_records: bool) -> list[Any] | Unreadable:
+    """Return the id of each row of a query's result, in the form that `identity` has.
+
+    `are_records` is true if the ids are records, such as generated values.
+    """
     if isinstance(result, Unreadable):
         return result
     if result is None:
@@ -42,24 +45,26 @@ def ids_in(result: Any, identity: Any) -> list[Any] | Unreadable:
     if not isinstance(result, list | tuple | set | frozenset):
         return Unreadable(f"it returned {show(result)}, not a list; select one with `returns`")
     try:
-        return [_id_of(row, identity) for row in result]
+        return [_id_of(as_record(row), identity, are_records) for row in result]
     except LookupError as error:
         return Unreadable(str(error.args[0]))
 
 
-def _id_of(row: Any, identity: Any) -> Any:
+def _id_of(row: Any, identity: Any, is_record: bool) -> Any:
     if isinstance(identity, Record):
-        record = as_record(row)
-        if not isinstance(record, Mapping) or not all(name in record for name in identity.fields):
+        if not isinstance(row, Mapping) or not all(name in row for name in identity.fields):
             raise LookupError(f"the row {show(row)} lacks a field of `{identity.describe()}`")
-        return {name: record[name] for name in identity.fields}
-    name = identity.name if isinstance(identity, Var) else None
-    name = identity.key if isinstance(identity, Field) and isinstance(identity.key, str) else name
-    record = as_record(row)
-    if isinstance(record, Mapping) and name in record:
-        return record[name]
+        return {name: row[name] for name in identity.fields}
     if not isinstance(row, Mapping):
         return row
+    name = identity.name if isinstance(identity, Var) else None
+    name = identity.key if isinstance(identity, Field) and isinstance(identity.key, str) else name
+    if is_record:
+        # The record is the row itself, or one of its columns.
+        inner = row.get(name, next(iter(row.values())) if len(row) == 1 else None)
+        return inner if isinstance(inner := as_record(inner), Mapping) else row
+    if name in row:
+        return row[name]
     if isinstance(identity, Items):
         return list(row.values())
     if len(row) == 1:
