@@ -11,7 +11,7 @@ from planc.diagnostics import all_codes
 from planc.pipeline import check
 from planc_grammar.error_examples import ErrorExample, load_error_examples
 
-RANGES = ("names", "types", "declarations", "scenarios", "backends")
+RANGES = ("names", "types", "declarations", "scenarios", "backends", "compose")
 MISTAKES = [mistake for name in RANGES for mistake in load_error_examples(name)]
 STORE = resources.files("planc_grammar.error_examples").joinpath("store.plan").read_text("utf-8")
 SHOWN_ELSEWHERE = {
@@ -37,7 +37,7 @@ def test_an_invalid_plan_gives_its_diagnostic(mistake: ErrorExample, tmp_path: P
     found = [
         each
         for each in check([tmp_path / "example.plan"], root=tmp_path, cache=False).diagnostics
-        if each.span.path == "example.plan"
+        if each.span.path in ("example.plan", "compose.yaml")
     ]
 
     reported = [(each.code, each.span.line, each.message, each.help) for each in found]

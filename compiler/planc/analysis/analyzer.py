@@ -266,6 +266,8 @@ class Analyzer:
             self.problems.report("empty-title", header.title.span, "the title is empty")
         scenarios = self.scenarios(file, symbols)
         allows = [node for node in file.tree.declarations if isinstance(node, n.Allow)]
+        declarations = self.used_declarations(symbols, scenarios)
+        used = (self.registry[each.key] for each in declarations)
         return m.Plan(
             path=file.path,
             line=header.span.line,
@@ -279,7 +281,8 @@ class Analyzer:
             allows=resolve_suppressions(self.resolver, allows),
             uses=tuple(sorted(each.path for each in file.reach() if each is not file)),
             compose_files=tuple(sorted(file.compose_files())),
-            declarations=self.used_declarations(symbols, scenarios),
+            superseded=tuple(each.key for each in used if symbols.newest(each) is not each),
+            declarations=declarations,
             scenarios=scenarios,
         )
 

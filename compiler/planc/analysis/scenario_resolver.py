@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
+from dataclasses import replace
 
 from planc import model as m
 from planc.analysis import constant_folding
@@ -49,7 +50,7 @@ class _ScenarioResolver:
         lines = self.body.every(n.Cluster)
         if not lines:
             return file
-        own = FileSymbols(file.path, dict(file.symbols), file.used, file.aliases, file.incomplete)
+        own = replace(file, symbols=dict(file.symbols))
         self.body.unique([line.name for line in lines], "the scenario declares the cluster")
         for line in lines:
             key = f"{self.position}/{line.name.id}"

@@ -95,6 +95,8 @@ class Plan(Part):
     allows: tuple[Suppression, ...] = ()
     uses: tuple[str, ...] = ()
     """The sorted paths of all other files that the plan depends on."""
+    superseded: tuple[str, ...] = ()
+    """The keys of the clusters among its declarations that an extension replaces."""
     compose_files: tuple[str, ...] = ()
     """The sorted paths of the Compose files that it reads."""
     declarations: tuple[AnyDeclaration, ...]

@@ -74,7 +74,11 @@ class Diagrams:
 def build_diagrams(plan: m.Plan, source_text: SourceText) -> Diagrams:
     """Build the diagrams of a plan, in source order."""
     own = [each for scenario in plan.scenarios for each in scenario.own_clusters]
-    shared = [each for each in plan.declarations if isinstance(each, m.Cluster)]
+    shared = [
+        each
+        for each in plan.declarations
+        if isinstance(each, m.Cluster) and each.key not in plan.superseded
+    ]
     return Diagrams(
         plan.title,
         plan.path,

@@ -53,7 +53,7 @@ class _PlanDescriber(StatementDescriber):
         description: list[str] = []
         for each in self.plan.declarations:
             match each:
-                case m.Cluster():
+                case m.Cluster() if each.key not in self.plan.superseded:
                     description.append(self.cluster(each))
                 case m.Workload():
                     description.append(self.workload(each))
@@ -76,7 +76,7 @@ class _PlanDescriber(StatementDescriber):
     def cluster(self, cluster: m.Cluster) -> str:
         members = []
         for each in cluster.members:
-            count = self.text(each.count)
+            count = str(len(cluster.node_names)) if cluster.stack else self.text(each.count)
             where = f" in zone {each.zone}" if each.zone else ""
             spare = "spare " if each.spare else ""
             noun = "node" if count == "1" else "nodes"

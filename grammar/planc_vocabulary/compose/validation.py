@@ -69,7 +69,8 @@ def _dependencies(
             continue
         del service.settings["depends_on"][name]
         node = service.at("depends_on", name)
-        shown = node.quoted() if node.source else f"`{name}`"
+        is_written = any(name in text for text in stack.texts.values())
+        shown = f"`{name}`" if is_written else "the value of a variable"
         if name not in stack.inactive:
             help = _suggestion(name, stack.services, "define the service, or remove the dependency")
             message = f"`{service.name}` depends on {shown}, which is not a service"

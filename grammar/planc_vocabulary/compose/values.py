@@ -13,7 +13,10 @@ _DURATION_PART = r"(\d{1,18}(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h|d|w)"
 _BOOLEANS = dict.fromkeys(("true", "y", "yes", "on"), True) | dict.fromkeys(
     ("false", "n", "no", "off"), False
 )
-_WORD = re.compile(r"""(?:[^\s'"\\;&|<>]|\\.|'[^']*'|"(?:[^"\\]|\\.)*")+""", re.S)
+_WORD = re.compile(
+    r"""(?:\$\([^()]*\)|`[^`]*`|[^\s'"`()\\;&|<>]|\\.|'[^']*'|"(?:[^"\\]|\\.)*")+""", re.S
+)
+_ESCAPES = {"n": "\n", "t": "\t"}
 _WORD_PIECE = re.compile(r"""\\(.)|'([^']*)'|"((?:[^"\\]|\\.)*)\"""", re.S)
 
 
@@ -38,7 +41,7 @@ def text(node: Node) -> str:
         return str(value).lower()
     if isinstance(value, float):
         exact = Decimal(repr(value)).normalize()
-        if -4 <= exact.adjusted() < 21:
+        if -4 <= exact.adjusted() < 6:
             return f"{exact:f}"
         return f"{exact.scaleb(-exact.adjusted()):f}e{exact.adjusted():+03d}"
     if "\0" in str(value):
@@ -111,7 +114,10 @@ def words(node: Node) -> list[str]:
         return [text(item) for item in node.value]
     found, rest = split_command(text(node))
     if rest and rest[0] not in ";&|<>":
-        raise node.error("the command has a quote that is never closed", "close the quote")
+        raise node.error(
+            "the command has an unclosed quote or an unquoted parenthesis",
+            "correct the quotes, or write the command as a list",
+        )
     return found
 
 
@@ -130,5 +136,5 @@ def split_command(line: str) -> tuple[list[str], str]:
 
 def _unquote(match: re.Match[str]) -> str:
     if match[3] is not None:
-        return re.sub(r"\\(.)", r"\1", match[3], flags=re.S)
-    return match[1] or match[2]
+        return re.sub(r"\\(.)", lambda m: _ESCAPES.get(m[1], m[1]), match[3], flags=re.S)
+    return _ESCAPES.get(match[1], match[1]) or match[2]

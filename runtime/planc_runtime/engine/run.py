@@ -33,6 +33,7 @@ from planc_runtime.interfaces.backend import (
 )
 from planc_runtime.plan.entities import uses_compose
 from planc_runtime.plan.scenario import ScenarioDeclaration
+from planc_runtime.results.redaction import Redactor
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.simulator_versions import CURRENT
 
@@ -51,6 +52,7 @@ def run_scenario(
     with writing(folder):
         summary.write(folder)
         copy_plan(declaration.plan, folder)
+    redactor = Redactor()
     began = time.perf_counter()
     try:
         check_backend_allowed(declaration, options.backend)
@@ -63,7 +65,7 @@ def run_scenario(
             # Imported late, because the YAML library would slow down every other scenario.
             from planc_runtime.engine.startup.compose_stacks import with_stacks
 
-            config = with_stacks(config)
+            config, redactor = with_stacks(config, summary)
         with measure_coverage(declaration, options, folder), exposing_files_folder(folder):
             backend.execute(settings, partial(_run_in_world, config, parameters, summary))
     except BaseException as error:
@@ -77,7 +79,8 @@ def run_scenario(
         certificates.remove_keys(folder)
         if summary.verdict is ScenarioVerdict.PASSED:
             remove_data(folder, alias)
-    return summary, folder
+        redactor.folder(folder)
+    return (ScenarioSummary.read(folder) if redactor else summary), folder
 
 
 async def _run_in_world(

@@ -37,7 +37,9 @@ def show_run(result: RunResult, request: RunRequest, compiled: Compiled, run: Ru
     (verdicts.show_table if request.repeat == 1 else verdicts.show_flakes)(console, outcomes)
     not_run = f", {omitted} did not run," if omitted else ""
     print(f"\n{totals(outcomes)}{not_run} in {result.wall:.1f} s", end="")
-    print(f" on {request.backend}, {verdicts.seeds(outcomes)}")
+    has_stack = any(each.has_stack for plan in compiled.plans for each in plan.scenarios)
+    also = f" and {request.stack_backend}" if has_stack and request.stack_backend else ""
+    print(f" on {request.backend}{also}, {verdicts.seeds(outcomes)}")
     verdicts.show_unavailable(console, outcomes, request.backend)
     print(f"report: {display_path(reports / 'index.html')}")
     files = [path for plan in compiled.plans if (path := reports / plan.key / "junit.xml").exists()]

@@ -12,21 +12,51 @@ from planc_runtime.engine.startup.compose_lowering import dns_names, lower_servi
 from planc_runtime.errors import CannotRun, NotSupported
 from planc_runtime.plan.compose_reference import ComposeReference
 from planc_runtime.plan.entities import Cluster
+from planc_runtime.results.redaction import Redactor
+from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.compose.host_access import allowed_access
 from planc_vocabulary.compose.loader import Selection, load_stack, read_file
+from planc_vocabulary.compose.secret_values import secret_values
 from planc_vocabulary.compose.stack import Stack
 
 Stacks = dict[tuple[str, ...], Stack]
 
 
-def with_stacks(config: ScenarioConfig) -> ScenarioConfig:
-    """Return the settings of a run in which every Compose service is an ordinary service."""
+def with_stacks(
+    config: ScenarioConfig, summary: ScenarioSummary
+) -> tuple[ScenarioConfig, Redactor]:
+    """Turn every Compose service of a run into an ordinary service.
+
+    Returns the new settings, and the redactor of the stacks' secrets.
+    """
     declaration, backend = config.declaration, config.options.backend
     if backend in ("sim", "local"):
         raise NotSupported(backend, "run a Compose stack", help="run it with `--on docker`")
     stacks = read_stacks(declaration.clusters, config.root)
     clusters = tuple(lower_cluster(cluster, stacks) for cluster in declaration.clusters)
-    return replace(config, declaration=replace(declaration, clusters=clusters))
+    for stack in stacks.values():
+        summary.remarks += _unset_variables(stack, config.root)
+    redactor, options = _redactor(stacks, config), config.options
+    if redactor and (listener := options.progress):
+        options = replace(options, progress=lambda event: listener(redactor.data(event)))
+    declaration = replace(declaration, clusters=clusters)
+    return replace(config, declaration=declaration, options=options), redactor
+
+
+def _redactor(stacks: Stacks, config: ScenarioConfig) -> Redactor:
+    plan = read_file(str(config.root / config.declaration.plan.source)) or b""
+    public = (plan.decode("utf-8", "replace"), str(config.folder.absolute()))
+    return Redactor(v for stack in stacks.values() for v in secret_values(stack, read_file, public))
+
+
+def _unset_variables(stack: Stack, root: Path) -> list[str]:
+    """Return a remark on the variables that are empty because they are not set."""
+    if not stack.unset:
+        return []
+    first = next(iter(stack.unset.values()))
+    names = ", ".join(list(stack.unset)[:8]) + (", ..." if len(stack.unset) > 8 else "")
+    where = f"{os.path.relpath(first.path, root)}:{first.line}"
+    return [f"{where}: not set in the environment or in .env, and therefore empty: {names}"]
 
 
 def read_stacks(clusters: Sequence[Cluster], root: Path) -> Stacks:

@@ -1,0 +1,50 @@
+"""Tests of which values are secret, and of their removal from a scenario's files."""
+
+from __future__ import annotations
+
+import base64
+import json
+from pathlib import Path
+from urllib.parse import quote
+
+from tests.support.compose_oracle import write_files
+
+from planc_runtime.results.redaction import Redactor
+from planc_vocabulary.compose.loader import load_stack, read_file
+from planc_vocabulary.compose.secret_values import secret_values
+
+
+def test_secret_and_long_values_are_selected(tmp_path: Path) -> None:
+    files = {
+        "compose.yaml": """
+services:
+  database: {image: x, env_file: a.env, user: '$SHELL_TOKEN $SHELL_MODE $URL', secrets: [k]}
+secrets: {k: {file: k.txt}}
+""",
+        "a.env": "DB_PASSWORD=s3cr\nGREETING=a long value\nMODE=fast\nHOST=database\nPORT=54321\n"
+        "NODE_ENV=production\nTOKEN_TTL=3600\nKEY=abc\nNAMED=in-the-plan\n",
+        ".env": "UNUSED_BY_COMPOSE=from-dot-env\n",
+        "k.txt": "k3y!\n",
+    }
+    write_files(tmp_path, files)
+    shell = {"SHELL_TOKEN": "t0ken", "SHELL_MODE": "not a secret", "URL": "pg://u:p4ss@h/db"}
+    stack = load_stack(str(tmp_path), ["compose.yaml"], environment=shell)
+    found = secret_values(stack, read_file, ['expect x == "in-the-plan"'])
+    assert found == {"s3cr", "a long value", "from-dot-env", "k3y!", "t0ken", "p4ss"}
+
+
+def test_files_lose_each_form_of_a_value_and_stay_valid(tmp_path: Path) -> None:
+    secret = 'pa"ss/wörd+1234'
+    forms = (secret, quote(secret, safe=""), base64.b64encode(secret.encode()).decode())
+    event = {"kind": "partition", "at": 0.123456, "text": f"{secret} partition 123456"}
+    log = " ".join((*forms, f"{secret[:10]}…", "root rooted")).encode()
+    write_files(tmp_path, {"events.jsonl": json.dumps(event) + "\n", "empty": ""})
+    (tmp_path / "node.log").write_bytes(b"\xff" + log)
+
+    Redactor([secret, "partition", "123456", "root"]).folder(tmp_path)
+
+    text = " ".join("*" * length for length in (16, 9, 6))
+    assert json.loads((tmp_path / "events.jsonl").read_text()) == event | {"text": text}
+    redacted = (tmp_path / "node.log").read_bytes()
+    assert len(redacted) == len(log) + 1
+    assert redacted[1:].decode().replace("*", "").split() == ["==", "…", "rooted"]

@@ -1,0 +1,120 @@
+"""Tests that run a small stack through the command line."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+from tests.cli.conftest import Planc
+from tests.support.base_image import import_image
+from tests.support.compose_oracle import write_files
+from tests.support.docker import require_engine
+
+from planc.exit_status import CLEAN, FINDINGS
+from planc.project.project import Compiled, CompiledPlan, CompiledScenario
+from planc.project.stack_backend import unavailable_stacks
+from planc_runtime.results.progress_messages import ScenarioResult
+
+SECRETS = ("env-file-canary", "dot-env-canary", "secret-file-canary")
+FILES = {
+    "planc.yaml": "backend: sim\n",
+    "compose.yaml": """
+x-base: &base {image: planc-test-compose, stop_grace_period: 1s}
+services:
+  the-cache:
+    <<: *base
+    command: redis-server --protected-mode no --port 7000
+    healthcheck: {test: [CMD, redis-cli, -p, "7000", ping]}
+  seed:
+    <<: *base
+    env_file: seed.env
+    environment: [TOKEN, "NAME=$NOT_SET"]
+    secrets: [key]
+    depends_on: {the-cache: {condition: service_healthy}}
+    command:
+      - sh
+      - -c
+      - V="$$A $$TOKEN $$(cat /run/secrets/key) $$BUG"; echo $$V;
+        redis-cli -h the-cache -p 7000 set k "$$V"
+  idle:
+    <<: *base
+    command: sleep 600
+    depends_on: {seed: {condition: service_completed_successfully}}
+secrets: {key: {file: key.txt}}
+""",
+    "seed.env": f"A={SECRETS[0]}\n",
+    ".env": f"TOKEN={SECRETS[1]}\n",
+    "key.txt": f"{SECRETS[2]}\n",
+    "plans/other.plan": 'plan "Other"\nscenario "time passes" { wait 1ms }\n',
+    "plans/stack.plan": """plan "Stack"
+use "compose.yaml"
+extend seed { plant wrong "seeds a wrong value" { env BUG = "planted" } }
+client kv over redis on port 7000 { read(k) command ["GET", k] returns reply }
+scenario "the job seeds the cache" {
+  catches wrong
+  let value = call kv.read("k") on the_cache
+  expect value matches "^env-\\\\S+ dot-\\\\S+ secret-\\\\S+ "
+  expect not (value contains "planted")
+}
+""",
+}
+
+
+@pytest.fixture(autouse=True)
+def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    write_files(tmp_path, FILES)
+    monkeypatch.chdir(tmp_path)
+
+
+@pytest.mark.system
+def test_a_stack_runs_on_docker_and_its_secrets_reach_no_report(planc: Planc) -> None:
+    require_engine()
+    import_image("planc-test-compose", programs=["redis-server", "redis-cli"])
+
+    done = planc("run", "plans/stack.plan", "--plant", "wrong")
+
+    assert done.status == FINDINGS, done.out + done.err
+    assert "on docker" in done.out
+    assert "stack.plan:9" in done.out
+    assert "stack.plan:8" not in done.out
+    assert "empty: NOT_SET" in " ".join(done.out.split())
+    (log,) = Path("reports").rglob("seed.log")
+    assert " ".join("*" * len(each) for each in SECRETS) + " planted" in log.read_text()
+    assert "canary" not in done.out + done.err
+    for folder in ("reports", "generated", ".planc"):
+        for file in (each for each in Path(folder).rglob("*") if each.is_file()):
+            assert b"-canary" not in file.read_bytes(), file
+
+
+@pytest.mark.process
+def test_a_stack_that_cannot_run_is_not_a_pass(
+    planc: Planc, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("DOCKER_HOST", f"unix://{tmp_path}/no-engine")
+    done = planc("run")
+    assert done.status == FINDINGS, done.out + done.err
+    assert "1 error, 1 passed" in done.out
+    assert "on sim and docker" in done.out
+    assert "no container engine" in done.out
+
+
+def test_a_stack_that_lacks_a_capability_is_counted() -> None:
+    scenarios = (
+        CompiledScenario("s", "test_s", 1, has_stack=True),
+        CompiledScenario("t", "test_t", 2),
+    )
+    compiled = Compiled((CompiledPlan("a", "a", "plans/a.plan", Path(), (), scenarios),))
+    outcomes = [
+        ScenarioResult(f"test_a.py::{test}", plan="a", verdict="skipped", skip=skip)
+        for test in ("test_s[1]", "test_t")
+        for skip in ("declared", "unavailable")
+    ]
+    assert unavailable_stacks(compiled, outcomes) == 1
+
+
+@pytest.mark.process
+@pytest.mark.nightly
+def test_a_chosen_backend_skips_a_stack_with_a_warning(planc: Planc) -> None:
+    done = planc("run", "--on", "sim")
+    assert done.status == CLEAN, done.out + done.err
+    assert "use `--on docker`" in done.err
