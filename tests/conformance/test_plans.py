@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import json
-import sys
-import sysconfig
 from pathlib import Path
 
 import pytest
@@ -16,8 +14,7 @@ from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.interfaces.backend import Backend
 from planc_runtime.testing.conformance import plan_suite
 from planc_vocabulary.protocols import PROTOCOLS
-from support.base_image import import_image
-from support.docker import require_engine
+from support.docker import python_image, require_engine
 from support.ordinary_user import OrdinaryUser
 
 NOT_SETTINGS = {*dict(fields(m.Declaration)), "kind", "folder"}
@@ -41,11 +38,7 @@ def test_the_plans_compile(tmp_path: Path) -> None:
 
 def _with_python_image() -> str:
     """Return a planc.yaml that runs every service from an image with this host's Python."""
-    python = Path(sys.base_prefix, "bin", "python3")
-    paths = [python, sysconfig.get_path("stdlib")]
-    files = {"/usr/local/sbin/python3": f'#!/bin/sh\nexec {python} "$@"\n'}
-    image = import_image("planc-test/python:1", paths=paths, files=files, users={"nobody": 65534})
-    return json.dumps({"backends": {"docker": {"image": image}}})
+    return json.dumps({"backends": {"docker": {"image": python_image()}}})
 
 
 @pytest.mark.system

@@ -6,6 +6,7 @@ import asyncio
 import functools
 import os
 import sys
+import sysconfig
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
@@ -31,6 +32,14 @@ def require_engine() -> None:
     if not found["carries"]:
         words = f"{found['missing']}; {found['remedy']}"
         (pytest.fail if os.environ.get(REQUIRE_SYSTEMS) == "1" else pytest.skip)(words)
+
+
+def python_image() -> str:
+    """Return an image that has this host's Python, without its packages."""
+    python = Path(sys.base_prefix, "bin", "python3")
+    paths = [python, sysconfig.get_path("stdlib")]
+    files = {"/usr/local/sbin/python3": f'#!/bin/sh\nexec {python} "$@"\n'}
+    return import_image("planc-test/python:1", paths=paths, files=files, users={"nobody": 65534})
 
 
 WITHIN = 60.0

@@ -93,7 +93,8 @@ DIFFERENCES = {
     "coverage": Difference(
         "the lines that `--coverage` counts",
         "are saved before a `crash`",
-        "are saved every second, so a `crash` can lose those of the last second",
+        "are saved every second, so a `crash` can lose those of the last second; in an image, "
+        "they include only files that are identical to a file of the project",
         "use `stop`",
         "",
     ),

@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-import io
-import tarfile
-
 from planc_runtime.backends.docker.engine_client import EngineClient
 
 
@@ -22,15 +19,6 @@ def user_ids(engine: EngineClient, container: str, user: str) -> tuple[int, int]
 
 def _entry(engine: EngineClient, container: str, path: str, key: str) -> list[str] | None:
     """Return the fields of the line that has this name or id."""
-    from docker.errors import APIError
-
-    try:
-        chunks, _ = engine.client.api.get_archive(container, path)
-    except APIError:
-        return None
-    with tarfile.open(fileobj=io.BytesIO(b"".join(chunks))) as archive:
-        member = archive.next()
-        file = archive.extractfile(member) if member and member.isfile() else None
-        lines = file.read().decode(errors="replace").splitlines() if file else []
+    lines = (engine.read_file(container, path) or b"").decode(errors="replace").splitlines()
     rows = (line.split(":") for line in lines)
     return next((row for row in rows if len(row) > 3 and key in (row[0], row[2])), None)

@@ -8,7 +8,9 @@ directories with the test process, which also creates sockets in their network.
 from __future__ import annotations
 
 import asyncio
+import io
 import os
+import tarfile
 from collections import defaultdict
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
@@ -72,6 +74,19 @@ class EngineClient:
     def info(self) -> dict[str, Any]:
         found: dict[str, Any] = self.client.info()
         return found
+
+    def read_file(self, container: str, path: str) -> bytes | None:
+        """Return the content of a regular file of a container, which need not be running."""
+        from docker.errors import APIError
+
+        try:
+            chunks, _ = self.client.api.get_archive(container, path)
+        except APIError:
+            return None
+        with tarfile.open(fileobj=io.BytesIO(b"".join(chunks))) as archive:
+            member = archive.next()
+            file = archive.extractfile(member) if member and member.isfile() else None
+            return file.read() if file else None
 
     def close(self) -> None:
         self._threads.shutdown(wait=False, cancel_futures=True)

@@ -1,4 +1,6 @@
-"""Preparation of containers for the faults that must be installed before a program starts."""
+"""Preparation of containers for what must be installed before a program starts: some faults, and
+coverage.
+"""
 
 from __future__ import annotations
 
@@ -11,8 +13,9 @@ from pathlib import Path
 from planc_runtime.backends.docker import launcher
 from planc_runtime.backends.docker.container import ContainerSpec
 from planc_runtime.backends.docker.engine_client import EngineClient
+from planc_runtime.backends.docker.image_coverage import ImageCoverage
 from planc_runtime.backends.docker.node_disk import JOURNALS
-from planc_runtime.interfaces.node import Placement
+from planc_runtime.interfaces.node import Launch, Placement
 from planc_runtime.linux.host_faults.fault_rule_merging import State
 from planc_runtime.linux.netns.rpc_client import NetnsClient
 from planc_runtime.linux.syscalls import syscall_sets
@@ -47,7 +50,14 @@ class Instrumentation:
         self._directory = directory.absolute()
         self._names = self._directory / "names"
         self._volume_root = volume_root
+        self.coverage = ImageCoverage(engine, directory)
         self._stores: dict[str, dict[Path, Path]] = {}
+
+    async def measure(self, spec: ContainerSpec, launch: Launch) -> ContainerSpec:
+        """Return the settings of a container with an image, with coverage if the run wants it."""
+        if not launch.coverage:
+            return spec
+        return self.coverage.prepare(spec, launch, await self._environment(spec))
 
     async def prepare(
         self, spec: ContainerSpec, placement: Placement, states: Sequence[State]
@@ -114,10 +124,10 @@ class Instrumentation:
         return {"data": str(data), "store": store, "volumes": folders, "mounts": mounts}
 
     async def _path(self, spec: ContainerSpec) -> str:
-        """Return the PATH of a container."""
-        if "PATH" in spec.env:
-            return spec.env["PATH"]
+        return (await self._environment(spec)).get("PATH", launcher.DEFAULT_PATH)
+
+    async def _environment(self, spec: ContainerSpec) -> dict[str, str]:
+        """Return the variables of a container, including those of its image."""
         image = await self._engine.request(self._engine.client.api.inspect_image, spec.image)
-        variables = (image["Config"] or {}).get("Env") or ()
-        paths = [entry.removeprefix("PATH=") for entry in variables if entry.startswith("PATH=")]
-        return str(paths[-1]) if paths else launcher.DEFAULT_PATH
+        variables = (entry.partition("=") for entry in (image["Config"] or {}).get("Env") or ())
+        return {**{name: value for name, _, value in variables}, **spec.env}

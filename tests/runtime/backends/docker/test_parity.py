@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from support.base_image import import_image
-from support.docker import require_engine
+from support.docker import python_image, require_engine
 from support.ordinary_user import OrdinaryUser
 
 pytestmark = pytest.mark.system
@@ -187,7 +187,7 @@ def faults_project(root: Path, *, init: bool = True) -> Path:
         "image": redis_image(),
         "entrypoint": ["start"],
         "command": f"redis-server {options}",
-        "expose": ["6379"],
+        "healthcheck": {"test": ["CMD", "redis-cli", "ping"], "start_period": "60s"},
         "init": init,
     }
     return write_project(root, FAULTS, {"compose.yaml": {"services": {"cache": cache}}})
@@ -206,3 +206,24 @@ def test_faults_need_only_access_to_the_engine() -> None:
         ended = user.run(RUN, faults_project(user.home / "project"))
         assert verdicts(ended) == EXPECTED, ended.stdout + ended.stderr
         assert user.foreign_files() == []
+
+
+@pytest.mark.nightly
+def test_coverage_of_a_built_image_names_the_files_of_the_project(tmp_path: Path) -> None:
+    require_engine()
+    plan = """plan "coverage"
+use "../compose.yaml"
+scenario "it runs" { wait until log(app) contains "started" within 60s }
+"""
+    root = write_project(tmp_path, plan, {"compose.yaml": {"services": {"app": {"build": "app"}}}})
+    (root / "app").mkdir()
+    (root / "app" / "Dockerfile").write_text(
+        f'FROM {python_image()}\nCOPY main.py /srv/\nUSER 4321\nCMD ["python3", "/srv/main.py"]\n'
+    )
+    (root / "app" / "main.py").write_text(
+        'import os, time\nif os.getuid() == 0:\n    print("root")\n'
+        'print("started", flush=True); time.sleep(1000)\n'
+    )
+    ended = run(root, "--coverage")
+    assert "(75 % of 4 lines)" in ended.stdout, ended.stdout + ended.stderr
+    assert "app/main.py" in (root / "reports" / "a" / "coverage.xml").read_text()
