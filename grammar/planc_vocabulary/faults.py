@@ -19,6 +19,8 @@ SENDABLE_SIGNALS = ("HUP", "USR1", "USR2", "WINCH")
 """The signals that `send` accepts. Programs usually handle them and keep running."""
 HOOKS = "hooks"
 """The pseudo-capability of faults that the service implements itself through a hook."""
+ON_PORT = "on_port"
+"""The capability to limit a link fault to one port. The fault's own capability is needed too."""
 _SLOT = re.compile(r"\{(\w+)\}")
 _PART = re.compile(r"\[(?P<optional>.*?)\] ?|\{(?P<slot>\w+)\}")
 _LETTERS = {

@@ -9,6 +9,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from planc_vocabulary.grpc.statuses import STATUSES
+
 GROUP = "planc.clients"
 _HTTP_STATUS = r"[1-5]\d\d"
 
@@ -32,6 +34,10 @@ class Protocol:
     """The client settings that only this protocol has."""
     error_codes: str = _HTTP_STATUS
     """A regular expression for the codes that `fail on` and `unknown on` can name."""
+    error_names: tuple[str, ...] = ()
+    """All such codes, if they can be listed."""
+    text_fields: tuple[str, ...] = ()
+    """The response fields that are strings, although they are numbers in other protocols."""
 
 
 PROTOCOLS: dict[str, Protocol] = {
@@ -53,6 +59,11 @@ PROTOCOLS: dict[str, Protocol] = {
                  "planc_runtime.clients.sql:SqlTransport",
                  settings=frozenset({"connect", "isolation"}),
                  error_codes=r"[0-9A-Z]{2,5}|\d+|[A-Z]+(_[A-Z]+)+"),
+        Protocol("grpc", "a gRPC call", "read(k) grpc Store.Get { key: k }", ("grpc",),
+                 ("message", "messages", "code", "details", "metadata"),
+                 "planc_runtime.clients.grpc.transport:GrpcTransport", needs_port=True,
+                 error_codes="|".join(STATUSES[1:]), error_names=STATUSES[1:],
+                 text_fields=("code", "details")),
         Protocol("python", "only a signature; the class has the method", "read(k)", ("",), (),
                  "planc_runtime.clients.python:PythonTransport", answers=False),
     )

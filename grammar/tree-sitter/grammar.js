@@ -150,7 +150,7 @@ module.exports = grammar({
 
     ready: $ => seq('ready', $._probe, optional(seq('has', $._expr)), 'within', $._expr),
 
-    status: $ => seq('status', $._request, optional(seq('returns', $._expr))),
+    status: $ => seq('status', choice($._request, $.grpc_probe), optional(seq('returns', $._expr))),
 
     role: $ => seq('role', $.name, 'when', $._expr),
 
@@ -209,6 +209,7 @@ module.exports = grammar({
 
     _probe: $ => choice(
       $._request,
+      $.grpc_probe,
       $.tcp_check,
       $.log_check,
     ),
@@ -228,6 +229,8 @@ module.exports = grammar({
     _exec_request_request: $ => seq('exec', $.text),
 
     python_request: $ => seq('python', $.text),
+
+    grpc_probe: $ => seq('grpc', $.grpc_method, optional($._grpc_message), optional(seq('from', $.text)), optional(seq('on', $._port_id)), repeat($._grpc_option)),
 
     _plant_item: $ => choice(
       $.setting_env,
@@ -326,6 +329,7 @@ module.exports = grammar({
       $.http_action,
       $.redis_command,
       $.tcp_line,
+      $.grpc_call,
       alias($._exec_request_action, $.exec_request),
       $.sql_query,
       $.sql_transaction,
@@ -337,11 +341,30 @@ module.exports = grammar({
 
     tcp_line: $ => seq('line', $.text),
 
+    grpc_call: $ => seq('grpc', $.grpc_method, optional($._grpc_message), repeat($._grpc_option)),
+
     _exec_request_action: $ => seq('run', $.text),
 
     sql_query: $ => seq('query', choice($.text, $.list)),
 
     sql_transaction: $ => seq('transaction', 'of', list($.name)),
+
+    grpc_method: $ => seq($.name, repeat(seq(choice('.', '/'), $.name))),
+
+    _grpc_message: $ => choice(
+      $.record,
+      $.list,
+      seq('(', $._expr, ')'),
+    ),
+
+    _grpc_option: $ => choice(
+      $.option_header,
+      $.option_until,
+    ),
+
+    option_header: $ => seq('header', $.header_name, $.text),
+
+    option_until: $ => seq('until', $._expr),
 
     named: $ => seq($.name, $._expr),
 
@@ -444,8 +467,6 @@ module.exports = grammar({
     option_json: $ => seq('json', $._expr),
 
     option_text: $ => seq('text', $.text),
-
-    option_header: $ => seq('header', $.header_name, $.text),
 
     option_after: $ => seq('after', $._expr),
 
@@ -835,11 +856,14 @@ module.exports = grammar({
     _fault_option: $ => choice(
       $.option_for,
       $.option_every,
+      $.option_port,
     ),
 
     option_for: $ => seq('for', $._expr),
 
     option_every: $ => seq('every', $._expr),
+
+    option_port: $ => seq('on', 'port', $._port_id),
 
     _links: $ => choice(
       $.links_of,

@@ -25,8 +25,9 @@ _RESPONSE_FIELD_TYPES = {
 }  # fmt: skip
 
 
-def with_words(scope: Scope, words: tuple[str, ...]) -> Scope:
-    return scope.inner({word: Local("word", _type_of(word)) for word in words})
+def with_words(scope: Scope, words: tuple[str, ...], texts: tuple[str, ...] = ()) -> Scope:
+    """Add the fields of a response to a scope. Those in `texts` are strings in this protocol."""
+    return scope.inner({w: Local("word", "text" if w in texts else _type_of(w)) for w in words})
 
 
 def _type_of(word: str) -> str:
@@ -255,7 +256,7 @@ class CallResolver:
             case n.PythonCall():
                 return self.python(node, scope)
 
-    def needs_port(self, node: n.HttpCall, ports: tuple[str, ...]) -> None:
+    def needs_port(self, node: n.HttpCall | n.GrpcCall, ports: tuple[str, ...]) -> None:
         has_default = len(ports) == 1 or (self.has_default_port and ports)
         if node.port is None and not has_default and not self.unsure:
             self.problems.report(
@@ -275,4 +276,5 @@ class CallResolver:
                 resolved = m.Constant(span=pattern.span, type="text", value=text)
                 check_pattern(self.resolver, resolved, pattern)
                 return m.LogLine(span=node.span, pattern=text)
+        assert not isinstance(node, n.GrpcCall)
         return self.request(node, scope, ports)

@@ -140,7 +140,7 @@ class _ClientResolver:
                 "a client over Python must name its class",
                 'write `over python "module:Class"`',
             )
-        if reference is None:
+        if reference is None or self.node.protocol == "grpc":
             return None
         class_reference = self.body.python(reference, "the class of a client")
         if (
@@ -184,7 +184,7 @@ class _ClientResolver:
             scope = self.scope.inner({**_TARGET_NODE_LOCALS, **tls_words(self.symbol.file)}).inner(
                 names
             )
-        response_scope = with_words(scope, self.protocol.answer)
+        response_scope = self.response_scope(scope)
         return m.Operation(
             span=line.span,
             name=line.name.id,
@@ -194,6 +194,9 @@ class _ClientResolver:
             fails_when=self.when(line.fails_when, response_scope),
             unknown_when=self.when(line.unknown_when, response_scope),
         )
+
+    def response_scope(self, scope: Scope) -> Scope:
+        return with_words(scope, self.protocol.answer, self.protocol.text_fields)
 
     def when(self, node: n.Expr | None, scope: Scope) -> m.Expression | None:
         return condition(self.resolver, node, scope, "the condition after `when`") if node else None
@@ -211,7 +214,9 @@ class _ClientResolver:
             return None
         if action is None:
             return None
-        return module_for(action.form).resolve(action, RequestContext(self.body, line, scope))
+        return module_for(action.form).resolve(
+            action, RequestContext(self.body, line, scope, self.node.reference)
+        )
 
     # --- classification of responses ------------------------------------------------------------
 
@@ -228,7 +233,7 @@ class _ClientResolver:
                     name.span,
                     f"`{name.id}` is not a possible outcome of a request",
                     name.id,
-                    OUTCOME_WORDS,
+                    (*OUTCOME_WORDS, *self.protocol.error_names),
                 )
         if not invalid_names:
             check_overrides(self.problems, self.node, fail, unknown)
@@ -254,7 +259,7 @@ class _ClientResolver:
                 help="return None from its method for a key that does not exist",
             )
             return None
-        return self.when(node, with_words(self.scope, self.protocol.answer))
+        return self.when(node, self.response_scope(self.scope))
 
     def lease(self, operations: tuple[m.Operation, ...]) -> float | None:
         node = self.body.setting("lease")

@@ -52,7 +52,20 @@ class FaultResolver:
             duration=self.duration(node, definition, scope),
             every=self.every(node, targets, scope),
             capability=None if definition.capability == "hooks" else definition.capability,
+            port=self.port(node, definition),
         )
+
+    def port(self, node: n.Fault, definition: FaultDefinition) -> str | None:
+        """Resolve `on port`. The scenario's checks verify that one of its nodes has the port."""
+        if node.port is not None and definition.category != "link":
+            self.problems.report(
+                "foreign-setting",
+                node.port.span,
+                f"`on port` applies only to faults of links, not to `{definition.form}`",
+                help=f"remove it, or write `isolate T on port {node.port.id}`",
+            )
+            return None
+        return node.port.id if node.port else None
 
     def links(self, node: n.Links, scope: Scope) -> m.Links:
         a = self.end(node.a, scope)

@@ -76,10 +76,11 @@ class _ScenarioChecker:
         mocks = [each.key for each in self.all_dependencies(clusters) if isinstance(each, m.Mock)]
         injections = [each for each in self.items if isinstance(each, m.FaultInjection)]
         self.check_capabilities(injections)
+        self.check_fault_ports(injections, clusters)
         return self.scenario.changed(
             clusters=tuple(each.key for each in clusters if each.name not in own),
             mocks=tuple(mocks),
-            capabilities=tuple(sorted({each.capability for each in injections if each.capability})),
+            capabilities=tuple(sorted({name for each in injections for name in each.capabilities})),
         )
 
     def all_dependencies(self, clusters: list[m.Cluster]) -> list[m.Declaration]:
@@ -139,6 +140,26 @@ class _ScenarioChecker:
     def calls(self) -> list[m.ClientCall]:
         """Return the calls that need a target node."""
         return [each for each in self.items if isinstance(each, m.ClientCall)]
+
+    def check_fault_ports(
+        self, injections: list[m.FaultInjection], clusters: list[m.Cluster]
+    ) -> None:
+        """Report a fault on a port that no node or mock of the scenario has."""
+        named = [each for each in injections if each.port and not each.port.isdecimal()]
+        declared = self.all_dependencies(clusters) if named else []
+        services = [each for each in declared if isinstance(each, m.Service)]
+        ports = dict.fromkeys(port for each in services for port in each.port_names())
+        if any(isinstance(each, m.Mock) for each in declared):
+            ports["http"] = None
+        complete = all(self.resolver.names.is_complete(each.key) for each in services)
+        for each in named if services and complete else ():
+            if each.port is not None and each.port not in ports:
+                message = f"no node of the scenario has the port `{each.port}`"
+                self.problems.unknown("unknown-port", each.span, message, each.port, ports)
+        for each in injections:
+            if each.port and each.port.isdecimal() and not 0 < int(each.port) < 65536:
+                message = f"there is no port {each.port}"
+                self.problems.report("unknown-port", each.span, message, help="write 1 to 65535")
 
     def check_capabilities(self, injections: list[m.FaultInjection]) -> None:
         """Report the first fault after which none of the allowed backends can run the scenario.

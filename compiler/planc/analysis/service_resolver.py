@@ -12,6 +12,7 @@ from planc.analysis.image_resolver import has_configured_image, image
 from planc.analysis.lifecycle_resolver import job, restart_policy
 from planc.analysis.node_file_resolver import node_files
 from planc.analysis.operator_type_rules import condition
+from planc.analysis.protocols import grpc
 from planc.analysis.scope import Local, Scope
 from planc.analysis.settings_reader import SettingsBlock, key_of
 from planc.analysis.symbol_tables import Symbol
@@ -206,6 +207,8 @@ class _ServiceResolver:
 
     def response_scope(self, node: n.Node) -> Scope:
         """Return the scope of an expression over a probe's response."""
+        if isinstance(node, n.GrpcCall):
+            return grpc.response_scope(self.scope)
         response_fields = PROTOCOLS["http"].answer
         if isinstance(node, n.ExecCall):
             response_fields = (*PROTOCOLS["exec"].answer, "json", "text")
@@ -228,14 +231,22 @@ class _ServiceResolver:
         within = self.resolver.number(
             node.within, self.scope, "duration", "the readiness timeout", positive=True
         )
-        probe = self.calls.probe(node.probe, self.scope, self.port_names)
+        probe = (
+            grpc.resolve_probe(self.calls, node.probe, node, self.scope, self.port_names)
+            if isinstance(node.probe, n.GrpcCall)
+            else self.calls.probe(node.probe, self.scope, self.port_names)
+        )
         return m.Ready(span=node.span, probe=probe, has=has, within=within or 0.0)
 
     def status(self) -> m.Status | None:
         node = self.body.only(n.Status)
         if node is None:
             return None
-        request = self.calls.request(node.request, self.scope, self.port_names)
+        request = (
+            grpc.resolve_probe(self.calls, node.request, node, self.scope, self.port_names)
+            if isinstance(node.request, n.GrpcCall)
+            else self.calls.request(node.request, self.scope, self.port_names)
+        )
         returns = (
             self.resolver.analyse(node.returns, self.response_scope(node.request))
             if node.returns

@@ -54,6 +54,11 @@ def compare_faults(
     differ: Differ, old: m.FaultInjection, new: m.FaultInjection, scope: Scope
 ) -> None:
     """Compare two built-in faults."""
+    if old.port != new.port and old.name == new.name:
+        # A port restricts the fault to a part of the traffic.
+        verdict = WEAKER if old.port is None else DIFFERENT
+        differ.add(verdict, "target", "the port of the fault", old, new, scope)
+        old = old.changed(port=new.port)
     if old.name != new.name:
         includes = (new.name, old.name) == ("lose_unsynced", "crash")
         caveat = (
@@ -61,8 +66,15 @@ def compare_faults(
             if includes
             else stricter_edit_caveats.always("the previous fault is no longer injected")
         )
+        by_kind = compare_kinds(old.name, new.name)
         differ.add(
-            compare_kinds(old.name, new.name), "fault", "the fault", old, new, scope, caveat=caveat
+            DIFFERENT if by_kind is STRONGER and old.port != new.port else by_kind,
+            "fault",
+            "the fault",
+            old,
+            new,
+            scope,
+            caveat=caveat,
         )
         return
     before = len(differ.found)

@@ -18,6 +18,7 @@ from typing import NamedTuple, Protocol
 from urllib.parse import unquote
 
 from planc import model as m
+from planc.analysis.protobuf.imports import candidates, imported_names
 from planc.diff.stack_files import InputFilter, input_files
 from planc.model.base import Part
 from planc.source.load import decode
@@ -132,8 +133,8 @@ def possible_references(data: bytes, folder: str) -> set[CodeReference]:
 
 def included_files(data: bytes, folder: str) -> set[str]:
     """Return the candidate paths of the files that a plan copies to nodes or loads as schemas."""
-    # Both constructs contain this word, so most plans need not be parsed.
-    names = _included_names(data) if b"file" in data else ()
+    # These constructs contain one of these words, so most plans need not be parsed.
+    names = _included_names(data) if b"file" in data or b"grpc" in data else ()
     paths = {
         posixpath.normpath(posixpath.join(base, name)) for name in names for base in (folder, "")
     }
@@ -146,7 +147,11 @@ def _included_names(data: bytes) -> tuple[str, ...]:
     names = []
     for node in walk(tree):
         match node:
-            case n.FileLine(source=n.Text(parts=(str(path),))):
+            case (
+                n.FileLine(source=n.Text(parts=(str(path),)))
+                | n.Client(protocol="grpc", reference=n.Text(parts=(str(path),)))
+                | n.GrpcCall(file=n.Text(parts=(str(path),)))
+            ):
                 names.append(path)
             case n.Call(function=n.Name(id="schema_file"), arguments=(n.Text(parts=(str(path),)),)):
                 names.append(path.partition("#")[0])
@@ -154,7 +159,7 @@ def _included_names(data: bytes) -> tuple[str, ...]:
 
 
 def with_schema_refs(paths: Iterable[str], read: Callable[[str], bytes | None]) -> set[str]:
-    """Return some files and the files that the `$ref` entries of their schemas may name."""
+    """Return some files and the files that their `$ref` entries or protobuf imports may name."""
     found: set[str] = set()
     pending = list(paths)
     while pending:
@@ -162,6 +167,8 @@ def with_schema_refs(paths: Iterable[str], read: Callable[[str], bytes | None]) 
         if path in found or path.startswith(("/", "../")):
             continue
         found.add(path)
+        for name in imported_names(read(path) or b"") if path.endswith(".proto") else ():
+            pending += candidates(path, name)
         text = read(path) if path.endswith((".json", ".yaml", ".yml")) else None
         for name in _SCHEMA_REF.findall(text or b""):
             relative = unquote(name.decode("utf-8", "replace"))

@@ -150,6 +150,8 @@ class Actions:
     # --- faults -----------------------------------------------------------------------------------
 
     def inject(self, node: m.FaultInjection) -> Call:
+        if node.port is not None:
+            return planc("on_port", Constant(node.port), self.inject(node.changed(port=None)))
         arguments = self.fault_arguments(node)
         if FAULTS[node.name].function:
             return planc(node.name, *arguments)

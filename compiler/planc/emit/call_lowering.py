@@ -31,7 +31,10 @@ def request(exprs: Expressions, node: m.Probe | m.Action) -> Code:
         case m.SqlTransaction(operations=operations):
             return planc("transaction", *map(Constant, operations))
         case m.ProtocolRequest(form=form, arguments=arguments):
-            return planc("request", Constant(form), *map(exprs.lower, arguments))
+            options = exprs.options(until=node.until)
+            if node.port is not None:
+                options.append(keyword("port", Constant(node.port)))
+            return planc("request", Constant(form), *map(exprs.lower, arguments), *options)
 
 
 def python(exprs: Expressions, node: m.PythonCall) -> Call:

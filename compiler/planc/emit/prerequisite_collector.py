@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.vocabulary import MEASURES
+from planc_vocabulary.faults import ON_PORT
 
 
 def needs(plan: m.Plan, scenario: m.Scenario) -> tuple[str, ...]:
@@ -13,8 +14,8 @@ def needs(plan: m.Plan, scenario: m.Scenario) -> tuple[str, ...]:
     found: dict[str, None] = {}
     for part in m.walk_scenario(plan, scenario):
         match part:
-            case m.FaultInjection(name=name):
-                found[name] = None
+            case m.FaultInjection(name=name, port=port):
+                found |= dict.fromkeys((name, ON_PORT) if port else (name,))
             case m.Measure(name=name) if MEASURES[name].of_nodes:
                 found[MEASURES[name].identifier] = None
     return tuple(sorted(found))

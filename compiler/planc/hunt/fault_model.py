@@ -194,7 +194,8 @@ def collect_tested_faults(plans: Iterable[m.Plan]) -> dict[str, FaultKinds]:
     tested: dict[str, FaultKinds] = defaultdict(FaultKinds)
     for plan in plans:
         for scenario in filter(_expects_correctness, plan.scenarios):
-            faults = faults_of(plan, scenario)
+            # To tolerate a fault on one port says nothing about the same fault on all ports.
+            faults = [each for each in faults_of(plan, scenario) if each.port is None]
             kinds = FaultKinds(
                 frozenset(fault.name for fault in faults),
                 frozenset(fault.name for fault in faults if _is_cluster_wide(fault)),

@@ -141,6 +141,7 @@ class SyntaxPrinter:
             text = "partition " + " | ".join(map(self.text, fault.targets))
         else:
             text = FAULTS[fault.kind].render(fill)
+        text += f" on port {fault.port.id}" if fault.port is not None else ""
         for keyword, option in (("for", fault.duration), ("every", fault.every)):
             text += f" {keyword} {self.text(option)}" if option is not None else ""
         return text

@@ -92,6 +92,10 @@ class ProtocolRequest(Item):
     kind: Literal["request"] = "request"
     form: str
     arguments: tuple[Expression, ...]
+    until: Expression | None = None
+    """The condition on a streamed response that ends it."""
+    port: str | None = None
+    """The port of a probe."""
 
 
 Call = ClientCall | HttpCall | ExecCall | PythonCall
@@ -109,5 +113,5 @@ class CallOutcome(Item):
 
 Condition = Expression | CallOutcome
 Request = HttpCall | ExecCall | PythonCall
-Probe = HttpCall | ExecCall | PythonCall | TcpOpen | LogLine
+Probe = HttpCall | ExecCall | PythonCall | TcpOpen | LogLine | ProtocolRequest
 Action = HttpCall | RedisCommand | TcpLine | ExecCall | SqlQuery | SqlTransaction | ProtocolRequest

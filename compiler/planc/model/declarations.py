@@ -10,7 +10,7 @@ from __future__ import annotations
 from typing import Literal
 
 from planc.model.base import Item
-from planc.model.calls import Action, ClientCall, Probe, Request
+from planc.model.calls import Action, ClientCall, Probe, ProtocolRequest, Request
 from planc.model.compose import Compose
 from planc.model.expressions import Expression, Reference
 from planc.model.statements import Statement
@@ -50,7 +50,7 @@ class Ready(Item):
 
 
 class Status(Item):
-    request: Request
+    request: Request | ProtocolRequest
     returns: Expression | None
 
 

@@ -10,6 +10,7 @@ from planc.model.base import Item
 from planc.model.calls import Call, Condition, PythonCall
 from planc.model.cross_service import ExpectAgrees, ExpectAppears
 from planc.model.expressions import Expression, Measure, Reference, Window
+from planc_vocabulary.faults import ON_PORT
 
 
 class Bind(Item):
@@ -192,6 +193,14 @@ class FaultInjection(Item):
     duration: Expression | None = None
     every: Expression | None = None
     capability: str | None = None
+    port: str | None = None
+    """The name or number of the only port that a link fault affects."""
+
+    @property
+    def capabilities(self) -> tuple[str, ...]:
+        """All capabilities that a backend needs for this injection."""
+        return tuple(filter(None, (self.capability, self.port and ON_PORT)))
+
     version: Version | None = None
     at_once: bool = False
 

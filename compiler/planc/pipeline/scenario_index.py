@@ -88,9 +88,9 @@ def _needs(plan: m.Plan, scenario: m.Scenario) -> list[list[Any]]:
     """
     found: dict[str, list[Any]] = {}
     for fault in builtin_faults(plan, scenario):
-        if fault.capability is not None:
-            form = FAULTS[fault.name].form
-            found.setdefault(fault.capability, [fault.capability, form, list(fault.span)])
+        for capability in fault.capabilities:
+            form = FAULTS[fault.name].form + ("" if capability == fault.capability else " on port")
+            found.setdefault(capability, [capability, form, list(fault.span)])
     for cluster in _clusters(plan, scenario):
         for capability, form, span in [*_network_needs(cluster), *_address_needs(plan, cluster)]:
             found.setdefault(capability, [capability, form, list(span)])

@@ -194,6 +194,19 @@ class PythonCall(Node):
     arguments: tuple[Expr, ...] | None = None
 
 
+class GrpcCall(Node):
+    """`grpc KV.Range { key: k }`, as an operation of a client or as a probe."""
+
+    form: ClassVar[str] = "grpc"
+    method: Text
+    message: Expr | None = None
+    headers: tuple[tuple[Text, Text], ...] = ()
+    until: Expr | None = None
+    file: Text | None = None
+    """The `.proto` file of a probe. An operation uses that of its client."""
+    port: Name | None = None
+
+
 class TcpCheck(Node):
     port: Name
 
@@ -211,7 +224,7 @@ class CallOutcome(Node):
 
 
 AnyCall = ClientCall | HttpCall | ExecCall | PythonCall
-Probe = HttpCall | ExecCall | PythonCall | TcpCheck | LogCheck
+Probe = HttpCall | ExecCall | PythonCall | TcpCheck | LogCheck | GrpcCall
 
 # --- statements ---------------------------------------------------------------------------------
 
@@ -378,6 +391,7 @@ class Fault(Node):
     every: Expr | None = None
     version: Version | None = None
     at_once: bool = False
+    port: Name | None = None
 
 
 class FaultCall(Node):
@@ -578,7 +592,7 @@ class Ready(Node):
 
 
 class Status(Node):
-    request: HttpCall | ExecCall | PythonCall
+    request: HttpCall | ExecCall | PythonCall | GrpcCall
     returns: Expr | None = None
 
 
@@ -687,7 +701,16 @@ class ProtocolRequest(Node):
     """The children of the grammar rule. An absent optional part is None."""
 
 
-Action = HttpCall | RedisCommand | TcpLine | ExecCall | SqlQuery | SqlTransaction | ProtocolRequest
+Action = (
+    HttpCall
+    | RedisCommand
+    | TcpLine
+    | ExecCall
+    | SqlQuery
+    | SqlTransaction
+    | ProtocolRequest
+    | GrpcCall
+)
 """The request of a client operation. Its `form` identifies the protocol that resolves it."""
 
 

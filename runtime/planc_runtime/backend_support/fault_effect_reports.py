@@ -6,10 +6,10 @@ for the case that all are zero. A backend that cannot count reports no effect an
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
 from planc_runtime.interfaces.fault_evidence import Effect
-from planc_runtime.interfaces.fault_rules import DiskRule, LinkRule, ResourceRule
+from planc_runtime.interfaces.fault_rules import DiskRule, LinkRule, Ports, ResourceRule
 
 _NO_TRAFFIC = "no traffic crossed {where} during the fault; add a load that uses these links"
 _NO_NEW_CONNECTION = (
@@ -54,6 +54,12 @@ def link_effect(rule: LinkRule, where: str, counts: Mapping[str, int]) -> Effect
         no_effect_message = _NO_TRAFFIC
     effect_counts = {f"{label} {name}": counts.get(name, 0) for label, name, _ in faults}
     return Effect(effect_counts, no_effect_message.format(where=where, sent=sent))
+
+
+def on_port(links: str, pairs: Iterable[tuple[str, str]], ports: Ports) -> str:
+    """Describe the place of a fault on one port: "port 2380 of n1->n2"."""
+    numbers = sorted({ports[host] for pair in pairs for host in pair if host in ports})
+    return f"port {' or '.join(map(str, numbers))} of {links}"
 
 
 def clock_effect(node: str, reads: int) -> Effect:

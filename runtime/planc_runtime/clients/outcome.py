@@ -36,6 +36,7 @@ _NEUTRAL_FIELDS: Mapping[str, Any] = {
     "exit": 0,
     "output": "",
     "errors": "",
+    "details": "",
 }
 """The fields of a successful response that carries no information."""
 

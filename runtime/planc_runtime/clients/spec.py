@@ -100,6 +100,10 @@ class ProtocolRequest:
 
     form: str
     arguments: tuple[Any, ...]
+    until: Callable[[Scope], Any] | None = None
+    """The condition on a streamed response that ends it."""
+    location: object = None
+    """The place of the request in the plan, for errors that only a server can reveal."""
 
 
 Request = ProtocolRequest | HttpRequest | RedisCommand | Queries | TransactionSteps | Line | Command

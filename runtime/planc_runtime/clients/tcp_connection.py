@@ -7,7 +7,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any, Protocol
 
-from planc_runtime.clients.epoll_transport import connect
+from planc_runtime.clients.epoll_transport import StreamProtocol, connect
 from planc_runtime.clients.errors import NoResponse, NotSent
 from planc_runtime.clients.http_parser import ResponseParser
 from planc_runtime.clients.spec import Endpoint
@@ -222,7 +222,7 @@ class ConnectionPool:
 
 
 async def open_connection(
-    connection: TcpConnection,
+    connection: StreamProtocol,
     host: str,
     port: Any,
     seconds: float | None,

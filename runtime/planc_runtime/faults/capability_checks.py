@@ -8,13 +8,13 @@ from typing import Any
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.backend import ReportsMissing, World
 from planc_runtime.plan.scenario_requirements import requirements_of
-from planc_vocabulary.faults import FAULTS, HOOKS
+from planc_vocabulary.faults import FAULTS, HOOKS, ON_PORT
 
 CAPABILITIES = {
     kind: definition.capability
     for kind, definition in FAULTS.items()
     if definition.capability != HOOKS
-}
+} | {ON_PORT: ON_PORT}
 """Byzantine faults, such as `lie`, are missing here because they use hooks of the service."""
 
 
@@ -23,12 +23,12 @@ def require(kind: str, world: World) -> None:
     capability = CAPABILITIES.get(kind)
     if capability is None or capability in world.capabilities:
         return
-    fault_name = kind.replace("_", " ")
+    fault_name = "limit a fault to one port" if kind == ON_PORT else kind.replace("_", " ")
     reason = world.missing.get(capability) if isinstance(world, ReportsMissing) else None
     raise NotSupported(
         world.name,
         f"{fault_name} here: {reason}" if reason else fault_name,
-        help=f"`{fault_name}` needs a backend with the capability {capability!r}",
+        help=f"`{kind.replace('_', ' ')}` needs a backend with the capability {capability!r}",
     )
 
 

@@ -4,18 +4,20 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from itertools import combinations
 from random import Random
+from typing import Any
 
-from planc_runtime.errors import NotSupported
+from planc_runtime.errors import CannotRun, NotSupported
+from planc_runtime.faults.capability_checks import require
 from planc_runtime.faults.handle import CallbackHandle
 from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
 from planc_runtime.faults.link_faults_for_new_clients import ExtendableHandle
 from planc_runtime.faults.target_resolver import Targets
-from planc_runtime.interfaces.backend import FaultHandle, HasLinks
+from planc_runtime.interfaces.backend import FaultHandle, HasLinks, HasPortFaults
 from planc_runtime.interfaces.fault_evidence import (
     Evidence,
     InjectionStatus,
@@ -24,8 +26,11 @@ from planc_runtime.interfaces.fault_evidence import (
 )
 from planc_runtime.interfaces.fault_rules import LinkRule, Pairs
 from planc_runtime.plan.actions import Fault
+from planc_vocabulary.faults import ON_PORT
+from planc_vocabulary.port_selection import port_number
 
 CUT = LinkRule(cut=True)
+Impair = Callable[[Pairs, LinkRule], Awaitable[FaultHandle]]
 
 
 def one_way(sources: Iterable[str], targets: Iterable[str]) -> set[tuple[str, str]]:
@@ -132,28 +137,58 @@ async def impair(
         raise NotSupported(world.name, "impair links")
     known = topology.client_hosts()
     pairs = pairs_for(fault, targets, topology, rng)
+    links_to: Callable[[Collection[str]], Pairs] = partial(pairs_to, fault, targets)
+    impair_links: Impair = world.impair
+    if fault.port is not None:
+        # A separate method and capability ensure that no backend applies this to all ports.
+        require(ON_PORT, world)
+        if not isinstance(world, HasPortFaults):
+            raise NotSupported(world.name, "limit a fault to one port")
+        ports = port_numbers(fault.port, [*topology.nodes(), *targets.all])
+        impair_links = partial(world.impair_port, ports=ports)
+        pairs = _with_port(fault, pairs, ports)
+
+        def links_to(hosts: Collection[str]) -> Pairs:
+            return _with_port(fault, pairs_to(fault, targets, hosts), ports)
 
     async def apply(pairs: Pairs) -> FaultHandle:
         if fault.kind == "flap":
-            return await flap(world, pairs, float(targets.amounts["period"]))
-        return await world.impair(pairs, rule_for(fault.kind, targets.amounts))
+            return await flap(impair_links, pairs, float(targets.amounts["period"]))
+        return await impair_links(pairs, rule_for(fault.kind, targets.amounts))
 
     handle = await apply(pairs)
     if fault.kind == "cut":
         # Connections are reset once, so the fault does not stay active.
         healed = await handle.heal()
         return [CallbackHandle(replace(handle.evidence, effect=healed.effect))]
-    return [
-        ExtendableHandle(
-            handle, known, partial(pairs_to, fault, targets), apply, linkless=not pairs
-        )
-    ]
+    return [ExtendableHandle(handle, known, links_to, apply, linkless=not pairs)]
 
 
-async def flap(world: HasLinks, pairs: Pairs, period: float) -> FaultHandle:
+def port_numbers(port: str, nodes: Sequence[FaultTarget]) -> dict[str, int]:
+    """Return the number of a port on each host that has it."""
+    by_host = {node.machine: _ports_of(node) for node in nodes}
+    # A node may listen on a number that only another service declares.
+    if owners := [host for host, ports in by_host.items() if port_number(ports, port)]:
+        return {host: port_number(by_host[host], port) or 0 for host in owners}
+    known = dict.fromkeys(name for ports in by_host.values() for name in ports)
+    raise CannotRun(f"no node has the port `{port}`", help=f"available: {', '.join(known)}")
+
+
+def _ports_of(node: Any) -> Mapping[str, int]:
+    return {"http": node.port} if node.is_mock else dict(node.placement.ports)
+
+
+def _with_port(fault: Fault, pairs: Pairs, ports: Collection[str]) -> Pairs:
+    """Keep the links that can carry traffic of a port. Only its owner can refuse connections."""
+    return frozenset(
+        (a, b) for a, b in pairs if b in ports or (a in ports and fault.kind != "refuse")
+    )
+
+
+async def flap(impair_links: Impair, pairs: Pairs, period: float) -> FaultHandle:
     """Alternately cut and heal links, each for half of a period, until the fault is healed."""
     clock = asyncio.get_running_loop().time
-    began, first = clock(), await world.impair(pairs, CUT)
+    began, first = clock(), await impair_links(pairs, CUT)
     cuts = 1
     healed: list[Evidence] = []
 
@@ -166,7 +201,7 @@ async def flap(world: HasLinks, pairs: Pairs, period: float) -> FaultHandle:
                 await asyncio.sleep(began + (cuts - 0.5) * period - clock())
                 healed.append(await handle.heal())
                 await asyncio.sleep(began + cuts * period - clock())
-                handle = await world.impair(pairs, CUT)
+                handle = await impair_links(pairs, CUT)
                 cuts += 1
         finally:
             if len(healed) < cuts:

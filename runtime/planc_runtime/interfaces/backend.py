@@ -20,7 +20,14 @@ from typing import Any, Protocol, TypeVar, runtime_checkable
 
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.fault_evidence import Evidence
-from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, LinkRule, Pairs, ResourceRule
+from planc_runtime.interfaces.fault_rules import (
+    ClockRule,
+    DiskRule,
+    LinkRule,
+    Pairs,
+    Ports,
+    ResourceRule,
+)
 from planc_runtime.interfaces.node import Launch, Node
 from planc_vocabulary.simulator_versions import CURRENT
 
@@ -207,6 +214,16 @@ class HasLinks(Protocol):
     async def impair(self, pairs: Pairs, rule: LinkRule) -> FaultHandle:
         """Apply a rule to links. Rules on the same pair combine, and a handle heals only its own
         rule.
+        """
+
+
+@runtime_checkable
+class HasPortFaults(Protocol):
+    """The capability `on_port`. Without it, a scenario with a fault on one port is skipped."""
+
+    async def impair_port(self, pairs: Pairs, rule: LinkRule, ports: Ports) -> FaultHandle:
+        """Apply a rule to the TCP and UDP packets of links that leave from the sender's port in
+        `ports`, or go to the receiver's. It combines with other rules as in `impair`.
         """
 
 

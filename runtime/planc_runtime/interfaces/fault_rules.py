@@ -6,10 +6,13 @@ are in seconds, probabilities in 0..1, rates in bits per second, and sizes in by
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass
 
 Pairs = frozenset[tuple[str, str]]
 """Ordered pairs of node names (from, to). A two-way fault lists both directions."""
+Ports = Mapping[str, int]
+"""The number of one port on each host that has it."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -55,6 +55,8 @@ class Fault(Action):
     seconds: Any = None
     every: Any = None
     location: SourceLocation | None = None
+    port: str | None = None
+    """The name or number of the only port that a link fault affects."""
 
     def describe(self) -> str:
         return fault_text(self)

@@ -20,6 +20,7 @@ from planc_runtime.plan.compound_expr import Both, Call, Either, IfElse, Items, 
 from planc_runtime.plan.expr import BINARY, Binary, Expr, Field, NamedValue, Var, value_of
 from planc_runtime.plan.scope import Scope, SystemView
 from planc_runtime.plan.value_formatting import as_text
+from planc_vocabulary.grpc.repeated import Repeated
 
 Names = Any
 """A mapping from names to values, or a tuple of values; see `ExprCompiler.positions`."""
@@ -129,7 +130,7 @@ class ExprCompiler:
 
         def get(names: Names) -> Any:
             value: Any = owner(names)
-            if type(value) is not kind:
+            if type(value) is not kind and type(value) is not Repeated:
                 raise TypeError
             return value[key]
 

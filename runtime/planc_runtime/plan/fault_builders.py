@@ -7,6 +7,7 @@ per second. With `seconds=None`, a fault lasts until it is healed or its enclosi
 from __future__ import annotations
 
 import math
+from dataclasses import replace
 from typing import Any
 
 from planc_runtime.plan.actions import Action, Fault, Links
@@ -137,6 +138,13 @@ def refuse(to: Expr, source: Expr | None = None, seconds: Any = None) -> Action:
 def cut(t: Expr, seconds: Any = None) -> Action:
     """Reset the open connections of nodes."""
     return _on_nodes("cut", t, seconds)
+
+
+def on_port(port: str, fault: Action) -> Action:
+    """Limit a link fault to the traffic of one port, which is given by its name or number."""
+    if not isinstance(fault, Fault) or FAULTS[fault.kind].category != "link":
+        raise ValueError("only a fault of links can be limited to one port")
+    return replace(fault, port=port)
 
 
 def skew(t: Expr, by: Any, seconds: Any = None) -> Action:

@@ -18,6 +18,8 @@ if TYPE_CHECKING:
 def fault_text(fault: Fault) -> str:
     """Return a fault in plan syntax."""
     text = FAULTS[fault.kind].render(_values(fault))
+    if fault.port is not None:
+        text += f" on port {fault.port}"
     if fault.seconds is not None:
         text += f" for {duration(fault.seconds)}"
     if fault.every is not None:

@@ -84,6 +84,11 @@ class ProtocolRequest:
 
     form: str
     arguments: tuple[Any, ...]
+    until: Any = None
+    """The condition on a streamed response that ends it."""
+    port: str | None = None
+    """The port of a probe."""
+    location: SourceLocation | None = None
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -168,9 +173,11 @@ def line(text: Any) -> Line:
     return Line(text)
 
 
-def request(form: str, *arguments: Any) -> ProtocolRequest:
+def request(
+    form: str, *arguments: Any, until: Any = None, port: str | None = None
+) -> ProtocolRequest:
     """Describe a request by the name of its form in `planc_vocabulary.protocols`."""
-    return ProtocolRequest(form, arguments)
+    return ProtocolRequest(form, arguments, until, port, caller_location())
 
 
 def python(reference: str, *arguments: Any) -> Python:

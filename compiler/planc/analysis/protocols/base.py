@@ -20,6 +20,8 @@ class RequestContext:
     operation: n.Operation
     scope: Scope
     """The names that the request can use, including the operation's parameters."""
+    schema: n.Text | None = None
+    """The string after the client's protocol, such as the path of a `.proto` file."""
 
     @property
     def expressions(self) -> ExpressionResolver:

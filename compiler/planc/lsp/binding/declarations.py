@@ -13,7 +13,8 @@ from planc.lsp.name_index import Alias, Declaration, Declared, Member, NameIndex
 from planc.syntax import nodes as n
 
 _SERVICE_BUILTINS = ("node", "port", "param", "tls", "token", "status", "json", "text", "headers",
-                      "code", "reply", "output", "exit", "ip", "name")  # fmt: skip
+                      "code", "reply", "message", "messages", "details", "metadata",
+                      "output", "exit", "ip", "name")  # fmt: skip
 
 
 def names_of(items: Iterable[n.Node], text: str) -> NameIndex:

@@ -119,6 +119,15 @@ class StatementBinder(ScopeRecorder):
         if self.service:
             self.name(node.port, Member((self.service,), "port", node.port.id))
 
+    def grpc(self, node: n.GrpcCall) -> None:
+        if node.port is not None and self.service:
+            self.name(node.port, Member((self.service,), "port", node.port.id))
+        self.visit_children(node, "port")
+
+    def fault_injection(self, node: n.Fault) -> None:
+        # Any service of the scenario may own the port, so its name has no single declaration.
+        self.visit_children(node, "port")
+
     def fault_call(self, node: n.FaultCall) -> None:
         self.declared(node.name)
         self.visit_children(node, "name")
@@ -191,6 +200,8 @@ _HANDLERS: Mapping[type[n.Node], Any] = {
     n.Call: StatementBinder.call,
     n.ClientCall: StatementBinder.client_call,
     n.HttpCall: StatementBinder.http,
+    n.GrpcCall: StatementBinder.grpc,
+    n.Fault: StatementBinder.fault_injection,
     n.TcpCheck: StatementBinder.tcp,
     n.FaultCall: StatementBinder.fault_call,
     n.Explore: StatementBinder.explore,

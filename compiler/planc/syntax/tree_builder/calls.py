@@ -71,6 +71,17 @@ class Calls(Expressions):
             message, path = found
             self.report("PLC0157", url.span, message, help=f'write `"{path}"`', replace=f'"{path}"')
 
+    def grpc_method(self, span: Span, children: Children) -> n.Text:
+        return n.Text(span, (".".join(each for each in children if each != "/"),))
+
+    def grpc_call(self, span: Span, children: Children) -> n.GrpcCall:
+        method, message, *options = children
+        return n.GrpcCall(span, method, message, **self.options(options))
+
+    def grpc_probe(self, span: Span, children: Children) -> n.GrpcCall:
+        method, message, file, port, *options = children
+        return n.GrpcCall(span, method, message, file=file, port=port, **self.options(options))
+
     def exec_call(self, span: Span, children: Children) -> n.ExecCall:
         return n.ExecCall(span, children[0], children[1])
 
@@ -97,5 +108,16 @@ def _option(name: str) -> Callable[..., Option]:
 
 for _rule, _name in {"for": "duration", "fails": "fails_when", "unknown": "unknown_when"}.items():
     setattr(Calls, f"option_{_rule}", _option(_name))
-for _name in ("json", "body", "text", "timeout", "after", "every", "returns", "cut"):
+for _name in (
+    "port",
+    "until",
+    "json",
+    "body",
+    "text",
+    "timeout",
+    "after",
+    "every",
+    "returns",
+    "cut",
+):
     setattr(Calls, f"option_{_name}", _option(_name))

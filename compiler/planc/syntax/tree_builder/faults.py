@@ -25,6 +25,7 @@ class Faults(Calls):
             fault.pattern,
             duration,
             every,
+            port=values.get("port"),
         )
 
     def upgrade(self, span: Span, children: Children) -> n.Fault:

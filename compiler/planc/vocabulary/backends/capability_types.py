@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Literal, NamedTuple
 
-from planc_vocabulary.faults import FAULTS, HOOKS
+from planc_vocabulary.faults import FAULTS, HOOKS, ON_PORT
 
 Fidelity = Literal["exact", "approximate", "not possible"]
 
@@ -23,7 +23,7 @@ CAPABILITIES = (
         for fault in FAULTS.values()
         if fault.category != "node" and fault.capability != HOOKS
     ),
-    "ipv6", "multicast", "retransmit",
+    ON_PORT, "ipv6", "multicast", "retransmit",
 )  # fmt: skip
 """All capabilities in the order of the manual: nodes, links, clocks, disks, resources, and network
 features that are not faults.

@@ -78,6 +78,10 @@ _NETNS: dict[str, Support] = {
     "limit": exact("frames are queued in the switch"),
     "refuse": exact("RST from the target's firewall"),
     "cut": exact("both ends are reset (SOCK_DESTROY)"),
+    "on_port": exact(
+        "the receiver's firewall drops or refuses the port's packets; for other faults, all "
+        "frames of the link pass the switch, which impairs those of the port"
+    ),
     "fail_names": exact(
         "the node's own hosts file is emptied; no name server is reachable in any case"
     ),
@@ -103,6 +107,7 @@ _REDIRECT: dict[str, Support] = {
     "limit": approximate("streams are limited in chunks of 4 KiB, but datagrams are not limited"),
     "refuse": exact("RST from a port that is bound but not listening"),
     "cut": exact("both ends are reset"),
+    "on_port": impossible("the proxy applies each fault to all connections between two hosts"),
     "fail_names": impossible("nodes read the hosts file of this host"),
     "ipv6": impossible("the addresses in 127.0.0.0/8 are IPv4 only"),
     "multicast": impossible("all nodes share one interface and its multicast groups"),

@@ -38,6 +38,7 @@ SIM = Backend(
                 "limit": exact("packets are queued on the link"),
                 "refuse": exact("a SYN gets an RST"),
                 "cut": exact("both ends receive an RST"),
+                "on_port": exact("the fault applies to TCP and UDP packets to and from the port"),
                 "skew": exact("the wall clock of the host"),
                 "jump": exact("the wall clock of the host"),
                 "drift": exact("the wall clock, the monotonic clock and timers"),

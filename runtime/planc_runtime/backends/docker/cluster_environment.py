@@ -50,7 +50,14 @@ from planc_runtime.interfaces.backend import (
     Settings,
 )
 from planc_runtime.interfaces.fault_evidence import Evidence
-from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, LinkRule, Pairs, ResourceRule
+from planc_runtime.interfaces.fault_rules import (
+    ClockRule,
+    DiskRule,
+    LinkRule,
+    Pairs,
+    Ports,
+    ResourceRule,
+)
 from planc_runtime.interfaces.images import ProjectRun
 from planc_runtime.interfaces.node import Launch, Placement
 from planc_runtime.interfaces.node_commands import NODE_PROGRAMS, CommandResult, NodeCommand
@@ -240,6 +247,10 @@ class DockerWorld:
     async def impair(self, pairs: Pairs, rule: LinkRule) -> FaultHandle:
         await self._holders.ready({name for pair in pairs for name in pair})
         return await self.network.impair(pairs, rule)
+
+    async def impair_port(self, pairs: Pairs, rule: LinkRule, ports: Ports) -> FaultHandle:
+        await self._holders.ready({name for pair in pairs for name in pair})
+        return await self.network.impair_port(pairs, rule, ports)
 
     async def pause(self, node: str) -> FaultHandle:
         return await pause_fault.pause(self._nodes[node])

@@ -29,7 +29,14 @@ from planc_runtime.backends.local.node import LocalNode
 from planc_runtime.errors import CannotRun, NotSupported, PlancError
 from planc_runtime.interfaces.backend import Damage, FaultHandle, HostCommand, Settings
 from planc_runtime.interfaces.fault_evidence import Evidence
-from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, LinkRule, Pairs, ResourceRule
+from planc_runtime.interfaces.fault_rules import (
+    ClockRule,
+    DiskRule,
+    LinkRule,
+    Pairs,
+    Ports,
+    ResourceRule,
+)
 from planc_runtime.interfaces.node import Placement
 from planc_runtime.linux.netns.network import NetnsNetwork
 from planc_runtime.linux.process import procfs
@@ -151,6 +158,11 @@ class LocalWorld:
         if not isinstance(self._network, NetnsNetwork | RedirectNetwork):
             raise self._not_supported("partition")
         return await self._network.impair(pairs, rule)
+
+    async def impair_port(self, pairs: Pairs, rule: LinkRule, ports: Ports) -> FaultHandle:
+        if not isinstance(self._network, NetnsNetwork):
+            raise self._not_supported("on_port")
+        return await self._network.impair_port(pairs, rule, ports)
 
     async def pause(self, node: str) -> FaultHandle:
         return await pause_fault.pause(self._nodes[node], self._control)

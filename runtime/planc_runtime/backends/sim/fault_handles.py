@@ -10,7 +10,7 @@ from planc_runtime.backend_support import fault_effect_reports
 from planc_runtime.backends.sim.network import Network
 from planc_runtime.backends.sim.network_link import Link
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
-from planc_runtime.interfaces.fault_rules import LinkRule
+from planc_runtime.interfaces.fault_rules import LinkRule, Ports
 
 
 class SimFaultHandle:
@@ -37,39 +37,41 @@ def skipped_fault(evidence: Evidence) -> SimFaultHandle:
 
 
 def impair_links(
-    network: Network, pairs: Iterable[tuple[str, str]], rule: LinkRule
+    network: Network, pairs: Iterable[tuple[str, str]], rule: LinkRule, ports: Ports | None = None
 ) -> SimFaultHandle:
     """Install a link rule. Healing it reports what happened to packets while it was active."""
     ordered = sorted(pairs)
     if not ordered:
         return skipped_fault(skipped("there is no link between these nodes"))
-    before = {pair: Counter(network.link(*pair).counts) for pair in ordered}
-    reset = len(network.connections(network.link(*pair) for pair in ordered)) if rule.reset else 0
-    links = network.impair(ordered, rule)
-    proof = f"{_describe_rule(rule)} on {_names(links)} since {network.loop.now:.3f} s"
+    links = [network.link(*pair) for pair in ordered]
+    where = _names(links)
+    if ports is not None:
+        where = fault_effect_reports.on_port(where, ordered, ports)
+    before = _counts(links, ports)
+    reset = network.impair(links, rule, ports)
+    proof = f"{_describe_rule(rule)} on {where} since {network.loop.now:.3f} s"
     if rule.reset:
         proof += f"; {reset} connection ends reset"
 
     def undo() -> Evidence:
-        network.remove_rule(links, rule)
-        counts = _counts_since(links, before)
+        network.remove_rule(links, rule, ports)
+        counts = dict(_counts(links, ports) - before)
         text = ", ".join(f"{count} {name}" for name, count in sorted(counts.items())) or (
             "none affected"
         )
-        healed = installed(
-            f"{_names(links)} healed at {network.loop.now:.3f} s; packets: {text}", **counts
-        )
-        effect = fault_effect_reports.link_effect(rule, _names(links), {**counts, "reset": reset})
+        healed = installed(f"{where} healed at {network.loop.now:.3f} s; packets: {text}", **counts)
+        effect = fault_effect_reports.link_effect(rule, where, {**counts, "reset": reset})
         return replace(healed, effect=effect)
 
     return SimFaultHandle(installed(proof, links=len(links), reset=reset), undo)
 
 
-def _counts_since(links: list[Link], before: dict[tuple[str, str], Counter[str]]) -> dict[str, int]:
+def _counts(links: list[Link], ports: Ports | None) -> Counter[str]:
     total: Counter[str] = Counter()
     for link in links:
-        total += link.counts - before[link.source, link.target]
-    return dict(total)
+        for part in link.parts(ports):
+            total.update(part.counts)
+    return total
 
 
 def _names(links: list[Link]) -> str:

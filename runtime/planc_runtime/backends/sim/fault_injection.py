@@ -22,7 +22,14 @@ from planc_runtime.backends.sim.node_process_lifecycle import Incarnation
 from planc_runtime.errors import NotSupported, StepFailed
 from planc_runtime.interfaces.backend import Damage, FaultHandle
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
-from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, LinkRule, Pairs, ResourceRule
+from planc_runtime.interfaces.fault_rules import (
+    ClockRule,
+    DiskRule,
+    LinkRule,
+    Pairs,
+    Ports,
+    ResourceRule,
+)
 
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.event_loop import SimLoop
@@ -34,7 +41,7 @@ FULL_SPEED = 50e-6
 
 _NODES = {"crash", "stop", "restart", "pause", "signal", "probe"}
 _LINKS = {"partition", "slow", "drop", "duplicate", "reorder", "corrupt", "limit", "retransmit"}
-_CONNECTIONS = {"refuse", "cut"}
+_CONNECTIONS = {"refuse", "cut", "on_port"}
 _CLOCKS = {"skew", "jump", "drift"}
 _DISKS = {"fill_disk", "slow_disk", "fail_fsync", "lose_unsynced", "flip_bits"}
 _LIMIT_COUNTERS = ("starved", "stopped")
@@ -102,6 +109,9 @@ class FaultMixin:
 
     async def impair(self, pairs: Pairs, rule: LinkRule) -> FaultHandle:
         return self._keep(impair_links(self.network, pairs, rule))
+
+    async def impair_port(self, pairs: Pairs, rule: LinkRule, ports: Ports) -> FaultHandle:
+        return self._keep(impair_links(self.network, pairs, rule, ports))
 
     async def set_clock(self, node: str, rule: ClockRule) -> FaultHandle:
         host = self._known(node).host

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.backends.sim.host import Host, is_loopback
 from planc_runtime.backends.sim.message_log import MessageLog
 from planc_runtime.backends.sim.network_link import Link, StalledSegments, next_attempt
-from planc_runtime.interfaces.fault_rules import LinkRule
+from planc_runtime.interfaces.fault_rules import LinkRule, Ports
 from planc_runtime.interfaces.name_table import NameTable
 
 if TYPE_CHECKING:
@@ -50,7 +50,7 @@ class Network:
 
     def packets(self) -> int:
         """Return the number of packets that have been sent over all links."""
-        return sum(link.counts["sent"] for link in self._links.values())
+        return sum(part.counts["sent"] for link in self._links.values() for part in link.parts())
 
     def send_segment(
         self,
@@ -80,27 +80,47 @@ class Network:
         self.loop.at(arrival, arrive, args, receiver.context, receiver.gate)
         return now, arrival
 
-    def impair(self, pairs: Iterable[tuple[str, str]], rule: LinkRule) -> list[Link]:
-        """Install a link rule. Packets in flight on a link that it cuts do not arrive."""
-        links = [self.link(source, target) for source, target in sorted(pairs)]
-        for link in links:
-            link.add(rule)
-        if rule.cut:
-            self._withdraw(set(map(id, links)))
-            self.messages.cut_off({(link.source, link.target) for link in links}, self.loop.now)
-        if rule.reset:
-            for transport in self.connections(links):
-                transport.reset()
-        return links
+    def impair(self, links: list[Link], rule: LinkRule, ports: Ports | None = None) -> int:
+        """Install a link rule, and return the number of connection ends that it reset.
 
-    def remove_rule(self, links: Iterable[Link], rule: LinkRule) -> None:
+        Packets in flight on a link that it cuts do not arrive.
+        """
+        for link in links:
+            link.add(rule, ports)
+        if ports is not None:
+            self._assign_lanes()
+        parts = [part for link in links for part in link.parts(ports)]
+        if rule.cut:
+            self._withdraw(set(map(id, parts)))
+        if rule.cut and ports is None:
+            self.messages.cut_off({(link.source, link.target) for link in links}, self.loop.now)
+        connections = self.connections(parts) if rule.reset else []
+        for transport in connections:
+            transport.reset()
+        return len(connections)
+
+    def _assign_lanes(self) -> None:
+        """Move the open connections to the lanes of their ports."""
+        parts = [part for link in self._links.values() for part in link.parts()]
+        known = [*self.connections(parts), *(each for part in parts for each in part.stalled)]
+        for end in dict.fromkeys(each for one in known for each in (one, one.peer)):
+            old, (local, remote) = end.link, end.port_numbers
+            end.link = self.link(old.source, old.target).lane(local, remote)
+            end.incoming = self.link(old.target, old.source).lane(remote, local)
+            if end in old.stalled and end.link is not old:
+                end.link.stalled[end] = old.stalled.pop(end)
+
+    def remove_rule(
+        self, links: Iterable[Link], rule: LinkRule, ports: Ports | None = None
+    ) -> None:
         """Remove a link rule. Stalled segments are retransmitted after TCP's back-off."""
         for link in links:
-            link.remove(rule)
-            if not link.stops:
-                waiting, link.stalled = link.stalled, {}
-                for sender, stalled in waiting.items():
-                    self._retransmit(sender, stalled)
+            link.remove(rule, ports)
+            for part in link.parts():
+                if not part.stops:
+                    waiting, part.stalled = part.stalled, {}
+                    for sender, stalled in waiting.items():
+                        self._retransmit(sender, stalled)
 
     def _retransmit(self, sender: StreamTransport, stalled: StalledSegments) -> None:
         healed = self.loop.now

@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.backend_support.packet_delay_threshold import DELAY_THRESHOLD
-from planc_runtime.interfaces.fault_rules import LinkRule
+from planc_runtime.interfaces.fault_rules import LinkRule, Ports
 
 RTO = 0.2
 """Linux's minimum retransmission timeout in seconds. It doubles with each attempt."""
@@ -52,26 +52,72 @@ class Link:
         corrupted), and the number of refused connections.
         """
         self.stalled: dict[Any, StalledSegments] = {}
+        self.lanes: dict[tuple[int, int], Link] = {}
+        """The parts of this link for the ports that have had a fault, by source and target port."""
         self._rules: list[LinkRule] = []
+        self._port_rules: list[tuple[LinkRule, Ports]] = []
+        self._faulted_ports: set[tuple[str, int]] = set()
+        self._whole = self
+        self._ports = (0, 0)
         self._least, greatest = LOOPBACK_LATENCY if source == target else LAN_LATENCY
         self._spread = greatest - self._least
         self._free_at = 0.0
         self.impaired = False
         self._merge()
 
-    def add(self, rule: LinkRule) -> None:
-        self._rules.append(rule)
-        self._merge()
+    def lane(self, source_port: int, target_port: int) -> Link:
+        """Return the part of the link that carries the packets between two ports.
 
-    def remove(self, rule: LinkRule) -> None:
-        for index, each in enumerate(self._rules):
+        That is the link itself until one of the ports has a fault of its own.
+        """
+        if not self._faulted_ports:
+            return self
+        key = (
+            source_port if (self.source, source_port) in self._faulted_ports else 0,
+            target_port if (self.target, target_port) in self._faulted_ports else 0,
+        )
+        if not any(key):
+            return self
+        if key not in self.lanes:
+            lane = self.lanes[key] = Link(self.source, self.target, "")
+            lane.random, lane.boundaries = self.random, self.boundaries
+            lane._whole, lane._ports = self, key
+            lane._merge()
+        return self.lanes[key]
+
+    def parts(self, ports: Ports | None = None) -> list[Link]:
+        """Return the link and its lanes, or only the lanes of one port."""
+        if ports is None:
+            return [self, *self.lanes.values()]
+        return [lane for lane in self.lanes.values() if lane._carries(ports)]
+
+    def _carries(self, ports: Ports) -> bool:
+        source_port, target_port = self._ports
+        return ports.get(self.source) == source_port or ports.get(self.target) == target_port
+
+    def add(self, rule: LinkRule, ports: Ports | None = None) -> None:
+        if ports is None:
+            self._rules.append(rule)
+        else:
+            self._port_rules.append((rule, ports))
+            self._faulted_ports.update(ports.items())
+        for part in self.parts():
+            part._merge()
+
+    def remove(self, rule: LinkRule, ports: Ports | None = None) -> None:
+        if ports is not None:
+            self._port_rules.remove((rule, ports))
+        for index, each in enumerate(self._rules if ports is None else ()):
             if each is rule:
                 del self._rules[index]
                 break
-        self._merge()
+        for part in self.parts():
+            part._merge()
 
     def _merge(self) -> None:
-        rules = self._rules
+        whole = self._whole
+        own = [rule for rule, ports in whole._port_rules if self._carries(ports)]
+        rules = [*whole._rules, *own]
         self.impaired = bool(rules)
         self.cut = any(rule.cut for rule in rules)
         self.refuse = any(rule.refuse for rule in rules)
@@ -85,6 +131,8 @@ class Link:
         """The probability that a segment does not arrive. TCP treats a corrupted one as lost."""
         self.stops = self.cut or self.lost >= 1.0
         self.rate = min((rule.rate for rule in rules if rule.rate is not None), default=None)
+        self._queue = self if any(rule.rate == self.rate for rule in own) else whole
+        """The link in whose queue packets wait. Lanes share the bandwidth of the whole link."""
         caps = [rule.retransmit for rule in rules if rule.retransmit is not None]
         self.longest = min(caps, default=RTO_MAX)
         """The upper limit of the retransmission back-off, in seconds."""
@@ -97,9 +145,10 @@ class Link:
                 self.counts["delayed"] += 1
                 seconds += max(0.0, self.delay + self.jitter * self.random.uniform(-1.0, 1.0))
             if self.rate is not None:
-                self._free_at = max(now, self._free_at) + size * 8 / self.rate
-                seconds += self._free_at - now
-                self.counts["held up"] += self._free_at - now >= DELAY_THRESHOLD
+                queue = self._queue
+                queue._free_at = max(now, queue._free_at) + size * 8 / self.rate
+                seconds += queue._free_at - now
+                self.counts["held up"] += queue._free_at - now >= DELAY_THRESHOLD
         return seconds
 
     def segment(self, now: float, size: int) -> float:

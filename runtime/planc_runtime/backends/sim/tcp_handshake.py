@@ -53,7 +53,9 @@ class Handshake:
         self._attempt += 1
         arrival = None
         if self._target is not None:
-            link = self.loop.network.link(self.process.host.name, self._target.name)
+            link = self.loop.network.link(self.process.host.name, self._target.name).lane(
+                0, self.port
+            )
             arrival = _arrival_time(link, now)
             if arrival is None:
                 self._note(link, now, None, f"connect to port {self.port}")
@@ -68,8 +70,8 @@ class Handshake:
             return
         network, client = self.loop.network, self.process.host
         forward, reverse = (
-            network.link(client.name, target.name),
-            network.link(target.name, client.name),
+            network.link(client.name, target.name).lane(0, self.port),
+            network.link(target.name, client.name).lane(self.port, 0),
         )
         reply_time = _arrival_time(reverse, self.loop.now)
         if reply_time is None:
@@ -101,8 +103,8 @@ class Handshake:
 
     def _pair(self, listener: Listener, target: Host) -> tuple[StreamTransport, StreamTransport]:
         network, host = self.loop.network, self.process.host
-        forward = network.link(host.name, target.name)
-        reverse = network.link(target.name, host.name)
+        forward = network.link(host.name, target.name).lane(0, self.port)
+        reverse = network.link(target.name, host.name).lane(self.port, 0)
         source = "127.0.0.1" if self.address.startswith("127.") else host.address
         local, remote = (source, host.ports.ephemeral("tcp")), (self.address, self.port)
         near = StreamTransport(network, self.process, forward, reverse, SimSocket(local, remote))

@@ -59,6 +59,8 @@ class StreamTransport(_FlowControlMixin):
         self.sock = sock
         self.link = link
         self.incoming = incoming
+        self.port_numbers: tuple[int, int] = (names["sockname"][1], names["peername"][1])
+        """The local and the remote port."""
         self.context: Context = process.context
         self.last_arrival = 0.0
         self.noted = network.messages.between_nodes(link)

@@ -109,7 +109,7 @@ class DatagramTransport(asyncio.DatagramTransport):
         target = self.network.at(address, host)
         if target is None:
             return
-        link = self.network.link(host.name, target.name)
+        link = self.network.link(host.name, target.name).lane(self.port, port)
         now = self.process.now()
         copies = link.datagrams(now, data)
         if self.network.messages.between_nodes(link):

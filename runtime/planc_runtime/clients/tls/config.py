@@ -20,6 +20,8 @@ class TlsConfig:
     key: str | None = None
     version: str | None = None
     """The only permitted protocol version, such as "1.2"."""
+    alpn: str | None = None
+    """The application protocol to negotiate, such as "h2"."""
 
     def context(self) -> ssl.SSLContext:
         """Return an SSLContext for the `ssl` argument of Python libraries."""
@@ -38,6 +40,8 @@ def _context(config: TlsConfig, authority: str) -> ssl.SSLContext:
     context = ssl.create_default_context(cadata=authority)
     if config.cert is not None:
         context.load_cert_chain(config.cert, config.key)
+    if config.alpn is not None:
+        context.set_alpn_protocols([config.alpn])
     if config.version is not None:
         version = ssl.TLSVersion[f"TLSv{config.version.replace('.', '_')}".removesuffix("_0")]
         if version < ssl.TLSVersion.TLSv1_2:

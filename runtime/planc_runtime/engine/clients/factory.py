@@ -13,7 +13,11 @@ from planc_runtime.clients.http_auth import Login, TokenAuthTransport
 from planc_runtime.clients.redis import RedisTransport
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.controls.controller import Controller
-from planc_runtime.engine.clients.prepared_requests import form_of, redis_encoder
+from planc_runtime.engine.clients.prepared_requests import (
+    form_of,
+    protocol_request_builder,
+    redis_encoder,
+)
 from planc_runtime.engine.nodes.certificates import Certificates
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.template_rendering import (
@@ -183,6 +187,9 @@ def _operation(operation: Operation, scope: Scope, absent: Any = None) -> client
 
 
 def _builder(action: Request, scope: Scope) -> Callable[[clients.Scope], clients.Request]:
+    if isinstance(action, ProtocolRequest):
+        return protocol_request_builder(action, scope)
+
     def build(names: clients.Scope) -> clients.Request:
         inner = Scope(names, scope.view)
         match action:
@@ -199,8 +206,6 @@ def _builder(action: Request, scope: Scope) -> Callable[[clients.Scope], clients
                 return clients.Line(render_template(action.text, inner))
             case Command():
                 return clients.Command(render_argv(action.text, inner))
-            case ProtocolRequest(form=form, arguments=arguments):
-                return clients.ProtocolRequest(form, tuple(plain(arguments, inner)))
         raise CannotRun(f"a client cannot send {type(action).__name__}")
 
     return build

@@ -1,17 +1,18 @@
-"""Precomputation of the constant parts of HTTP and Redis requests, to send them faster."""
+"""Precomputation of the constant parts of requests, to send them faster."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 from typing import Any
 
+from planc_runtime.clients import spec
 from planc_runtime.clients.redis_protocol import bulk_string
 from planc_runtime.clients.spec import Arguments, HttpRequest, HttpTemplate
 from planc_runtime.engine.nodes.template_rendering import render_template
-from planc_runtime.plan.compiled_expr import ExprCompiler, NotCompilable
-from planc_runtime.plan.compound_expr import Text
+from planc_runtime.plan.compiled_expr import ExprCompiler, NotCompilable, compile_expr
+from planc_runtime.plan.compound_expr import Text, deep_value
 from planc_runtime.plan.expr import Expr
-from planc_runtime.plan.requests import NOTHING, Http, Redis
+from planc_runtime.plan.requests import NOTHING, Http, ProtocolRequest, Redis
 from planc_runtime.plan.scope import Scope
 
 
@@ -35,6 +36,25 @@ def form_of(action: Http, parameters: tuple[str, ...], scope: Scope) -> HttpTemp
         tuple(compiler.used_names),
         lambda names: render_template(path, Scope(names, view)),
         body,
+    )
+
+
+def protocol_request_builder(
+    action: ProtocolRequest, scope: Scope
+) -> Callable[[spec.Scope], spec.ProtocolRequest]:
+    """Return a function that evaluates the arguments of a request for some parameters."""
+
+    def compiled(argument: Any) -> Callable[[spec.Scope], Any]:
+        if isinstance(argument, Expr):
+            return compile_expr(argument, scope.view)[0]
+        if isinstance(argument, str):
+            return lambda _: argument
+        return lambda names: deep_value(argument, Scope(names, scope.view))
+
+    arguments = [compiled(each) for each in action.arguments]
+    until = None if action.until is None else compiled(action.until)
+    return lambda names: spec.ProtocolRequest(
+        action.form, tuple([each(names) for each in arguments]), until, action.location
     )
 
 

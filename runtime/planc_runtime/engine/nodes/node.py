@@ -285,8 +285,11 @@ class ClusterNode:
 
     def probe_client(self, port: str | None) -> ProbeClient:
         """Return a new probe client for one of its ports. Raises Missing."""
-        tls_config = self._listener.probe_tls() if uses_tls(self, port) else None
-        return ProbeClient(*host_and_port(self, port), tls_config)
+        return ProbeClient(*host_and_port(self, port), self.probe_tls(port))
+
+    def probe_tls(self, port: str | None) -> TlsConfig | None:
+        """Return the TLS settings of probes for one of its ports, if that port uses TLS."""
+        return self._listener.probe_tls() if uses_tls(self, port) else None
 
     # --- faults
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import re
 import shlex
 from dataclasses import dataclass
@@ -15,6 +16,7 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeFailed, names_of
 from planc_runtime.engine.nodes.template_rendering import number, render_template
 from planc_runtime.engine.nodes.topology import OBSERVER
+from planc_runtime.engine.probes import grpc_probe
 from planc_runtime.engine.probes.node_commands import NodeCommands
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -25,8 +27,17 @@ from planc_runtime.interfaces.images import HasImageReadiness
 from planc_runtime.plan.builtin_functions import endpoint_of, host_and_port
 from planc_runtime.plan.entities import Ready
 from planc_runtime.plan.expr import describe, value_of
-from planc_runtime.plan.requests import AnyPortOpen, Command, Http, LogLine, Python, TcpOpen
+from planc_runtime.plan.requests import (
+    AnyPortOpen,
+    Command,
+    Http,
+    LogLine,
+    ProtocolRequest,
+    Python,
+    TcpOpen,
+)
 from planc_runtime.plan.scope import Missing, Scope
+from planc_vocabulary.grpc.statuses import HEALTH_CHECK
 
 PAUSE = 0.02
 """Seconds between two probes of one node."""
@@ -120,7 +131,9 @@ class Readiness:
     def _wrong_address(self, node: ClusterNode, request: object) -> str:
         """Describe a mismatch between the probed address and the node's listening addresses."""
         world = self.world
-        if not isinstance(request, Http | TcpOpen) or not isinstance(world, ReportsListeners):
+        if not isinstance(request, Http | TcpOpen | ProtocolRequest) or not isinstance(
+            world, ReportsListeners
+        ):
             return ""
         wanted = endpoint_of(node, request.port)
         port = wanted.rpartition(":")[2]
@@ -151,6 +164,8 @@ class Readiness:
         match ready.probe:
             case Http():
                 await _probe_http(node, ready, ready.probe, scope)
+            case ProtocolRequest():
+                await _probe_grpc(node, ready, ready.probe, scope)
             case TcpOpen():
                 await _probe_tcp(node, ready.probe)
             case AnyPortOpen(ports=ports):
@@ -231,6 +246,24 @@ async def _probe_http(node: ClusterNode, ready: Ready, request: Http, scope: Sco
         raise NotReady(wanted) from None
 
 
+async def _probe_grpc(
+    node: ClusterNode, ready: Ready, request: ProtocolRequest, scope: Scope
+) -> None:
+    try:
+        names = await grpc_probe.call_node(node, request, scope, 1.0)
+    except ProbeFailed as failure:
+        raise NotReady(str(failure)) from None
+    message = f"{grpc_probe.describe_call(request)} answered {quoted(names.get('message'))}"
+    if ready.has is None:
+        if request.arguments[0] == HEALTH_CHECK and names["message"]["status"] != "SERVING":
+            raise NotReady(message)
+        return
+    with contextlib.suppress(Missing):
+        if value_of(ready.has, scope.with_names(**names)):
+            return
+    raise NotReady(f"{message}; wanted: {describe(ready.has)}")
+
+
 async def _probe_tcp(node: ClusterNode, request: TcpOpen) -> None:
     if not await _connects(*host_and_port(node, request.port)):
         raise NotReady(f"no connection to {endpoint_of(node, request.port)}")
@@ -249,7 +282,11 @@ async def _probe_any_port(node: ClusterNode, ports: tuple[int, ...]) -> None:
 async def _switch_to_ipv6(node: ClusterNode, request: object) -> bool:
     """Switch to a node's IPv6 address if it listens on no other."""
     address6 = node.placement.address6
-    if address6 is None or node.host == address6 or not isinstance(request, Http | TcpOpen):
+    if (
+        address6 is None
+        or node.host == address6
+        or not isinstance(request, Http | TcpOpen | ProtocolRequest)
+    ):
         return False
     host, port = host_and_port(node, request.port)
     # The order matters: a dual-stack server may start listening between the two attempts.

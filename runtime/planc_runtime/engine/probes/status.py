@@ -12,12 +12,13 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeFailed, names_of
 from planc_runtime.engine.nodes.template_rendering import render_template
 from planc_runtime.engine.nodes.topology import OBSERVER
+from planc_runtime.engine.probes import grpc_probe
 from planc_runtime.engine.probes.node_commands import NodeCommands
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.plan.expr import Var, value_of
-from planc_runtime.plan.requests import Command, Http, Python
+from planc_runtime.plan.requests import Command, Http, ProtocolRequest, Python
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.undecodable_body import Undecodable
 
@@ -41,6 +42,12 @@ class StatusProbe:
         match declared.request:
             case Http():
                 return await _read_http_status(node, declared.request, declared.returns, scope)
+            case ProtocolRequest() as request:
+                names = await grpc_probe.call_node(node, request, scope, STATUS_TIMEOUT)
+                if declared.returns is None:
+                    return names.get("message")
+                call = grpc_probe.describe_call(request)
+                return _read(declared.returns, scope, names, lambda: f"{call} answered")
             case Command():
                 try:
                     output = await self.commands.run_command(node, declared.request)

@@ -33,7 +33,8 @@ _TIMEOUT = 60.0
 _IMPAIRMENTS = ("slow", "drop", "duplicate", "reorder", "corrupt", "limit")
 """The capabilities that the switch provides."""
 NETWORK_CAPABILITIES = frozenset(
-    {"partition", "refuse", "cut", "fail_names", "retransmit", "ipv6", "multicast", *_IMPAIRMENTS}
+    {"partition", "refuse", "cut", "on_port", *_IMPAIRMENTS}
+    | {"fail_names", "retransmit", "ipv6", "multicast"}
 )
 """All capabilities that depend on the network mode."""
 
@@ -43,6 +44,7 @@ MODES = (ROOT, USERNS, REDIRECT, LOOPBACK)
 """The modes in order of preference."""
 _NO_PACKETS = "the proxy forwards TCP streams and does not see packets"
 _PROXY_LIMITS = {
+    "on_port": "the proxy applies each fault to all connections between two hosts",
     "fail_names": "nodes read the hosts file of this host",
     "ipv6": "the addresses in 127.0.0.0/8 are IPv4 only",
     "multicast": "all nodes share one interface and its multicast groups",

@@ -278,11 +278,7 @@ def _refusing_table() -> nftables.Table:
     table.add_chain(
         "input",
         nftables.LOCAL_IN,
-        nftables.meta(nftables.PROTOCOL, nftables.register(0)),
-        nftables.equals(nftables.register(0), b"\x06"),
-        nftables.payload(nftables.TRANSPORT_HEADER, 13, 1, nftables.register(0)),
-        nftables.masked(nftables.register(0), b"\x12"),
-        nftables.equals(nftables.register(0), b"\x02"),
+        *nftables.match_syn(),
         nftables.payload(nftables.LINK_HEADER, 6, 6, nftables.register(0)),
         nftables.lookup("refused", nftables.register(0)),
         nftables.reject_with_reset(),

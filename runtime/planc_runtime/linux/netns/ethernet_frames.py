@@ -8,6 +8,7 @@ and the application would accept the bad bytes.
 
 from __future__ import annotations
 
+import socket
 import struct
 from random import Random
 
@@ -25,6 +26,47 @@ MEMBERSHIP_REPORTS = ((b"\x08\x00", (9, 2)), (b"\x86\xdd", (6, 0)))
 """IGMP in IPv4 and MLD in IPv6, as an EtherType with the offset and value of a header byte. In
 IPv6, only MLD messages have hop-by-hop options.
 """
+_IPV4, _IPV6 = b"\x08\x00", b"\x86\xdd"
+_WITH_PORTS = (socket.IPPROTO_TCP, socket.IPPROTO_UDP)
+_IPV6_FRAGMENT = 44
+PORT_PROBE = b"planc port probe"
+"""The payload of the segments that verify a fault on one port."""
+
+
+def ports_of(frame: bytes) -> tuple[int, int] | None:
+    """Return the source and destination port of a TCP or UDP frame.
+
+    Other frames have none, and neither do the fragments of a datagram after the first.
+    """
+    try:
+        if frame[_PROTOCOL] == _IPV4:
+            protocol, start = frame[_NETWORK + 9], _NETWORK + (frame[_NETWORK] & 15) * 4
+            offset = struct.unpack_from("!H", frame, _NETWORK + 6)[0] & 0x1FFF
+        elif frame[_PROTOCOL] == _IPV6:
+            protocol, start, offset = frame[_NETWORK + 6], _NETWORK + 40, 0
+            if protocol == _IPV6_FRAGMENT:
+                protocol, offset = struct.unpack_from("!BxH", frame, start)
+                start, offset = start + 8, offset >> 3
+        else:
+            return None
+        source, target = struct.unpack_from("!HH", frame, start)
+    except (IndexError, struct.error):
+        return None
+    return (source, target) if protocol in _WITH_PORTS and not offset else None
+
+
+def port_probe(source: tuple[str, int], target: tuple[str, int], *, syn: bool) -> bytes:
+    """Return an IPv4 packet with a TCP segment that the receiver discards for its checksum."""
+    addresses = socket.inet_aton(source[0]) + socket.inet_aton(target[0])
+    flags = 0x02 if syn else 0x10
+    segment = bytearray(struct.pack("!HH8xBB6x", source[1], target[1], 5 << 4, flags) + PORT_PROBE)
+    pseudo_header = addresses + struct.pack("!HH", socket.IPPROTO_TCP, len(segment))
+    struct.pack_into("!H", segment, 16, (~checksum(pseudo_header + segment) & 0xFFFF) ^ 0x0F0F)
+    header = bytearray(
+        struct.pack("!BxH4xBB2x", 0x45, 20 + len(segment), 64, socket.IPPROTO_TCP) + addresses
+    )
+    struct.pack_into("!H", header, 10, ~checksum(bytes(header)) & 0xFFFF)
+    return bytes(header + segment)
 
 
 def is_membership_report(frame: bytes) -> bool:

@@ -32,7 +32,7 @@ PROBE_TIMEOUT = 5.0
 host may be busy, and only a failed verification waits this long.
 """
 _SHOWN = 4
-_DISCARD_PORT = 9
+DISCARD_PORT = 9
 """The port for connection attempts. It does not matter whether anything listens on it."""
 
 
@@ -88,7 +88,7 @@ def _connection_attempts(
             attempt = network.socket(source, socket.SOCK_STREAM, family)
             attempt.setblocking(False)
             network.prober.attempts[source, target] += 1
-            attempt.connect_ex((address, _DISCARD_PORT))
+            attempt.connect_ex((address, DISCARD_PORT))
             yield attempt
 
 

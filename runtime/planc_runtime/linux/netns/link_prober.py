@@ -78,6 +78,11 @@ class Prober:
         """Send a probe without waiting for it."""
         self._send(source, target, 0)
 
+    def send_packet(self, source: str, target: str, packet: bytes) -> None:
+        """Send an IPv4 packet that was built by hand."""
+        sender = self._endpoints[source]
+        sender.socket.send(self._endpoints[target].mac + sender.mac + b"\x08\x00" + packet)
+
     def close(self) -> None:
         for endpoint in self._endpoints.values():
             self._loop.remove_reader(endpoint.socket)

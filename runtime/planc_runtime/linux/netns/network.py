@@ -10,18 +10,21 @@ import contextvars
 import os
 import socket
 import sys
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import HOST, PROGRAM_PREFIX
-from planc_runtime.interfaces.fault_rules import LinkRule, Pairs
+from planc_runtime.interfaces.fault_rules import LinkRule, Pairs, Ports
 from planc_runtime.interfaces.node import Placement
 from planc_runtime.linux.netns import socket_factory
 from planc_runtime.linux.netns.link_faults import LinkFaultHandle, hide_names, impair
 from planc_runtime.linux.netns.link_prober import Prober
 from planc_runtime.linux.netns.link_rule_merging import ActiveLinkRules
 from planc_runtime.linux.netns.network_capabilities import NetworkMode
+from planc_runtime.linux.netns.port_faults import impair_port
+from planc_runtime.linux.netns.port_filter import Entry
 from planc_runtime.linux.netns.rpc_client import NetnsClient, NetnsError
 
 TESTER = "planc"
@@ -39,6 +42,10 @@ class NetnsNetwork:
         self.seed = seed
         self.rules = ActiveLinkRules()
         self.prober = Prober()
+        self.port_cuts: Counter[Entry] = Counter()
+        """The number of active faults that drop the traffic of each port."""
+        self.port_probes: Counter[Entry] = Counter()
+        """The number of probes that were sent to or from each port."""
         self._addresses: dict[str, str] = {}
         self._addresses6: dict[str, str | None] = {}
         self._networks: dict[str, int] = {}
@@ -153,6 +160,11 @@ class NetnsNetwork:
     def set_listed(self, address: str, listed: bool) -> None:
         """See `ServesNames`."""
         self.rpc.request("list_address", address=address, listed=listed)
+
+    async def impair_port(self, pairs: Pairs, rule: LinkRule, ports: Ports) -> LinkFaultHandle:
+        for name in sorted({name for pair in pairs for name in pair}):
+            self.place(name)
+        return impair_port(self, pairs, rule, ports)
 
     async def fail_names(self, node: str) -> LinkFaultHandle:
         """Hide all names except its own from a node until the fault is healed."""

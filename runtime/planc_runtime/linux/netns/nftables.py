@@ -119,6 +119,21 @@ def match_header(protocol: bytes, header: tuple[int, int], into: int) -> tuple[b
     )
 
 
+def match_protocol(number: int) -> tuple[bytes, ...]:
+    """Match the packets of a transport protocol."""
+    return meta(PROTOCOL, register(0)), equals(register(0), bytes([number]))
+
+
+def match_syn() -> tuple[bytes, ...]:
+    """Match the TCP segments that open a connection."""
+    return (
+        *match_protocol(6),
+        payload(TRANSPORT_HEADER, 13, 1, register(0)),
+        masked(register(0), b"\x12"),
+        equals(register(0), b"\x02"),
+    )
+
+
 def copy_to(source: int) -> bytes:
     """Send a copy of the packet out of the interface whose index a register holds."""
     return expression("dup", big(2, source))
@@ -153,9 +168,11 @@ class Table(Netlink):
             [self._message(_NEW_SET, CREATE, self._name_attribute + body + big(10, self._ids))]
         )
 
-    def add_chain(self, name: str, hook: int, *rule: bytes, device: str | None = None) -> None:
+    def add_chain(
+        self, name: str, hook: int, *rule: bytes, device: str | None = None, priority: int = 0
+    ) -> None:
         """Create a chain on a hook, with its first rule."""
-        hook_attributes = [big(1, hook), big(2, 0)]
+        hook_attributes = [big(1, hook), big(2, priority)]
         if device is not None:
             hook_attributes.append(text(3, device))
         chain = (

@@ -21,7 +21,8 @@ from planc_runtime.linux.netns import dns_server, hosts_files, namespaces, tcp_r
 from planc_runtime.linux.netns.bridge import INTERFACE, Bridge, Pair
 from planc_runtime.linux.netns.link_prober import open_probe_socket
 from planc_runtime.linux.netns.native_socket_redirection import NativeSocketHandler
-from planc_runtime.linux.netns.traffic_steering import Steering
+from planc_runtime.linux.netns.port_filter import Entry, PortFilter
+from planc_runtime.linux.netns.traffic_steering import PortLink, Steering
 
 USERNS, ROOT, REDIRECT, LOOPBACK = "userns", "root", "redirect", "loopback"
 """The names of the network modes."""
@@ -56,6 +57,7 @@ class NetnsServer:
         self.channel.register(connection, select.EPOLLIN)
         self._bridge = Bridge()
         self._steering = Steering(self._bridge)
+        self._port_filter = PortFilter(self._bridge)
         self._names = hosts_files.HostsFiles(names)
         self._name_table = NameTable()
         self._dns_sockets: dict[int, tuple[str, socket.socket]] = {}
@@ -224,6 +226,26 @@ class NetnsServer:
     def _do_add_host_entries(self, name: str, entries: list[list[str]]) -> Reply:
         self._names.add_entries(name, entries)
         return None, []
+
+    def _do_filter_ports(self, add: list[Entry], remove: list[Entry]) -> Reply:
+        self._port_filter.add((name, a, b, port) for name, a, b, port in add)
+        self._port_filter.remove((name, a, b, port) for name, a, b, port in remove)
+        return None, []
+
+    def _do_filtered_ports(self, entries: list[Entry]) -> Reply:
+        return self._port_filter.counts(entries), []
+
+    def _do_reset_ports(self, links: list[PortLink]) -> Reply:
+        return sum(tcp_reset.reset_port(self._bridge, *link) for link in links), []
+
+    def _do_shape_port(
+        self, fault: int, links: list[PortLink], rule: dict[str, Any] | None, seed: str
+    ) -> Reply:
+        self._steering.shape_port(fault, links, rule, seed)
+        return None, []
+
+    def _do_shaped_port(self, fault: int) -> Reply:
+        return self._steering.port_counts(fault), []
 
     def _do_hide_names(self, name: str, hidden: bool) -> Reply:
         return self._names.hide(name, hidden), []

@@ -6,6 +6,7 @@ Both ends are destroyed, because the RST from one end would not cross a link tha
 from __future__ import annotations
 
 import errno
+import operator
 import socket
 import struct
 from collections.abc import Iterator
@@ -29,12 +30,26 @@ def reset_connections(bridge: Bridge, a: str, b: str) -> int:
     return _end(bridge, a, b) + _end(bridge, b, a)
 
 
-def _end(bridge: Bridge, local_host: str, peer_host: str) -> int:
+def reset_port(bridge: Bridge, a: str, b: str, port_a: int | None, port_b: int | None) -> int:
+    """Reset the connections between two hosts that use the given port of either host."""
+    return _end(bridge, a, b, (port_a, port_b)) + _end(bridge, b, a, (port_b, port_a))
+
+
+def _end(
+    bridge: Bridge,
+    local_host: str,
+    peer_host: str,
+    ports: tuple[int | None, int | None] | None = None,
+) -> int:
     with namespaces.inside(bridge.hosts[local_host].network):
         diagnosis = Netlink(_INET_DIAG)
     try:
         peers = {_mapped(address) for address in bridge.hosts[peer_host].addresses}
-        return sum(_destroy(diagnosis, identity) for identity in _sockets(diagnosis, peers))
+        return sum(
+            _destroy(diagnosis, identity)
+            for identity in _sockets(diagnosis, peers)
+            if ports is None or any(map(operator.eq, ports, struct.unpack_from("!xHH", identity)))
+        )
     finally:
         diagnosis.close()
 

@@ -34,12 +34,15 @@ _SET_SEGMENTATION = (0x1F, 0x24)
 _PRIORITY = -15
 
 Shape = dict[str, Any]
+PortLink = tuple[str, str, int | None, int | None]
+"""A sending and a receiving host, and the number of a port on each, if it has that port."""
 
 
 class Steering:
     def __init__(self, bridge: Bridge) -> None:
         self._bridge = bridge
         self._shapes: dict[Pair, Shape] = {}
+        """The rule of each impaired link. The rules for single ports are under the key "ports"."""
         self._cut: set[Pair] = set()
         self._steered: set[Pair] = set()
         self._chains: set[str] = set()
@@ -52,9 +55,31 @@ class Steering:
 
     def shape(self, rules: Iterable[tuple[Pair, Shape | None]], seed: str) -> None:
         """Set the rules of links. None means that a link is healthy."""
+        self._set([(pair, _with_ports(rule, self._ports(pair))) for pair, rule in rules], seed)
+
+    def shape_port(
+        self, fault: int, links: Iterable[PortLink], rule: Shape | None, seed: str
+    ) -> None:
+        """Set or remove the rule of a fault on one port. All frames of its links are steered."""
+        rules = []
+        for source, target, *numbers in links:
+            pair = source, target
+            ports = {name: each for name, each in self._ports(pair).items() if name != str(fault)}
+            if rule is not None:
+                ports[str(fault)] = (*numbers, rule)
+            rules.append((pair, _with_ports(self._shapes.get(pair), ports)))
+        self._set(rules, seed)
+
+    def port_counts(self, fault: int) -> Any:
+        """Return the frame counters of an active fault on one port."""
+        return self._request({"fault": str(fault)})
+
+    def _ports(self, pair: Pair) -> dict[str, Any]:
+        return dict(self._shapes.get(pair, {}).get("ports", {}))
+
+    def _set(self, rules: list[tuple[Pair, Shape | None]], seed: str) -> None:
         if self._channel is None:
             self._open()
-        rules = list(rules)
         for pair, rule in rules:
             self._shapes.pop(pair, None)
             if rule is not None:
@@ -152,7 +177,7 @@ class Steering:
         """Disable segmentation offload where a rule acts on packets, or it would hit whole
         batches.
         """
-        wanted = {a for (a, _), rule in self._shapes.items() if set(rule) - {"delay", "jitter"}}
+        wanted = {a for (a, _), rule in self._shapes.items() if _acts_on_packets(rule)}
         for name in wanted ^ self._unsegmented:
             _set_segmentation(self._bridge.hosts[name], name not in wanted)
         self._unsegmented = wanted
@@ -194,6 +219,16 @@ class Steering:
         if not answer:
             raise OSError(32, "the process has exited", "the switch")
         return json.loads(answer)
+
+
+def _with_ports(rule: Shape | None, ports: dict[str, Any]) -> Shape | None:
+    whole = {name: value for name, value in (rule or {}).items() if name != "ports"}
+    return {**whole, "ports": ports} if ports else whole or None
+
+
+def _acts_on_packets(rule: Shape) -> bool:
+    of_ports = (shape for _, _, shape in rule.get("ports", {}).values())
+    return any(set(each) - {"delay", "jitter", "ports"} for each in (rule, *of_ports))
 
 
 def _set_segmentation(host: Host, allowed: bool) -> None:

@@ -15,6 +15,7 @@ import select
 import socket
 import struct
 import time
+from collections import Counter
 from typing import Any
 
 from planc_runtime.linux.netns import ethernet_frames
@@ -36,7 +37,9 @@ _RECEIVER, _GROUP = ethernet_frames.VNET_HEADER, 1
 _TYPE = slice(ethernet_frames.VNET_HEADER + 12, ethernet_frames.VNET_HEADER + 14)
 _PROBE = struct.pack("!H", ETHERTYPE)
 
-Waiting = tuple[float, int, "Route", int, bytes]
+Waiting = tuple[float, int, "Route", int, bytes, list[Link]]
+PortLink = tuple[int | None, int | None, Link]
+"""The port of the sender, that of the receiver, and the impairment of frames with either one."""
 
 
 class Route:
@@ -49,6 +52,14 @@ class Route:
         """True if the link is steered through the switch, which then delivers its multicast
         frames.
         """
+        self.port_faults: dict[str, PortLink] = {}
+
+    def links_for(self, frame: bytes) -> list[Link]:
+        """Return the impairments that a frame passes, one after the other."""
+        if not self.port_faults or (ports := ethernet_frames.ports_of(frame)) is None:
+            return [self.link]
+        faults = self.port_faults.values()
+        return [self.link, *(link for a, b, link in faults if a == ports[0] or b == ports[1])]
 
 
 class Switch:
@@ -94,8 +105,7 @@ class Switch:
             route = routes.get(frame[_ADDRESSES])
             now = time.monotonic()
             if route is not None:
-                carry = route.link.probe if frame[_TYPE] == _PROBE else route.link.carry
-                self._dispatch(route, carry(frame, now), now)
+                self._dispatch(route, frame, now)
             elif frame[_RECEIVER] & _GROUP and not ethernet_frames.is_membership_report(frame):
                 self._multicast(frame, now)
 
@@ -103,22 +113,29 @@ class Switch:
         """Send a multicast frame over each impaired link of its sender."""
         for route in self._from.get(frame[_SENDER], ()):
             if route.impaired:
-                self._dispatch(route, route.link.carry(frame, now), now)
+                self._dispatch(route, frame, now)
 
-    def _dispatch(self, route: Route, departures: Departures, now: float) -> None:
-        for due, frame in departures:
+    def _dispatch(self, route: Route, frame: bytes, now: float) -> None:
+        is_probe = frame[_TYPE] == _PROBE or frame.endswith(ethernet_frames.PORT_PROBE)
+        carry, links = Link.probe if is_probe else Link.carry, route.links_for(frame)
+        departures: Departures = carry(route.link, frame, now)
+        for link in links[1:]:
+            departures = [each for due, copy in departures for each in carry(link, copy, due)]
+        for due, copy in departures:
             if due <= now:
-                self._send(route, frame)
+                self._send(route, copy)
                 continue
             self._order += 1
-            route.link.queued += 1
-            heapq.heappush(self._waiting, (due, self._order, route, route.link.epoch, frame))
+            for link in links:
+                link.queued += 1
+            heapq.heappush(self._waiting, (due, self._order, route, route.link.epoch, copy, links))
 
     def _send_due(self) -> None:
         waiting = self._waiting
         while waiting and waiting[0][0] <= time.monotonic():
-            _, _, route, epoch, frame = heapq.heappop(waiting)
-            route.link.queued -= 1
+            _, _, route, epoch, frame, links = heapq.heappop(waiting)
+            for link in links:
+                link.queued -= 1
             if epoch == route.link.epoch:
                 self._send(route, frame)
         if waiting:
@@ -145,6 +162,13 @@ class Switch:
             for one in order["links"]:
                 self._shape(**one)
         overrun = self._lost()
+        if "fault" in order:
+            total = Counter(overrun=overrun)
+            for route in self._routes.values():
+                if order["fault"] in route.port_faults:
+                    total.update(route.port_faults[order["fault"]][2].counts)
+            self._channel.send(json.dumps(total).encode())
+            return True
         answer = [
             [key.hex(), {**route.link.counts, "overrun": overrun}]
             for key, route in self._routes.items()
@@ -167,8 +191,18 @@ class Switch:
         link, route.impaired = route.link, bool(rule)
         if rule is None:
             link.epoch += 1
-        else:
-            link.shape(rule)
+            return
+        link.shape(rule)
+        known, route.port_faults = route.port_faults, {}
+        for fault, (source_port, target_port, shape) in rule.get("ports", {}).items():
+            if fault not in known:
+                known[fault] = (
+                    source_port,
+                    target_port,
+                    Link(source, target, f"{seed}/port/{len(route.port_faults)}"),
+                )
+                known[fault][2].shape(shape)
+            route.port_faults[fault] = known[fault]
 
     def _lost(self) -> int:
         """Return the number of frames that the switch lost unintentionally."""

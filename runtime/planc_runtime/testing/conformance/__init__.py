@@ -23,6 +23,7 @@ from planc_runtime.testing.conformance.links import (
     TestRetransmission,
 )
 from planc_runtime.testing.conformance.pauses import TestPauses
+from planc_runtime.testing.conformance.ports import TestPorts
 from planc_runtime.testing.conformance.resources import TestNames, TestProbes, TestResources
 from planc_runtime.testing.conformance.signals import TestSignals
 
@@ -37,6 +38,7 @@ __all__ = [
     "TestMulticast",
     "TestNames",
     "TestPauses",
+    "TestPorts",
     "TestProbes",
     "TestResources",
     "TestRetransmission",

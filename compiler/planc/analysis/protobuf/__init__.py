@@ -1,0 +1,1 @@
+"""Compile-time support for `.proto` files. Only `imports` works without the extra `grpc`."""

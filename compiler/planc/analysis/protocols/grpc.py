@@ -1,0 +1,203 @@
+"""Semantic analysis of gRPC calls in clients and probes, such as `grpc KV.Range { key: k }`.
+
+The arguments of the resolved request are the method, the message, the metadata and the schema. The
+schema is the method's descriptors or, for server reflection, the response fields that the plan
+reads.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from planc import model as m
+from planc.analysis.call_resolver import CallResolver, with_words
+from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.file_path_resolver import PathError
+from planc.analysis.file_path_resolver import resolve as resolve_path
+from planc.analysis.operator_type_rules import condition
+from planc.analysis.protocols.base import ParameterPositions, RequestContext, parameters_in
+from planc.analysis.scope import Scope
+from planc.source.span import Span
+from planc.syntax import nodes as n
+from planc.syntax.traversal import walk
+from planc_vocabulary import program_lookup
+from planc_vocabulary.grpc.statuses import HEALTH, HEALTH_CHECK
+from planc_vocabulary.protocols import PROTOCOLS
+
+if TYPE_CHECKING:
+    from planc.analysis.protobuf.loader import ProtoFiles
+
+FieldPath = tuple[str | None, ...]
+_MODULES = ("h2", "grpc_tools")
+_METADATA_NAME = re.compile(r"(?!grpc-)[0-9a-z_.-]+", re.IGNORECASE)
+
+
+def resolve(node: n.GrpcCall, context: RequestContext) -> m.ProtocolRequest:
+    return resolve_call(context.expressions, node, context.scope, context.operation, context.schema)
+
+
+def parameter_positions(request: m.ProtocolRequest) -> ParameterPositions:
+    """Treat all fields as content, because a message does not show which one is the address."""
+    return ParameterPositions(content=parameters_in(request.arguments))
+
+
+def response_scope(scope: Scope) -> Scope:
+    return with_words(scope, PROTOCOLS["grpc"].answer, PROTOCOLS["grpc"].text_fields)
+
+
+def resolve_probe(
+    calls: CallResolver, node: n.GrpcCall, line: n.Node, scope: Scope, ports: tuple[str, ...]
+) -> m.ProtocolRequest:
+    """Resolve the call of a `ready` or `status` line."""
+    calls.needs_port(node, ports)
+    if node.port is not None:
+        calls.check_port(node.port, ports)
+    if node.until is not None:
+        message = "a probe reads one response, so it cannot have `until`"
+        calls.problems.report("bad-grpc-value", node.until.span, message, help="remove `until`")
+    return resolve_call(calls.resolver, node, scope, line, node.file)
+
+
+def resolve_call(
+    resolver: ExpressionResolver, node: n.GrpcCall, scope: Scope, line: n.Node, file: n.Text | None
+) -> m.ProtocolRequest:
+    """Resolve a call. `line` contains the expressions that read its response."""
+    span, name = node.method.span, "".join(map(str, node.method.parts))
+    message: m.Expression = m.RecordOf(span=span, type="record", fields=())
+    if node.message is not None:
+        message = resolver.analyse(node.message, scope)
+    paths = dict(_response_paths(line, scope))
+    schema: m.Expression = _list(span, [_list(span, [*_texts(span, p)]) for p in paths])
+    if "." not in name and name != HEALTH:
+        text = f"`{name}` does not name a service and a method"
+        resolver.problems.report("unknown-grpc-method", span, text, help="write `SERVICE.METHOD`")
+    elif (file is not None or name == HEALTH) and _has_extra(resolver, span):
+        name = HEALTH_CHECK if name == HEALTH else name
+        if proto := _load(resolver, None if name == HEALTH_CHECK else file):
+            descriptors = _check(resolver, node, name, proto, message, paths)
+            schema = m.Constant(span=span, type="text", value=descriptors)
+    until = None
+    if node.until is not None:
+        what = "the condition after `until`"
+        until = condition(resolver, node.until, response_scope(scope), what)
+    return m.ProtocolRequest(
+        span=node.span,
+        form="grpc",
+        arguments=(*_texts(span, (name,)), message, _metadata(resolver, node, scope), schema),
+        until=until,
+        port=node.port.id if node.port else None,
+    )
+
+
+def _metadata(resolver: ExpressionResolver, node: n.GrpcCall, scope: Scope) -> m.RecordOf:
+    fields = {}
+    for written, value in node.headers:
+        name = resolver.plain(written, "the name of a header")
+        if not _METADATA_NAME.fullmatch(name):
+            resolver.problems.report(
+                "bad-grpc-value",
+                written.span,
+                f"`{name}` is not a valid name for gRPC metadata",
+                help="use letters, digits, `-`, `_` and `.`, and do not begin with `grpc-`",
+            )
+        fields[name.lower()] = resolver.text(value, scope, "a header")
+    return m.RecordOf(span=node.method.span, type="record", fields=tuple(fields.items()))
+
+
+def _has_extra(resolver: ExpressionResolver, span: Span) -> bool:
+    missing = [each for each in _MODULES if program_lookup.find_module(each) is None]
+    if missing:
+        message = f"gRPC needs the Python package `{missing[0]}`, which is not installed"
+        resolver.problems.report("missing-extra", span, message, help="pip install 'planc[grpc]'")
+    return not missing
+
+
+def _load(resolver: ExpressionResolver, file: n.Text | None) -> ProtoFiles | None:
+    """Load a `.proto` file, or the health protocol if there is none."""
+    from planc.analysis.protobuf import embedding, loader
+    from planc_vocabulary.grpc.schema import SchemaError
+
+    if file is None:
+        return embedding.health_protocol()
+    name, span = resolver.plain(file, "the path"), file.span
+    if resolver.modules is None or span.path not in resolver.modules.project.files:
+        return None  # The span is in an editor buffer that has no file.
+    project = resolver.modules.project
+    tried = project.files[span.path].tried
+    found = resolve_path(project.root, span.path, name)
+    tried.update(found.tried)
+    if isinstance(found, PathError):
+        help = "a path is relative to this file or to the project root, and must stay inside it"
+        message = f"`{name}` is not a file in this project"
+        resolver.problems.report("missing-file", span, message, help=help)
+        return None
+    try:
+        return loader.load(project.root, found.path, tried)
+    except SchemaError as error:
+        resolver.problems.report("bad-proto", span, error.message, help=error.help)
+        return None
+
+
+def _check(
+    resolver: ExpressionResolver,
+    node: n.GrpcCall,
+    name: str,
+    proto: ProtoFiles,
+    message: m.Expression,
+    paths: dict[FieldPath, Span],
+) -> str:
+    """Check a call against its descriptors, and return them encoded."""
+    from planc.analysis.protobuf.embedding import embed
+    from planc.analysis.protobuf.message_checks import check_request
+    from planc_vocabulary.grpc import schema
+
+    report = resolver.problems.report
+    try:
+        method = schema.find_method(name, proto.services)
+    except schema.SchemaError as error:
+        report("unknown-grpc-method", node.method.span, error.message, help=error.help)
+        return ""
+    check_request(resolver.problems, method, message)
+    for path, span in paths.items():
+        try:
+            schema.check_path(method.output_type, path)
+        except schema.SchemaError as error:
+            report("unknown-grpc-field", span, error.message, help=error.help)
+    if node.until is not None and not method.server_streaming:
+        text = f"`until` ends a stream, but `{name}` returns one message"
+        report("bad-grpc-value", node.until.span, text, help="remove `until`")
+    return embed(method, proto)
+
+
+def _response_paths(line: n.Node, scope: Scope) -> Iterator[tuple[FieldPath, Span]]:
+    """Yield the longest chains of fields that a line reads from `message` and `messages`."""
+    inner: set[int] = set()
+    for node in walk(line):
+        steps: list[str | None] = []
+        root: n.Node = node
+        while isinstance(root, n.Attribute | n.Index) and id(root) not in inner:
+            inner.add(id(root))
+            steps.insert(0, _step(root))
+            root = root.value
+        if not steps or not isinstance(root, n.Name) or root.id not in ("message", "messages"):
+            continue
+        if scope.find(root.id) is None:
+            is_indexed = root.id == "messages" and steps[0] is None
+            yield tuple(steps[is_indexed:]), node.span
+
+
+def _step(node: n.Attribute | n.Index) -> str | None:
+    match node:
+        case n.Attribute(name=name) | n.Index(index=n.Text(parts=(str() as name,))):
+            return name
+    return None
+
+
+def _texts(span: Span, values: FieldPath) -> Iterator[m.Expression]:
+    return (m.Constant(span=span, type="text" if v else "none", value=v) for v in values)
+
+
+def _list(span: Span, items: list[m.Expression]) -> m.Expression:
+    return m.ListOf(span=span, type="list", items=tuple(items))

@@ -1,0 +1,1 @@
+"""gRPC client without generated code. It needs the extra `grpc`."""

@@ -1,0 +1,209 @@
+"""gRPC in plans: diagnostics, the tools that follow `.proto` files, and whole scenarios."""
+
+from __future__ import annotations
+
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from planc import pipeline
+from planc.cli.main import main
+from planc_vocabulary import program_lookup
+from support.grpc_servers import SOURCE
+from support.running import ran
+
+pytestmark = pytest.mark.process
+SUITE = Path(__file__).parents[2] / "plans" / "grpc"
+API = """syntax = "proto3";
+package shop;
+import "common/types.proto"; // import "gone.proto";
+import "google/api/annotations.proto";
+service Orders {
+  rpc Get(Query) returns (Order) { option (google.api.http) = { get: "/orders/{id}" }; }
+}
+message Query { int64 id = 1; oneof by { string name = 2; string code = 3; } }
+"""
+TYPES = """syntax = "proto3";
+package shop;
+import "google/protobuf/timestamp.proto";
+message Order { repeated Item items = 1; google.protobuf.Timestamp placed = 2; }
+message Item { string name = 1; }
+message Unused { int32 count = 1; }
+"""
+PLAN = """plan "x"
+service s {
+  python "asyncio:sleep"
+  ports  rpc 7000
+}
+cluster c { nodes 1 of s }
+client orders over grpc "api/shop/orders.proto" on port rpc {
+  read(k) grpc Orders.Get { id: k } returns message.items[0].name
+}
+scenario "reads" {
+  expect call orders.read(1) has value == "a"
+}
+"""
+
+
+@pytest.fixture
+def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    files = {"api/shop/orders.proto": API, "api/common/types.proto": TYPES, "plans/x.plan": PLAN}
+    for name, text in {**files, "planc.yaml": "backend: sim\n"}.items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(text)
+    monkeypatch.chdir(tmp_path)
+    return tmp_path
+
+
+def edit(path: Path, old: str, new: str) -> None:
+    assert old in path.read_text()
+    path.write_text(path.read_text().replace(old, new))
+
+
+def findings(project: Path) -> list[str]:
+    found = pipeline.check(root=str(project)).diagnostics
+    return [f"{each.span.line} {each.code} {each.message}; {each.help}" for each in found]
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "start", "part"),
+    [
+        ("Orders.Get", "Orders.Gett", "8 PLC0471", "did you mean `Get`?"),
+        ("Orders.Get", "Order.Get", "8 PLC0471", "did you mean `Orders`?"),
+        ("{ id: k }", "{ ids: k }", "8 PLC0472", "did you mean `id`?"),
+        ("[0].name", "[0].nmae", "8 PLC0472", "`shop.Item` has no field `nmae`"),
+        ("[0].name", ".name.first", "8 PLC0472", "is not a message"),
+        ("{ id: k }", '{ id: "one" }', "8 PLC0473", "`id` takes an integer"),
+        ("{ id: k }", '{ name: "a", code: "b" }', "8 PLC0473", "only one of"),
+        ("{ id: k }", "{} until true", "8 PLC0473", "returns one message"),
+        ("orders.proto", "order.proto", "7 PLC", "is not a file in this project"),
+        ("  read(k)", "  fail on ABORT\n  read(k)", "8 PLC", "did you mean `ABORTED`?"),
+    ],
+)
+def test_a_mistake_gets_its_line_and_a_fix(
+    project: Path, old: str, new: str, start: str, part: str
+) -> None:
+    edit(project / "plans/x.plan", old, new)
+
+    [found] = findings(project)
+    assert found.startswith(start)
+    assert part in found
+
+
+def test_a_changed_import_invalidates_the_cache(project: Path) -> None:
+    types = project / "api/common/types.proto"
+    types.write_bytes(b"\xef\xbb\xbf" + TYPES.replace("\n", "\r\n").encode())
+    assert findings(project) == []
+
+    edit(types, "string name = 1;", "string name = 1")
+    [found] = findings(project)
+    assert found.startswith('7 PLC0470 api/common/types.proto:5:32: Expected ";"')
+
+
+def test_an_import_cannot_leave_the_project(
+    project: Path, tmp_path_factory: pytest.TempPathFactory
+) -> None:
+    types = project / "api/common/types.proto"
+    types.symlink_to(types.rename(tmp_path_factory.mktemp("outside") / "types.proto"))
+
+    [found] = findings(project)
+    assert "outside the project" in found
+
+
+def test_a_missing_extra_is_named(project: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    find = program_lookup.find_module
+    monkeypatch.setattr(
+        program_lookup,
+        "find_module",
+        lambda name, *rest: None if name == "h2" else find(name, *rest),
+    )
+
+    [found] = findings(project)
+    assert found.startswith("8 PLC0474")
+    assert found.endswith("pip install 'planc[grpc]'")
+
+
+def test_only_the_used_messages_are_part_of_the_plan(
+    project: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert main(["compile"]) == 0
+    git = ["git", "-c", "user.name=t", "-c", "user.email=t@example.org"]
+    for command in (["init", "-q"], ["add", "."], ["commit", "-qm", "first"]):
+        subprocess.run([*git, *command], check=True)
+    types = project / "api/common/types.proto"
+
+    edit(types, "int32 count", "int64 count")
+    assert main(["compile", "--check"]) == 0
+    edit(types, "string name = 1", "string name = 2")
+    assert main(["compile", "--check"]) != 0
+    capsys.readouterr()
+    main(["diff", "--against", "HEAD"])
+    assert "an operation of `orders` (read)" in capsys.readouterr().out
+    main(["run", "--changed-since", "HEAD"])
+    assert "reads" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize(
+    ("plant", "verdicts"),
+    [
+        (None, ["passed", "passed"]),
+        ("racy_compare", ["failed", "passed"]),
+        pytest.param("no_journal", ["failed", "passed"], marks=pytest.mark.nightly),
+        pytest.param("no_replay", ["passed", "failed"], marks=pytest.mark.nightly),
+    ],
+)
+def test_the_suite_on_sim(project: Path, plant: str | None, verdicts: list[str]) -> None:
+    (project / "plans/x.plan").unlink()
+    shutil.copytree(SUITE / "systems", project / "plans/systems")
+
+    results = ran(project, (SUITE / "store.plan").read_text(), plant=plant)
+
+    assert [each.verdict for each in results][:2] == verdicts
+
+
+ON_GO = """plan "x"
+service server {
+  command "SERVER {node.ip}:{port.rpc} DESCRIPTORS {tls.cert} {tls.key} {tls.ca}"
+  ports   rpc 50051 tls
+  ready   grpc health on rpc within 60s
+  status  grpc Probe.Echo { flag: true } from "probe.proto" on rpc
+  role    leader when status.flag
+}
+cluster c { nodes 1 of server }
+client trusted over grpc on port rpc {
+  echo(text) grpc probe.Probe/Echo { data: text, lease: 90s } returns message.data
+  warming()  grpc health { service: "warming" } returns message.status
+  typo()     grpc Probe.Echo returns message.txet or none
+  timeout    30s
+  tls        mutual
+}
+client anonymous over grpc "probe.proto" on port rpc {
+  echo() grpc Probe.Echo
+  timeout 30s
+}
+scenario "mutual TLS, reflection and probes" {
+  wait until count(leaders(c)) == 1 within 30s
+  expect call trusted.echo("a") on leader(c) has value == "a" and message.lease == 90s
+  expect call trusted.warming() has value == "NOT_SERVING"
+  expect call anonymous.echo() has outcome == "fail" and error contains "no TLS"
+}
+scenario "a mistake that only reflection reveals" {
+  call trusted.typo()
+}
+"""
+
+
+@pytest.mark.system
+@pytest.mark.nightly
+def test_a_go_service(project: Path, go_program: list[str]) -> None:
+    shutil.copy(SOURCE / "probe.proto", project)
+    text = ON_GO.replace("SERVER", go_program[0]).replace("DESCRIPTORS", go_program[1])
+
+    healthy, mistaken = ran(project, text, on="local")
+
+    assert healthy.verdict == "passed", healthy
+    assert mistaken.verdict == "error"
+    assert "small.plan:13" in str(mistaken)
+    assert "did you mean `text`?" in str(mistaken)
