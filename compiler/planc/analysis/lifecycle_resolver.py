@@ -23,9 +23,10 @@ def job(body: SettingsBlock, scope: Scope) -> m.Job | None:
             "a job has no readiness probe, because it is ready when it has exited with 0",
             help="remove `ready`, and set the deadline with `job within 60s`",
         )
-    within = line.within and body.resolver.number(
-        line.within, scope, "duration", "the deadline of a job", positive=True
-    )
+    if line.within is None:
+        return m.Job(span=line.span)
+    what = "the deadline of a job"
+    within = body.resolver.number(line.within, scope, "duration", what, positive=True)
     return m.Job(span=line.span, within=within)
 
 

@@ -22,14 +22,18 @@ def upgrade(resolver: ExpressionResolver, node: n.Fault, scope: Scope) -> m.Faul
             "`every` is the interval between two nodes, but `all at once` has none",
             help="remove one of the two",
         )
-    every = node.every and resolver.amount(node.every, scope, "duration", "`every`", positive=True)
+    every = version = None
+    if node.every is not None:
+        every = resolver.amount(node.every, scope, "duration", "`every`", positive=True)
+    if node.version is not None:
+        version = _VersionResolver(resolver, node.version, target, scope).model()
     return m.FaultInjection(
         span=node.span,
         name=node.kind,
         targets=(target,),
         every=every,
         capability=FAULTS[node.kind].capability,
-        version=node.version and _VersionResolver(resolver, node.version, target, scope).model(),
+        version=version,
         at_once=node.at_once,
     )
 
@@ -55,7 +59,9 @@ class _VersionResolver:
                 help='add `to SERVICE`, `to image "NAME"`, `to build "DIRECTORY"` or '
                 '`with env NAME = "VALUE"`; `restart` starts the same version again',
             )
-        reference = node.service and resolver.names.declared(node.service, scope, "service")
+        reference = (
+            resolver.names.declared(node.service, scope, "service") if node.service else None
+        )
         service = resolver.names.model(reference.key) if reference else None
         service = service if isinstance(service, m.Service) else None
         if service is not None and resolver.names.is_complete(service.key):
@@ -69,15 +75,15 @@ class _VersionResolver:
         return m.Version(
             span=node.span,
             service=reference,
-            image=image and resolver.text(image, scope, "the image"),
-            build=build and directory(resolver, build),
+            image=resolver.text(image, scope, "the image") if image else None,
+            build=directory(resolver, build) if build else None,
             env=self.texts("env"),
             params=tuple(
                 (name.id, self.parameter(name, value, service))
                 for name, value in self.settings("param")
             ),
             args=self.texts("arg"),
-            name=node.name and resolver.text(node.name, scope, "the name of a version"),
+            name=resolver.text(node.name, scope, "the name of a version") if node.name else None,
         )
 
     def settings(self, word: str) -> list[tuple[n.Name, n.Expr]]:

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from planc.hunt.fault_model import FaultModel
-from planc.hunt.fault_schedule import Schedule
+from planc.hunt.fault_schedule import Schedule, ScheduledFault
 from planc.hunt.syntax_node_helpers import CHECKS
 from planc.hunt.syntax_printer import Sources
 from planc.syntax import nodes as n
@@ -82,6 +82,8 @@ class BaseScenario:
     """Checks after the load that appear to hold under any faults. The hunt drops one if it fails
     without faults."""
     sources: Sources = field(compare=False, repr=False)
+    upgrades: ScheduledFault | None = None
+    """The upgrades during the target load, which every trial includes."""
     variants: tuple[BaseScenario, ...] = ()
     """The same scenario on the clusters that other plans build from the same services."""
     known_params: frozenset[str] = frozenset()

@@ -39,12 +39,14 @@ from planc.hunt.statement_filter import (
 from planc.hunt.syntax_node_helpers import (
     GENERATED,
     declared_name,
+    has_upgrade,
     is_fault,
     names_in,
     quantity,
     seconds_of,
 )
 from planc.hunt.syntax_printer import Sources, SyntaxPrinter
+from planc.hunt.upgrade_schedules import upgrade_entry
 from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
 from planc.project.project import Project
@@ -60,7 +62,16 @@ _SETTLE = n.Wait(GENERATED, quantity(_SETTLE_SECONDS, "s"))
 """Replaces a wait for a condition that may never hold under other faults. It also precedes the
 calls after the load."""
 _CHECKS_AND_MARKS = (n.Always, n.Never, n.Expect, n.Eventually, n.Stays, n.Mark)
-_MAY_NAME_FILES = (n.PythonCall, n.Service, n.Client, n.Mock, n.Machine, n.Schedule, n.Extend)
+_MAY_NAME_FILES = (
+    n.Version,
+    n.PythonCall,
+    n.Service,
+    n.Client,
+    n.Mock,
+    n.Machine,
+    n.Schedule,
+    n.Extend,
+)
 
 
 def load_base_scenarios(
@@ -173,7 +184,7 @@ class _PlanLoader:
         own_clusters = [each for each in node.body if isinstance(each, n.Cluster)]
         roots = (*own_clusters, *(part for each in selected for part in retained_parts(each)))
         declarations = self._needed_declarations(roots)
-        services = list(services_of(plan, clusters))
+        services = [*services_of(plan, clusters), *m.upgraded_services(plan, scenario)]
         workloads = list(_workloads(plan, scenario))
         header = self._file.tree.header.body if self._file.tree.header else ()
         paths = {each.span.path for each in (node, *invariants)}
@@ -214,6 +225,7 @@ class _PlanLoader:
             ),
             is_rate_limited=all(each.rate for each in workloads),
             own_schedule=tuple(self._own_schedule(target)),
+            upgrades=upgrade_entry(target),
             inferred_checks=frozenset(steps.inferred_checks),
             sources={path: self._facts.sources[path] for path in paths},
         )
@@ -230,7 +242,7 @@ class _PlanLoader:
                 isinstance(part, _CHECKS_AND_MARKS) or (restricted and is_fault(part))
                 for part in walk(each)
             )
-            if at is None or excluded or not body:
+            if at is None or excluded or not body or has_upgrade(each):
                 continue
             seconds = 0.0
             if len(body) == 1 and isinstance(fault := body[0], n.Fault):

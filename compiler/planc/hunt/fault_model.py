@@ -215,6 +215,8 @@ def infer_tolerated(tested: FaultKinds) -> FaultKinds:
     kinds = tested.kinds
     if not kinds or "lose_unsynced" in kinds:
         kinds |= {"crash"}
+    if "upgrade" in kinds:
+        kinds |= {"restart"}
     related = {kind for group in RELATED_KINDS if kinds.intersection(group) for kind in group}
     return FaultKinds(DELAY_KINDS | related, tested.cluster_wide)
 

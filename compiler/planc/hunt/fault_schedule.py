@@ -34,10 +34,12 @@ class ScheduledFault:
     """Milliseconds that the fault is likely to wait for its target."""
     from_scenario: bool = False
     """Whether the entry comes from the base scenario instead of a strategy."""
+    upgrade_time: int = 0
+    """Milliseconds that the entry takes if it holds the upgrades of the base scenario."""
 
     @property
     def end(self) -> int:
-        return self.at + self.duration
+        return self.at + self.duration + self.upgrade_time
 
     @property
     def is_operator_action(self) -> bool:

@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.fault_schedule import ScheduledFault
-from planc.hunt.syntax_node_helpers import GENERATED, group, name
+from planc.hunt.syntax_node_helpers import GENERATED, UPGRADE_KINDS, group, name
 from planc.hunt.trial import InvalidTrialError, Trial
 from planc.source.load import from_text
 from planc.syntax import nodes as n
@@ -37,6 +37,13 @@ def trial_from_run(
     sources = dict(base.sources)
     schedule: list[ScheduledFault] = []
     for fault in (each for each in faults if each.start < load_end):
+        if fault.kind in UPGRADE_KINDS:
+            # One statement has a record for each node, and the base scenario has the statements.
+            is_first = not any(each.upgrade_time for each in schedule)
+            if base.upgrades and is_first and fault.start >= load_start:
+                at = max(1, int((fault.start - load_start) * 1000))
+                schedule.append(replace(base.upgrades, at=at))
+            continue
         path = f"<fault {len(schedule)}>"
         sources[path] = f'plan "recorded"\nscenario "recorded" {{\n  {fault.name}\n}}\n'
         statement = _with_fixed_targets(_parse_statement(sources[path], path), fault.targets)

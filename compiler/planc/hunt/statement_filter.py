@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from planc.hunt.syntax_node_helpers import CALLS, is_fault, names_in
+from planc.hunt.syntax_node_helpers import CALLS, has_upgrade, is_fault, names_in
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
 
@@ -39,6 +39,8 @@ def select_statements(scenario: n.Scenario, has_faults: bool) -> list[n.Node]:
             keep = has_faults
         elif any(map(is_fault, walk(statement))):
             keep, after_fault = False, True
+        elif has_upgrade(statement):
+            keep = not any(isinstance(part, n.Expect | n.Eventually) for part in walk(statement))
         elif not after_load:
             checks = any(isinstance(part, n.Expect | n.Eventually) for part in walk(statement))
             waits = isinstance(statement, n.WaitUntil | n.Fault)

@@ -18,6 +18,7 @@ OTHERS = n.Others(GENERATED)
 CALLS = (n.ClientCall, n.HttpCall, n.ExecCall, n.PythonCall)
 CHECKS = (n.Expect, n.Eventually, n.Always, n.Never)
 """The statements that a finding can violate."""
+UPGRADE_KINDS = ("upgrade", "roll_back")
 
 
 def name(identifier: str) -> n.Name:
@@ -58,7 +59,14 @@ def seconds_of(node: n.Node | None) -> float | None:
 
 
 def is_fault(node: n.Node) -> bool:
-    return isinstance(node, n.FaultCall) or (isinstance(node, n.Fault) and node.kind != "start")
+    """Return whether a hunt replaces a statement. It keeps the actions of an operator."""
+    if isinstance(node, n.Fault):
+        return node.kind not in ("start", *UPGRADE_KINDS)
+    return isinstance(node, n.FaultCall)
+
+
+def has_upgrade(root: object) -> bool:
+    return any(isinstance(each, n.Fault) and each.kind in UPGRADE_KINDS for each in walk(root))
 
 
 def declared_name(node: n.Node) -> str | None:

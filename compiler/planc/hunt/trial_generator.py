@@ -27,6 +27,7 @@ from planc.hunt.parameter_variation import NODES, ParameterRange, resize_cluster
 from planc.hunt.stack_schedules import stack_schedule
 from planc.hunt.syntax_node_helpers import GENERATED, call, name
 from planc.hunt.trial import Trial
+from planc.hunt.upgrade_schedules import with_upgrades
 from planc.syntax import nodes as n
 
 SEED_RANGE = 10_000
@@ -89,6 +90,8 @@ class TrialGenerator:
             if other.cluster != model.cluster and other.usable_kinds and random.random() < 0.3:
                 schedule += generate_schedule(random, other, RANDOM_FAULTS, time_scale, window)
         schedule = sort_by_time(_merge_own_schedule(random, base, schedule, time_scale))
+        if base.upgrades:
+            schedule = sort_by_time(with_upgrades(random, base.upgrades, schedule, model.max_down))
         load_duration = round_up_to_seconds(expected_end(schedule) + 2 * time_scale)
         return Trial(
             base=_vary_load(base, strategy, random),
@@ -103,6 +106,8 @@ class TrialGenerator:
         window = int(COUNTED_LOAD_SECONDS * 1000) if base.is_counted else _MAX_WINDOW
         schedule = stack_schedule(random, base.fault_models, window)
         schedule = sort_by_time(_merge_own_schedule(random, base, schedule, 1000))
+        if base.upgrades:
+            schedule = sort_by_time(with_upgrades(random, base.upgrades, schedule, None))
         load_duration = round_up_to_seconds(expected_end(schedule) + 2000)
         return Trial(
             base=base,

@@ -11,6 +11,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
+import os
 from collections.abc import Awaitable, Callable
 from typing import Any
 
@@ -31,10 +32,14 @@ async def serve(node: Any, answer: Callable[[list[str]], Awaitable[str]]) -> Non
 
 
 async def store(node: Any) -> None:
-    records: dict[str, str] = {}
+    journal = (node.data / "journal").open("a+")
+    journal.seek(0)
+    records = dict(line.rstrip("\n").split(" ", 1) for line in journal)
 
     async def answer(words: list[str]) -> str:
         if words[0] == "PUT":
+            print(words[1], words[2], file=journal, flush=True)
+            os.fsync(journal.fileno())
             records[words[1]] = words[2]
         return records.get(words[1], "{}")
 
