@@ -25,6 +25,7 @@ CASES = [
     ("watch", None, "duplicated-deliveries missed-deliveries"),
     ("isolation", None, "false-failures split-transactions dropped-writes"),
     ("orders", None, "dropped-writes duplicated-requests false-failures diverged-reads"),
+    ("upgrade", None, "lost-data no-recovery"),
     ("bank", None, "torn-reads"),
 ]  # fmt: skip
 

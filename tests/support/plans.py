@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 from hypothesis.strategies import DrawFn, SearchStrategy
 
 from planc.vocabulary import CLIENT_PROTOCOLS, DISTRIBUTIONS, HISTORY_PROPERTIES, MODELS
+from planc.vocabulary.keywords import RESTART_POLICIES, START_CONDITIONS
 from planc_grammar.build import build_parser
 from planc_vocabulary.tls_file_names import CLIENT_CERTIFICATES, VERSIONS
 
@@ -74,6 +75,8 @@ _FIXED: dict[tuple[str, str, str], list[str]] = {
     ("function_call", "postfix", ""): ["foo", "lib.foo"],
     ("function_call_by", "postfix", ""): ["foo"],
     ("stop_policy", "NAME", "THEN"): ["SIGKILL"],
+    ("restart_policy", "id", "RESTART"): list(RESTART_POLICIES),
+    ("dependency", "name", ""): list(START_CONDITIONS),
 }
 """The only allowed tokens, by rule, symbol and preceding word."""
 

@@ -14,6 +14,7 @@ from planc.cache import Inputs
 from planc.errors import UsageError
 from planc.hunt.base_scenario import COUNTED_LOAD_SECONDS, BaseScenario, LibraryUse, Load, Step
 from planc.hunt.case_expansion import expand_cases
+from planc.hunt.cluster_retention import retaining_steps
 from planc.hunt.cluster_variants import apply_cluster_variants, collect_cluster_variants
 from planc.hunt.compose_stacks import stack_use, with_compose_links
 from planc.hunt.fault_model import (
@@ -178,6 +179,13 @@ class _PlanLoader:
         target = max(
             runs, key=lambda e: (bool(e.body), seconds_of(e.duration) or COUNTED_LOAD_SECONDS)
         )
+        # Only some trials include the scenario's own faults.
+        always = [
+            part
+            for each in selected
+            for part in (each.workloads if isinstance(each, n.Run) else retained_parts(each))
+        ]
+        selected[:0] = retaining_steps(plan, node, clusters, always)
         steps = _Steps(node, invariants, has_faults, is_stack(clusters))
         for statement in selected:
             steps.add(statement, is_target=statement is target)

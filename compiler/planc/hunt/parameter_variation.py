@@ -88,6 +88,7 @@ def resize_cluster(base: BaseScenario, size: int) -> BaseScenario:
         or not isinstance(members[0].count, n.Number | n.Name | n.Attribute)
         or model.nodes[:1] != ("n1",)
         or removed & words_in((*base.step_nodes(), *base.declarations))
+        or (base.upgrades and removed & words_in(base.upgrades.statements))
     ):
         return base
     resized = with_fields(members[0], count=number(size))

@@ -119,6 +119,10 @@ class SyntaxPrinter:
                 return text(call)
             case n.Wait(duration=duration):
                 return f"wait {text(duration)}"
+            case n.Binary(op=op, left=left, right=right):
+                return f"{text(left)} {op} {text(right)}"
+            case n.WaitUntil(condition=condition, within=within):
+                return f"wait until {text(condition)} within {text(within)}"
             case n.Eventually(within=within, condition=condition):
                 return f"eventually within {text(within)} {text(condition)}"
             case n.Setting(word="set", arguments=(parameter, value)):

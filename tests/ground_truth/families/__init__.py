@@ -1,9 +1,27 @@
 """All families of the suite, by name."""
 
-from . import collections, coordination, orders, registers, resources, transactions, windows
+from . import (
+    collections,
+    coordination,
+    orders,
+    registers,
+    resources,
+    transactions,
+    upgrades,
+    windows,
+)
 
 FAMILIES = {
     family.name: family
-    for module in (registers, windows, collections, coordination, transactions, resources, orders)
+    for module in (
+        upgrades,
+        registers,
+        windows,
+        collections,
+        coordination,
+        transactions,
+        resources,
+        orders,
+    )
     for family in module.FAMILIES
 }

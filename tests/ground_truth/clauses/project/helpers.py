@@ -1,5 +1,8 @@
 """Python helpers that the rows refer to."""
 
+import asyncio
+import sys
+
 
 def is_one(value=1):
     return value == 1
@@ -19,3 +22,13 @@ def sevens():
 
 def nothing(state, operation):
     return NotImplemented
+
+
+async def once(node):
+    await asyncio.sleep(0.5)
+
+
+async def fails_twice(node):
+    with (node.data / "attempts").open("a") as attempts:
+        attempts.write("x")
+        sys.exit(0 if attempts.tell() > 2 else 1)

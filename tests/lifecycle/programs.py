@@ -1,0 +1,56 @@
+"""Small programs for the tests of start-up, restarts, names and upgrades."""
+
+import asyncio
+import os
+import socket
+import sys
+
+
+async def server(node):
+    """Listen after START seconds, and exit after LIFE seconds in the first EXITS incarnations."""
+    with (node.data / "starts").open("a") as starts:
+        starts.write("x")
+        incarnation = starts.tell()
+    config = node.data / "app.conf"
+    print("incarnation", incarnation, dict(node.params), config.exists() and config.read_text())
+    await asyncio.sleep(float(os.environ.get("START", 0)))
+    if needed := os.environ.get("NEEDS"):
+        await _exit_without(needed)
+    if os.environ.get("BROKEN"):
+        print("cannot start")
+        sys.exit(int(os.environ["BROKEN"]))
+    await asyncio.start_server(_resolve, node.address, 7000)
+    while needed:
+        await asyncio.sleep(0.2)
+        await _exit_without(needed)
+    if incarnation <= int(os.environ.get("EXITS", 0)):
+        await asyncio.sleep(float(os.environ.get("LIFE", 1)))
+        sys.exit(int(os.environ.get("STATUS", 3)))
+    await asyncio.Event().wait()
+
+
+async def _exit_without(name):
+    try:
+        _, writer = await asyncio.open_connection(name, 7000)
+    except OSError:
+        print("cannot reach", name)
+        sys.exit(1)
+    writer.close()
+
+
+async def _resolve(reader, writer):
+    """Respond to each name with its sorted addresses."""
+    while line := await reader.readline():
+        lookup = asyncio.get_running_loop().getaddrinfo
+        try:
+            found = await lookup(line.decode().strip(), 1, family=socket.AF_INET)
+        except OSError:
+            found = []
+        writer.write(" ".join(sorted({each[4][0] for each in found})).encode() + b"\n")
+    writer.close()
+
+
+async def job(node):
+    await asyncio.sleep(float(os.environ.get("START", 0)))
+    print("migration of", os.environ.get("SCHEMA", "schema 1"))
+    sys.exit(int(os.environ.get("STATUS", 0)))
