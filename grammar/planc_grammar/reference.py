@@ -210,6 +210,7 @@ _PART_RULES = frozenset(
 _OTHER_PAGES = (
     "[history properties](properties.md)",
     "[invariants across services](cross-service.md)",
+    "[start-up and restarts](lifecycle.md)",
     "[measures and windows](measures.md)",
     "[functions and fields](functions.md)",
     "[operations and their parameters](../how-to/name-operations.md)",

@@ -29,7 +29,7 @@ def test_a_dependant_starts_when_the_job_has_completed(project: Project) -> None
     summary = project.run(
         JOB.format(status=0) + service("app") + "cluster schema { nodes 1 of migrate }\n"
         "cluster web { nodes 1 of app as web1; depends on schema completed }",
-        "expect ready(web) and not n1.running",
+        "expect ready(web) and ready(schema) and not n1.running",
     )
     assert summary.verdict == "passed", summary.because
     assert project.times("web1") == project.times("n1", "stopped") == [pytest.approx(2)]

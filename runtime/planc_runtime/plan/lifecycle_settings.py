@@ -32,7 +32,7 @@ class RestartPolicy:
     when: str = "no"
     """"no", "on-failure", "always" or "unless-stopped"."""
     limit: int | None = None
-    """The maximum number of consecutive automatic restarts, for "on-failure"."""
+    """For "on-failure", the most restarts since the plan last started the node."""
 
 
 def depends_on(cluster: Cluster | str, condition: str = "ready") -> Dependency:

@@ -172,6 +172,23 @@ class StatementBinder(ScopeRecorder):
         self.visit_all((node.first, node.second))
         self.close()
 
+    def dependency(self, node: n.Dependency) -> None:
+        self.declared(node.cluster)
+        if node.condition is not None:
+            self.name(node.condition, Undeclared("condition", node.condition.id))
+
+    def restart_policy(self, node: n.RestartPolicy) -> None:
+        self.name(node.when, Undeclared("restart policy", node.when.id))
+        self.visit_children(node, "when")
+
+    def version(self, node: n.Version) -> None:
+        service = self.declared(node.service) if node.service is not None else None
+        for each in node.settings:
+            if each.word == "param" and isinstance(param := each.arguments[0], n.Name):
+                self.name(param, Member((service,) if service else (), "param", param.id))
+            self.visit_all(each.arguments[-1])
+        self.visit_children(node, "service", "settings")
+
     def ids(self, node: n.Ids) -> None:
         for name in node.ids:
             self.name(name, Undeclared(_IDS.get(node.word, node.word), name.id))
@@ -210,6 +227,9 @@ _HANDLERS: Mapping[type[n.Node], Any] = {
     n.ExpectHistory: StatementBinder.history,
     n.OperationSelection: StatementBinder.selection,
     n.ExpectAgrees: StatementBinder.agrees,
+    n.Dependency: StatementBinder.dependency,
+    n.RestartPolicy: StatementBinder.restart_policy,
+    n.Version: StatementBinder.version,
     n.Ids: StatementBinder.ids,
     n.Allow: StatementBinder.allow,
     n.Setting: StatementBinder.setting,

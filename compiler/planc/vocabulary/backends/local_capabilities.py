@@ -82,9 +82,7 @@ _NETNS: dict[str, Support] = {
         "the receiver's firewall drops or refuses the port's packets; for other faults, all "
         "frames of the link pass the switch, which impairs those of the port"
     ),
-    "fail_names": exact(
-        "the node's own hosts file is emptied; no name server is reachable in any case"
-    ),
+    "fail_names": exact("the node's own hosts file is emptied, and its name server knows no name"),
     "ipv6": exact("each host also has a unique local address; faults apply to both IP versions"),
     "multicast": exact("the bridge delivers it, and the switch delivers copies on impaired links"),
     "retransmit": approximate(

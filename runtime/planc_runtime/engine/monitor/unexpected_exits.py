@@ -63,6 +63,8 @@ class UnexpectedExits:
         cause = self._cause(node)
         node.emit_state(f"{exit_text}: {cause}" if cause else exit_text)
         description = f"{exit_text} (seen at {self._world.now():.3f} s)"
+        if node.node.exit_status == 0 and not cause and not node.service.ports:
+            description += "; a program that runs to completion needs the setting `job`"
         log = node.save_log()
         last, now = tuple(last_lines(log)), self._world.now()
         self.all.append(

@@ -196,8 +196,6 @@ class ClusterNode:
             self._raise_if_unresponsive("role")
         if name == "restarts":
             return self.restarts.total
-        if name == "version":
-            return self.version
         return field_of_node(self, name)
 
     def _raise_if_unresponsive(self, field_name: str) -> None:
@@ -228,6 +226,8 @@ class ClusterNode:
             self.launch,
             self.known,
             self._status if self.known else None,
+            self.version,
+            self.restarts.total,
         )
 
     def names(self) -> dict[str, Any]:

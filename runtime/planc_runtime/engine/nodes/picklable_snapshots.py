@@ -15,6 +15,8 @@ def field_of_node(node: Any, name: str) -> Any:
     match name:
         case "name" | "zone" | "index" | "running" | "role" | "status" | "cluster" | "spare":
             return getattr(node, name)
+        case "version":
+            return node.version
         case "ip" | "address":
             return node.placement.address
         case "ip6":
@@ -58,6 +60,8 @@ class NodeSnapshot:
     known: bool
     last: Any = None
     """Its last status, if that is known."""
+    version: str = ""
+    restarts: int = 0
 
     def __repr__(self) -> str:
         return self.name
@@ -77,7 +81,7 @@ class NodeSnapshot:
         return self.last
 
     def field(self, name: str) -> Any:
-        return field_of_node(self, name)
+        return self.restarts if name == "restarts" else field_of_node(self, name)
 
     def address6(self) -> str:
         """Return its IPv6 address. Raises Missing if it has none."""

@@ -108,7 +108,9 @@ class Readiness:
             await asyncio.gather(exit_task, probe_task, return_exceptions=True)
 
     async def is_ready(self, node: ClusterNode) -> bool:
-        """Return whether a node is running and passes its probe now."""
+        """Return whether a node is running and passes its probe now, or is a completed job."""
+        if node.service.job is not None:
+            return node.completed
         ready = node.service.ready or _default_probe(node)
         if node.running and ready is not None:
             try:

@@ -40,6 +40,12 @@ class NodeStarter:
         next.
         """
         for dependency in depends:
+            if dependency.cluster not in self.topology.clusters and nodes:
+                raise CannotRun(
+                    f"the cluster {nodes[0].cluster} depends on {dependency.cluster}, "
+                    "which this scenario declares itself and starts later",
+                    help="declare both clusters in the scenario, the dependency first",
+                )
             for node in self.topology.nodes_of(dependency.cluster):
                 if not node.spare:
                     await (
