@@ -1,6 +1,6 @@
 """Checker of `CALL agrees with CALL`, which follows each difference between two sources over time.
 
-Two reads are never simultaneous, so a difference alone proves nothing. It is a violation once the
+Two reads are never simultaneous, so a difference alone is inconclusive. It is a violation once the
 same row has been on only one side for the whole bound. An agreement counts only at or after the
 deadline, because a source can still change while the other keeps a cached value.
 """
@@ -116,8 +116,8 @@ class Comparison:
                 if isinstance(row, Mapping):
                     self._columns.update(dict.fromkeys(row))
         sides = [{node: self._projected(rows) for node, rows in side.items()} for side in sides]
-        for side in sides:
-            for rows in side.values():
+        for results in sides:
+            for rows in results.values():
                 self._normalizer.learn(rows)
         keys = [
             {node: list(map(self._normalizer.key, rows)) for node, rows in side.items()}

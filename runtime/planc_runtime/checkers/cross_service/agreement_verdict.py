@@ -47,8 +47,8 @@ def agreement_verdict(
         if keyed:
             measured = f"{len(failed):,} of {total} differed for {within:g} s"
         else:
-            rows = counted(len(failed[0].comparison.differences), "row")
-            measured = f"{rows} remained on only one side for {within:g} s"
+            different = counted(len(failed[0].comparison.differences), "row")
+            measured = f"{different} remained on only one side for {within:g} s"
         lines = [line for each in failed[:_LISTED] for line in _lines(each, faults, keyed)]
         return Verdict(Result.FAILED, measured, evidence=lines, data=_data(failed))
     for state, reason in _DOUBTS.items():
