@@ -34,6 +34,7 @@ services:
   seed-data: {image: seed, depends_on: [db]}
   worker:
     image: worker
+    command: sh -c "./migrate && ./consume"
     depends_on: {schema: {condition: service_completed_successfully}}
   debug: {image: debug, profiles: [debug]}
 """

@@ -93,7 +93,7 @@ def _server(
             for port in service.settings.get("ports", ()):
                 if url.port and port.get("published") == str(url.port):
                     return service.name, port["target"], url.path
-            if url.hostname in host_names(service):
+            if (url.hostname or "") in host_names(service):
                 return service.name, url.port or _http_port(stack, service, urls) or 80, url.path
     ports = {each.name: _http_port(stack, each, urls) for each in services}
     serving = [each for each in services if ports[each.name]]

@@ -88,5 +88,5 @@ def _compile(root: Path, project: StackProject, text: str) -> None:
     build.model(project.plan_path)
     errors = [each for each in build.project.problems.all() if each.severity is Severity.ERROR]
     project.errors = Diagnostics(errors)
-    spans = (e.span for error in errors for e in (error, *error.related))
+    spans = [each.span for each in errors] + [e.span for each in errors for e in each.related]
     project.sources = {span.path: build.source(span.path) for span in spans}

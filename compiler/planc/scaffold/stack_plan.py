@@ -17,9 +17,12 @@ from planc_vocabulary.compose.stack import Stack, StackService, plan_name
 _MIN_PATIENCE, _MAX_PATIENCE = 60, 600
 _DEFAULT_TIMEOUT = 600
 _SECONDS_PER_FAULT = 30
-_ONE_SHOT = re.compile(
-    r"(?i)(?<![a-z])(migrat[a-z]*|seed(er)?|init|setup|bootstrap|flyway|liquibase|create[a-z]*)"
-    r"(?![a-z])"
+_ONE_SHOT_WORDS = re.compile(
+    r"migrat\w*|seed(er|s)?|init(db)?|setup|bootstrap|flyway|liquibase|alembic|create\w*|schema"
+    r"|fixtures?|loaddata|collectstatic|psql|chown"
+)
+_LASTING_WORDS = re.compile(
+    r"worker|(run)?server|serve|api|daemon|consumer|registry|watch|sleep|tail|exec|while|start"
 )
 
 
@@ -86,7 +89,7 @@ class _Printer:
         yield from ('plan "The stack recovers from faults"', "")
         yield from (f"use {literal(compose_file)}", "")
         for name in self.jobs:
-            yield f"# The name suggests that {printable(name)} exits when its work is done."
+            yield f"# Its name or command suggests that {printable(name)} exits when its work is done."
             yield from (f"extend {plan_name(name)} {{", "job", "}", "")
         for each in self.apis:
             yield from each.lines()
@@ -139,8 +142,12 @@ class _Printer:
 def _looks_like_job(stack: Stack, service: StackService) -> bool:
     """Return whether a service that nothing waits for is probably meant to exit."""
     settings = service.settings
+    # In a chain of commands, only the last one decides whether the service stays up.
+    last = re.split(r"&&|;|\n", " ".join(settings.get("command", ())).strip())[-1]
+    words = re.findall("[a-z]+", f"{service.name} {last}".lower())
     return (
-        bool(_ONE_SHOT.search(service.name))
+        any(map(_ONE_SHOT_WORDS.fullmatch, words))
+        and not any(map(_LASTING_WORDS.fullmatch, words))
         and settings.get("restart", "no") not in ("always", "unless-stopped")
         and not {"ports", "expose", "healthcheck"} & settings.keys()
         and not any(
