@@ -19,8 +19,8 @@ REPLAYS = 10
 _REAL_SHRINK_RUNS = 12
 """The limit on shrinking runs on real servers, where each run takes real time."""
 _REAL_RECHECKS = 3
-_STACK_REPLAYS = 3
-"""A real stack is slow to start, so its replays end after this many, once one has failed."""
+_STACK_SHRINK_RUNS, _STACK_REPLAYS = 7, 3
+"""The limits for a real stack, which is slow to start. Replays continue until one has failed."""
 
 
 @dataclass(frozen=True)
@@ -44,10 +44,11 @@ class Confirmer:
     def confirm(self, trial: Trial, violation: TrialViolation) -> Finding | None:
         """Shrink a failure and save it. Return None if it does not reproduce."""
         is_inferred = violation.check in trial.base.inferred_checks
+        limit = _STACK_SHRINK_RUNS if trial.base.is_stack else _REAL_SHRINK_RUNS
 
         @cache
         def fails(candidate: Trial) -> bool:
-            if not self.deterministic and fails.cache_info().misses > _REAL_SHRINK_RUNS:
+            if not self.deterministic and fails.cache_info().misses > limit:
                 return False
             if is_inferred and len(candidate.operator_actions) < len(trial.operator_actions):
                 # Nodes may legitimately disagree after an incomplete operator procedure.
