@@ -89,7 +89,7 @@ class _Printer:
         yield from ('plan "The stack recovers from faults"', "")
         yield from (f"use {literal(compose_file)}", "")
         for name in self.jobs:
-            yield f"# Its name or command suggests that {printable(name)} exits when its work is done."
+            yield f"# The name or the command of {printable(name)} suggests that it exits."
             yield from (f"extend {plan_name(name)} {{", "job", "}", "")
         for each in self.apis:
             yield from each.lines()
@@ -117,7 +117,7 @@ class _Printer:
         """Return a fault with a duration, under load if there is a workload."""
         if not self.workloads:
             return f"{fault} for {seconds}s"
-        return f"run {self.workloads} for {seconds + 1}s {{\nat 500ms {fault} for {seconds}s\n}}"
+        return f"run {self.workloads} for {seconds}s {{\n{fault}\n}}"
 
     def scenario(self, title: str, faults: Sequence[str], *, idle: bool) -> Iterator[str]:
         if not faults:
