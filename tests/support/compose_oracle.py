@@ -26,8 +26,8 @@ REJECTED = "rejected"
 
 
 def require_compose() -> str:
-    """Return the program, from PLANC_COMPOSE or from PATH. Skip the test without it."""
-    found = os.environ.get("PLANC_COMPOSE") or shutil.which("docker-compose")
+    """Return the program, from PLANC_DOCKER_COMPOSE or from PATH. Skip the test without it."""
+    found = os.environ.get("PLANC_DOCKER_COMPOSE") or shutil.which("docker-compose")
     if found is None:
         is_required = os.environ.get(REQUIRE_SYSTEMS) == "1" and shutil.which("micromamba")
         (pytest.fail if is_required else pytest.skip)("docker-compose is not installed")

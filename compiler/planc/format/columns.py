@@ -10,7 +10,7 @@ from planc.format.spacing import join_tokens
 from planc.syntax.token_recorder import Token
 from planc_grammar.terminal_sets import kinds
 
-_SETTING_BLOCKS = frozenset({"PLAN", "SERVICE", "CLUSTER", "WORKLOAD", "TEXT"})
+_SETTING_BLOCKS = frozenset({"PLAN", "SERVICE", "EXTEND", "CLUSTER", "WORKLOAD", "TEXT"})
 """The kinds of block that contain settings. `TEXT` is an anomaly block in a schedule."""
 _SCENARIO_SETTINGS = kinds("COVERS CATCHES TAGS SEVERITY TIMEOUT SEED SIMULATOR")
 

@@ -69,6 +69,8 @@ class ProjectChecker:
             found.setdefault(each.span.path, []).append(each)
         self._parsed_files = parsed
         sources = {path: each[0] for path, each in parsed.items() if found[path]}
+        for path in found.keys() - parsed.keys():
+            sources[path] = load(Path(self.root, path), Path(self.root))
         return CheckResult(found, sources)
 
     def _parse(self, path: str, text: str | None) -> Parsed:

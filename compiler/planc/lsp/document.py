@@ -83,6 +83,17 @@ class Document:
             for node in positioned.chunk.names.uses:
                 yield positioned, node
 
+    @property
+    def stacks(self) -> Iterator[tuple[PositionedChunk, n.UseStack]]:
+        for positioned in self.positioned:
+            for node in positioned.chunk.items:
+                if isinstance(node, n.UseStack):
+                    yield positioned, node
+
+    @property
+    def imports(self) -> list[tuple[PositionedChunk, n.Use | n.UseStack]]:
+        return [*self.uses, *self.stacks]
+
     def occurrences(self) -> Iterator[tuple[PositionedChunk, Occurrence]]:
         for positioned in self.positioned:
             for occurrence in positioned.chunk.names.occurrences:

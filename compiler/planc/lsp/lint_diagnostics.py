@@ -37,7 +37,11 @@ def lint(
         reachable = {each.path for each in project.load(path).reach()}
         if path not in invalid:
             files.append(file(path))
-        if plan is not None and not invalid & reachable:
+        if (
+            plan is not None
+            and not invalid & reachable
+            and analyzer.is_error_free(project.load(path))
+        ):
             subjects.append(Subject(plan, {each: file(each) for each in reachable}))
     try:
         return list(run_rules(subjects, files, selection(project.root)))

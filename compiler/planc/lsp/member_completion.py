@@ -40,7 +40,7 @@ def fields_of(
     if local is not None:
         yield from _local_members(local)
         return
-    in_service = any(isinstance(item, n.Service) for item in positioned.chunk.items)
+    in_service = any(isinstance(item, n.Service | n.Extend) for item in positioned.chunk.items)
     if in_service and name in ("node", "port", "param", "tls"):
         yield from _service_members(positioned, name)
         return

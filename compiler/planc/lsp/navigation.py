@@ -44,7 +44,7 @@ def definition(project: Project, path: str, offset: int) -> list[Location]:
 
 
 def _used(project: Project, document: Document, offset: int) -> Iterator[Location]:
-    for positioned, node in document.uses:
+    for positioned, node in document.imports:
         span = node.path.span
         if positioned.start + span.start <= offset <= positioned.start + span.end:
             target = project.target_of(document, node)

@@ -9,7 +9,7 @@ from lsprotocol import types as lsp
 
 from planc.lsp.document import Document, PositionedChunk
 from planc.lsp.positions import PositionMap
-from planc.lsp.project_index import Project
+from planc.lsp.project_index import Project, qualified_name
 from planc.syntax import nodes as n
 
 Kind = lsp.SymbolKind
@@ -42,6 +42,10 @@ class Outline:
                 case n.Scenario(title=title):
                     children = [*self._inside(positioned, node)]
                     yield self._symbol(positioned, node, title, Kind.Method, "scenario", children)
+                case n.Extend(target=target):
+                    children = [*self._inside(positioned, node)]
+                    name = n.Name(target.span, qualified_name(target))
+                    yield self._symbol(positioned, node, name, Kind.Class, "extend", children)
                 case n.Let(name=name):
                     yield self._symbol(positioned, node, name, Kind.Constant, "let")
                 case _ if type(node) in _KINDS:

@@ -28,6 +28,7 @@ from planc.lsp.name_index import (
     Target,
     Undeclared,
 )
+from planc.lsp.stack_outline import outline, read_stack
 from planc.pipeline.plan_discovery import find_plans
 from planc.source import SourceFile, load
 from planc.source.load import from_text
@@ -73,6 +74,8 @@ class Project:
         self._documents: dict[str, tuple[object, Document]] = {}
         self._config: tuple[object, Config] | None = None
         self._uses: dict[str, tuple[Document, dict[str, str | None]]] = {}
+        self._stacks: dict[str, tuple[n.UseStack, dict[str, object], Document]] = {}
+        """The outline of each Compose file, with its `use` and the stamps of its inputs."""
 
     # --- files ----------------------------------------------------------------------------------
 
@@ -84,6 +87,8 @@ class Project:
 
     def document(self, path: str) -> Document:
         """Return the current document for a path. A missing file is empty and marked unreadable."""
+        if path in self._stacks:
+            return self._stacks[path][2]
         text = self.texts.get(path)
         stamp: object = text if text is not None else self._stamp(path)
         before = self._documents.get(path)
@@ -127,7 +132,33 @@ class Project:
         return sorted({*found, *self.texts})
 
     def used(self, document: Document) -> dict[str, str | None]:
-        """Return the libraries that a file uses, with their aliases."""
+        """Return the libraries and Compose files that a file uses, with their aliases."""
+        libraries = self._libraries(document)
+        found = dict(libraries)
+        users = [self.document(path) for path, alias in libraries.items() if alias is None]
+        for user in (*users, document):
+            for _, node in user.stacks:
+                # A library exports the services of its stack, unless it gives them an alias.
+                if (user is document or not node.alias) and (path := self._stack(user, node)):
+                    found[path] = node.alias.id if node.alias else None
+        return found
+
+    def _stack(self, user: Document, node: n.UseStack) -> str | None:
+        """Bring the outline of a stack up to date, and return its path."""
+        path = self.target_of(user, node)
+        if path is None:
+            return None
+        known = self._stacks.get(path)
+        is_current = known and all(self._stamp(each) == stamp for each, stamp in known[1].items())
+        # A `use` without options takes those of a library.
+        has_options = node.files or node.profiles or node.without
+        if not known or not is_current or (has_options and known[0] != node):
+            used = read_stack(self.root, user.path, node)
+            stamps = {each: self._stamp(each) for each in (*used.tried, *CONFIGS)}
+            self._stacks[path] = node, stamps, Document(path, from_text(outline(used), path))
+        return path
+
+    def _libraries(self, document: Document) -> dict[str, str | None]:
         known = self._uses.get(document.path)
         if known is not None and known[0] is document:
             return known[1]
@@ -139,7 +170,7 @@ class Project:
         self._uses[document.path] = document, found
         return found
 
-    def target_of(self, document: Document, node: n.Use) -> str | None:
+    def target_of(self, document: Document, node: n.Use | n.UseStack) -> str | None:
         """Return the path that a `use` resolves to."""
         text = "".join(part for part in node.path.parts if isinstance(part, str))
         found = resolve(Path(self.root), document.path, text)
@@ -281,7 +312,7 @@ class Project:
             return None
         document = self.document(resolved.path)
         if resolved.kind == "alias":
-            for positioned, node in document.uses:
+            for positioned, node in document.imports:
                 if node.alias and node.alias.id == resolved.name:
                     start = positioned.start + node.alias.span.start
                     return document, start, start + len(resolved.name)

@@ -12,6 +12,7 @@ from collections.abc import Mapping
 from planc.lsp.document import Document
 from planc.lsp.navigation import symbol_at
 from planc.lsp.project_index import Project, ResolvedSymbol, Site
+from planc.lsp.stack_outline import is_compose_file
 from planc.syntax import nodes as n
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.parameter_roles import implied_role
@@ -48,6 +49,8 @@ def prepare(project: Project, path: str, offset: int) -> Site:
             resolved.kind, f"a {resolved.kind} is not declared in a plan"
         )
         raise RenameError(reason)
+    if is_compose_file(resolved.path):
+        raise RenameError(f"`{resolved.name}` is a service of `{resolved.path}`: rename it there")
     if project.defined_at(resolved) is None:
         raise RenameError(f"`{resolved.name}` is not declared")
     if resolved.kind == "operation":

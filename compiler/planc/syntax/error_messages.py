@@ -62,7 +62,10 @@ def _foreign_keyword(context: ErrorContext) -> Diagnostic | None:
     if first is None or first[0] in line_keywords(inside):
         return None
     for keyword in load_foreign_keywords():
-        if word in keyword.words and inside in keyword.inside:
+        if (
+            word in keyword.words
+            and ("service" if inside == "extend" else inside) in keyword.inside
+        ):
             span = line.source.span(line.start, line.start + len(word))
             return Diagnostic(
                 "PLC0115",
