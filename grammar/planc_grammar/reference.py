@@ -208,6 +208,7 @@ _PART_RULES = frozenset(
 """Rules that describe part of a line. All other rules describe whole lines."""
 
 _OTHER_PAGES = (
+    "[Compose files](compose.md)",
     "[history properties](properties.md)",
     "[invariants across services](cross-service.md)",
     "[start-up and restarts](lifecycle.md)",

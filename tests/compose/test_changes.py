@@ -34,6 +34,9 @@ FILES = {
     "db/compose.yaml": "services: {db: {image: 'pg:15', volumes: ['./init:/init']}}\n",
     "db/init/a.sql": "select 1\n",
     "plans/a.plan": 'plan "a"\nuse "compose.yaml"\nscenario "s" { crash api2 }\n',
+    "db/tool/Dockerfile": "FROM scratch\n",
+    "plans/c.plan": 'plan "c"\nservice tool { build "db/tool" }\n'
+    'cluster tools { nodes 1 of tool }\nscenario "u" { crash n1 }\n',
     "plans/b.plan": 'plan "b"\nscenario "t" { wait 1s }\n',
 }
 CHANGES = {
@@ -44,6 +47,7 @@ CHANGES = {
     "include": ({"db/compose.yaml": FILES["db/compose.yaml"].replace("15", "16")}, '-> "pg:16"'),
     "variable": ({"compose.yaml": COMPOSE.replace("{TOKEN}", "{OTHER}")}, "`environment` of"),
     "override": ({"compose.override.yaml": "services: {db: {user: u}}"}, "`user` of the Compose"),
+    "own build": ({"db/tool/a.c": ""}, "the build context `db/tool` (db/tool/a.c)"),
     "ignored": ({"notes/a.txt": "a", "src/a.pyc": "", ".env": "N=2\nTOKEN=new-secret\n"}, None),
 }
 
@@ -66,5 +70,6 @@ def test_a_change_is_noticed(
 
     assert "-secret" not in done.out + done.err + impact.reason("plans/a.plan", "s")
     assert expected in done.out if expected else "different" not in done.out, done.out
-    assert bool(impact.reason("plans/a.plan", "s")) == bool(expected)
+    assert bool(impact.reason("plans/a.plan", "s")) == (name not in ("ignored", "own build"))
+    assert bool(impact.reason("plans/c.plan", "u")) == (name == "own build")
     assert not impact.reason("plans/b.plan", "t")

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import os
 import posixpath
-import re
 import subprocess
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
@@ -25,9 +24,9 @@ from planc.diff.referenced_code_discovery import (
     possible_references,
     with_schema_refs,
 )
+from planc.diff.stack_files import NAMES_CONTAINER_INPUT
 
 SUFFIX = ".plan"
-_STACK_USE = re.compile(rb'\buse\b[^"\n]*"[^"\n]*\.ya?ml"', re.IGNORECASE)
 _LINK, _FILES = "120000", ("100644", "100755")
 
 
@@ -144,7 +143,11 @@ class Repository:
             _write(folder, path, self.content(others[path]))
         if (rows := _catalogue(folder)) in others:
             _write(folder, rows, next(self._contents([others[rows]])))
-        plans = {path: data[name] for path, name in blobs.items() if _STACK_USE.search(data[name])}
+        plans = {
+            path: data[name]
+            for path, name in blobs.items()
+            if NAMES_CONTAINER_INPUT.search(data[name])
+        }
         if plans:
             self._extract_stacks(plans, others, other_links, folder)
 
@@ -155,7 +158,7 @@ class Repository:
         links: Mapping[str, str],
         folder: Path,
     ) -> None:
-        """Write the Compose files that plans use, and the files that their services read."""
+        """Write the Compose files that plans use, and the files that containers read."""
         from planc.diff.stack_extraction import stack_inputs
 
         def fetch(path: str) -> bytes | None:

@@ -85,6 +85,8 @@ def code_references(part: Part) -> Iterator[tuple[CodeReference, m.Item]]:
         match item:
             case m.ComposeInput(path=path, role=role, dockerfile=dockerfile):
                 yield CodeReference(folder, path, True, role, dockerfile), item
+            case m.Image(context=str() as context, dockerfile=dockerfile):
+                yield CodeReference(folder, context or ".", True, "build context", dockerfile), item
             case m.Version(build=str() as context):
                 yield CodeReference(folder, context or ".", True, "build context"), item
             case m.Service(python=str() as target) | m.Client(python=str() as target):

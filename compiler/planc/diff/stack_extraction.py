@@ -10,6 +10,7 @@ from pathlib import Path
 from planc.source.load import decode
 from planc.syntax import nodes as n
 from planc.syntax import parse
+from planc.syntax.traversal import walk
 from planc_vocabulary.compose.host_access import KINDS
 from planc_vocabulary.compose.inputs import service_inputs
 from planc_vocabulary.compose.loader import Selection, load_stack
@@ -33,7 +34,17 @@ def stack_inputs(folder: Path, plans: Mapping[str, bytes], fetch: Fetch) -> set[
         stack = load_stack(str(folder), files, Selection(profiles), allowed=KINDS, read=read)
         for service in stack.services.values():
             found.update(inside(each.path) for each in service_inputs(stack, service))
+    found.update(inside(str(folder / each)) for each in _build_contexts(plans))
     return set(filter(None, found))
+
+
+def _build_contexts(plans: Mapping[str, bytes]) -> Iterator[str]:
+    """Yield the candidate paths of each `build` of a service or an upgrade."""
+    for path, data in plans.items():
+        for node in walk(parse(decode(data, path))[0]):
+            match node:
+                case n.Setting(word="build", arguments=(n.Text(parts=(str(name),)),)):
+                    yield from (posixpath.join(posixpath.dirname(path), name), name)
 
 
 def _uses(

@@ -5,12 +5,16 @@ from __future__ import annotations
 import contextlib
 import os
 import posixpath
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
 from planc.config import CONFIGS, ConfigError, load_config
 from planc.diff.git_process import unignored_files
 from planc_vocabulary.build_context import IGNORE_FILE, IgnoreRules, PatternError, walk
+
+NAMES_CONTAINER_INPUT = re.compile(rb'\buse\b[^"\n]*"[^"\n]*\.(?i:ya?ml)"|\bbuild[ \t]+"')
+"""Matches the text of every plan that names a Compose file or a build context."""
 
 
 class InputFilter:

@@ -28,6 +28,7 @@ from planc.diff.referenced_code_discovery import (
     hash_references,
     possible_references,
 )
+from planc.diff.stack_files import NAMES_CONTAINER_INPUT
 from planc.pipeline.build import Build
 from planc.pipeline.plan_discovery import find_plans
 from planc.source import SourceFile, Span
@@ -189,10 +190,13 @@ def _with_libraries(inputs: Inputs, paths: Iterable[str]) -> set[str]:
 
 
 def _files_with_changed_code(old: Inputs, new: Inputs, paths: Iterable[str]) -> set[str]:
-    """Return the plans and libraries that name changed Python code."""
+    """Return the plans and libraries that name changed Python code or any container input."""
     same: dict[CodeReference, bool] = {}
     found = set()
     for path in paths:
+        # Only its model tells which files a container reads.
+        if NAMES_CONTAINER_INPUT.search(new.data(path) or b""):
+            found.add(path)
         for place in possible_references(new.data(path) or b"", posixpath.dirname(path)):
             if place not in same:
                 same[place] = files_of(place, old) == files_of(place, new)

@@ -24,16 +24,21 @@ def index(plan: m.Plan, tests: tuple[str, ...]) -> dict[str, Any]:
         "line": plan.line,
         "uses": list(plan.uses),
         "compose_files": list(plan.compose_files),
-        "container_inputs": [
-            [each.path, each.role, each.dockerfile]
-            for each in m.walk(plan.declarations)
-            if isinstance(each, m.ComposeInput)
-        ],
+        "container_inputs": list(_container_inputs(plan)),
         "scenarios": [
             _scenario(plan, scenario, test)
             for scenario, test in zip(plan.scenarios, tests, strict=True)
         ],
     }
+
+
+def _container_inputs(plan: m.Plan) -> Iterator[list[str | None]]:
+    """Yield the path, role and Dockerfile of each file or directory that a container reads."""
+    for part in m.walk(tuple(each for each in plan.declarations if isinstance(each, m.Service))):
+        if isinstance(part, m.ComposeInput):
+            yield [part.path, part.role, part.dockerfile]
+        elif isinstance(part, m.Image) and part.context is not None:
+            yield [part.context or ".", "build context", part.dockerfile]
 
 
 def _scenario(plan: m.Plan, scenario: m.Scenario, test: str) -> dict[str, Any]:
