@@ -96,8 +96,8 @@ def _docker_limits(engine: dict[str, Any], local: dict[str, Any]) -> dict[str, A
         limits = {name: why for name, why in local["missing"].items() if _OF_KERNEL.search(why)}
         if not engine["cpu_quota"]:
             limits["throttle_cpu"] = capabilities.NO_QUOTA
-        abilities = sorted({*local["abilities"], *local["missing"]} - set(limits))
-        docker = {"rung": "docker", "abilities": abilities, "missing": limits, "remedies": []}
+        available = sorted({*local["abilities"], *local["missing"]} - set(limits))
+        docker = {"rung": "docker", "abilities": available, "missing": limits, "remedies": []}
         return {"docker": docker} if limits else {}
     missing = dict.fromkeys(sorted({*local["abilities"], *local["missing"]}), engine["missing"])
     docker = {"rung": "docker", "abilities": [], "missing": missing, "remedies": [engine["remedy"]]}
