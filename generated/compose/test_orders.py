@@ -143,9 +143,10 @@ prices = planc.workload(  # :40
     "prices",
     on=gateway,
     client=shop,
-    clients=4,
-    think=planc.quantity("50ms"),
+    clients=12,
+    think=planc.quantity("200ms"),
     mix={"read": 0.8, "write": 0.2},
+    keys=planc.keys(6, "uniform"),
 )
 
 worker_service = planc.service(  # :2
@@ -164,7 +165,7 @@ worker = planc.cluster(  # :2
 )
 
 
-@planc.scenario(  # :47
+@planc.scenario(  # :48
     PLAN,
     "each order is shipped once, and prices are current",
     clusters=[db, migrate, cache, api, gateway, worker],
@@ -176,15 +177,15 @@ worker = planc.cluster(  # :2
 async def test_each_order_is_shipped_once_and_prices_are_current(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(orders, prices, seconds=9.0) as run:  # :50
-        run.at(1.0, planc.pause(planc.node(db, "db"), seconds=2.0))  # :51
+    async with s.run(orders, prices, seconds=10.0) as run:  # :51
         run.at(  # :52
-            4.0,
+            3.0,
             planc.partition(api, planc.node(cache, "cache"), seconds=3.0),
         )
-    await s.do(planc.restart(planc.node(db, "db")))  # :54
-    await s.eventually(planc.is_ready(api), within=20.0)  # :55
-    await s.expect(  # :56
+        run.at(7.0, planc.pause(planc.node(db, "db"), seconds=2.0))  # :53
+    await s.do(planc.restart(planc.node(db, "db")))  # :55
+    await s.eventually(planc.is_ready(api), within=20.0)  # :56
+    await s.expect(  # :57
         planc.appears(
             planc.operations_of(shop, "place", acknowledged=True),
             "exactly once",
@@ -193,4 +194,4 @@ async def test_each_order_is_shipped_once_and_prices_are_current(
             within=10.0,
         ),
     )
-    await s.expect(planc.history(prices).is_("linearizable"))  # :57
+    await s.expect(planc.history(prices).is_("linearizable"))  # :58

@@ -112,6 +112,15 @@ def test_services_and_dependencies_get_faults_and_jobs_do_not(
     assert "secret" not in text
 
 
+@pytest.mark.parametrize("name", ["client", "zone", "recovery"])
+def test_a_service_can_be_named_like_a_keyword(
+    name: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    Path("compose.yaml").write_text(STACK.replace("web-app", name))
+    Path("api.yaml").write_text("openapi: 3.1.0\npaths: {/a: {get: {}}}\n")
+    assert re.search(rf"workload {name}_traffic on (stack\.)?{name} ", plan(capsys))
+
+
 def test_a_swagger_file_becomes_a_client(capsys: pytest.CaptureFixture[str]) -> None:
     Path("compose.yaml").write_text(STACK)
     Path("spec.json").write_text(json.dumps(SWAGGER))

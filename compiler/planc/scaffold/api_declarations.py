@@ -9,7 +9,6 @@ from typing import Any
 
 from planc.scaffold.api_discovery import ServedApi
 from planc.scaffold.openapi_requests import Request
-from planc_vocabulary.compose.stack import plan_name
 
 _MAX_CHECKS = 4
 _DISRUPTIVE = re.compile(r"(?i)shutdown|quit|exit|crash|kill|restart|reboot|reset|chaos|fault\b")
@@ -20,6 +19,7 @@ _ESCAPES = {"\\": "\\\\", '"': '\\"', "{": "{{", "}": "}}", "\n": "\\n", "\t": "
 @dataclass(frozen=True)
 class ApiDeclarations:
     api: ServedApi
+    group: str
     client: str
     workload: str
 
@@ -44,7 +44,7 @@ class ApiDeclarations:
         if load := self.load:
             share, rest = divmod(100, len(load))
             mix = (f"{each.name} {share + (index < rest)}%" for index, each in enumerate(load))
-            yield f"workload {self.workload} on {plan_name(api.service)} {{"
+            yield f"workload {self.workload} on {self.group} {{"
             # Without indentation, `client` would begin the next declaration.
             yield from (f"  client {self.client}", "clients 4", "think 200ms")
             yield from (f"mix {', '.join(mix)}", "}", "")
@@ -61,7 +61,7 @@ class ApiDeclarations:
         certain = [each for each in data if not each.guesses_key or each.documents_absence]
         chosen = certain or health[:1] or data[:1] or self.load[:1]
         for request in sorted(chosen, key=lambda each: each.guesses_key)[:_MAX_CHECKS]:
-            call = f"call {self.client}.{request.name}() on {plan_name(self.api.service)}"
+            call = f"call {self.client}.{request.name}() on {self.group}"
             yield f"{call} has code < 500"
 
 

@@ -17,6 +17,8 @@ from planc_vocabulary.compose.stack import Stack, StackService, plan_name
 _MIN_PATIENCE, _MAX_PATIENCE = 60, 600
 _DEFAULT_TIMEOUT = 600
 _SECONDS_PER_FAULT = 30
+_KEYWORDS = {"all", "any", "each", "false", "if", "none", "not", "others", "true", "zone"}
+"""A service with such a name can be a target only after an alias."""
 _ONE_SHOT_WORDS = re.compile(
     r"migrat\w*|seed(er|s)?|init(db)?|setup|bootstrap|flyway|liquibase|alembic|create\w*|schema"
     r"|fixtures?|loaddata|collectstatic|psql|chown"
@@ -52,11 +54,12 @@ class _Printer:
     def __init__(self, root: Path, stack: Stack, notes: list[str]) -> None:
         self.stack = stack
         self.taken = set(map(plan_name, stack.services))
+        self.alias = self.unique("stack") if self.taken & _KEYWORDS else ""
         running = [e for e in stack.services.values() if e.replicas and not stack.is_job(e.name)]
         self.jobs = [each.name for each in running if _looks_like_job(stack, each)]
         self.services = [each.name for each in running if each.name not in self.jobs]
         self.links = [
-            (plan_name(client), plan_name(server))
+            (self.group(client), self.group(server))
             for client, servers in service_links(stack).items()
             for server in servers
             if client in self.services and server in self.services
@@ -66,6 +69,7 @@ class _Printer:
         self.apis = [
             ApiDeclarations(
                 api,
+                self.group(api.service),
                 self.unique(f"{plan_name(api.service)}_client"),
                 self.unique(f"{plan_name(api.service)}_traffic"),
             )
@@ -73,11 +77,14 @@ class _Printer:
         ]
         self.workloads = ", ".join(each.workload for each in self.apis if each.load)
         self.patience, self.recovery = self.unique("patience"), self.unique("recovery")
-        self.conditions = [f"ready({plan_name(name)})" for name in self.services]
+        self.conditions = [f"ready({self.group(name)})" for name in self.services]
         self.conditions += [check for each in self.apis for check in each.checks()]
         unchecked = [e for e in self.services if "healthcheck" not in stack.services[e].settings]
         if names := ", ".join(unchecked):
             notes.append(f"without a `healthcheck`, a broken service may count as ready: {names}")
+
+    def group(self, service: str) -> str:
+        return f"{self.alias}.{plan_name(service)}".lstrip(".")
 
     def unique(self, name: str) -> str:
         while name in self.taken:
@@ -87,10 +94,10 @@ class _Printer:
 
     def lines(self, compose_file: str) -> Iterator[str]:
         yield from ('plan "The stack recovers from faults"', "")
-        yield from (f"use {literal(compose_file)}", "")
+        yield from (f"use {literal(compose_file)}{self.alias and f' as {self.alias}'}", "")
         for name in self.jobs:
             yield f"# The name or the command of {printable(name)} suggests that it exits."
-            yield from (f"extend {plan_name(name)} {{", "job", "}", "")
+            yield from (f"extend {self.group(name)} {{", "job", "}", "")
         for each in self.apis:
             yield from each.lines()
         yield "# The time in which the stack must recover from a fault."
@@ -104,7 +111,7 @@ class _Printer:
         yield from ("}", "")
         # A service may need its whole grace period to stop, so no block limits a restart.
         warm_up = f"run {self.workloads} for 1s\n" if self.workloads else ""
-        restarts = [f"{warm_up}restart {plan_name(name)} for 1s" for name in self.services]
+        restarts = [f"{warm_up}restart {self.group(name)} for 1s" for name in self.services]
         yield from self.scenario("each service is restarted", restarts, idle=False)
         cuts = [self.lasting(f"partition {a} | {b}", 3) for a, b in self.links]
         yield from self.scenario("each dependency is cut", cuts, idle=True)

@@ -99,6 +99,8 @@ class ClusterNode:
         """Set when it has been started for the first time."""
         self.usable = asyncio.Event()
         """Set when it is ready for the first time. A job is ready when it has completed."""
+        self.failed_probe = ""
+        """The reason why it failed the probe of the latest `ready(...)`, if it did."""
         self.starts = 0
         self.restarts = Restarts()
         self.version = version_name(service)

@@ -116,8 +116,10 @@ class Readiness:
             try:
                 async with asyncio.timeout(number(ready.within, self.context.scope())):
                     await self.probe(node, ready)
-            except (NotReady, TimeoutError):
+            except (NotReady, TimeoutError) as error:
+                node.failed_probe = str(error) or "its probe did not complete"
                 return False
+        node.failed_probe = ""
         return node.running
 
     def _line(self, node: ClusterNode) -> str:

@@ -246,6 +246,9 @@ class ScenarioOutcome:
             summary.verdict, summary.because = ScenarioVerdict.PASSED, ""
         self._mention_expected_exits()
         self._mention_faults(step_failed=step_failed)
+        if summary.verdict is ScenarioVerdict.FAILED:
+            for node in (each for each in self.topology.nodes() if each.failed_probe):
+                summary.because += f"\n{node.name} was not ready: {node.failed_probe}"
         if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
             logs = [Log(node.name, node.save_log(), LogSizes()) for node in self.topology.nodes()]
             summary.because = "\n".join(
