@@ -4,7 +4,7 @@ client.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from math import inf
 from typing import Any
 
@@ -96,9 +96,11 @@ def compare_clusters(differ: Differ, old: m.Cluster, new: m.Cluster, scope: Scop
     if set(services[0]) != set(services[1]):
         differ.add(DIFFERENT, "cluster", f"the services of {name}", old.members, new.members)
     compare_mapping(differ, "cluster", f"the settings of {name}", old, new, "settings")
-    for field, word in (("depends", "depends on"), ("aliases", "alias")):
-        if not differ.same(getattr(old, field), getattr(new, field), scope):
-            compare_attribute(differ, "cluster", f"`{word}` of {name}", old, new, field)
+    if not differ.same(old.depends, new.depends, scope):
+        waits = (_listed(f"{e.cluster.name} {e.condition}" for e in c.depends) for c in (old, new))
+        _add_if_different(differ, f"`depends on` of {name}", old, new, *waits)
+    aliases = (_listed(each.aliases) for each in (old, new))
+    _add_if_different(differ, f"`alias` of {name}", old, new, *aliases)
     compare_links(differ, old, new)
     if not differ.same(old.after_ready, new.after_ready, scope):
         compare_attribute(differ, "cluster", f"`after ready` of {name}", old, new, "after_ready")
@@ -106,6 +108,17 @@ def compare_clusters(differ: Differ, old: m.Cluster, new: m.Cluster, scope: Scop
              f"{new.retransmit:g}s" if new.retransmit else "not set")  # fmt: skip
     if old.retransmit != new.retransmit:
         differ.add(DIFFERENT, "cluster", f"`retransmit` of {name}", old, new, texts=texts)
+
+
+def _listed(texts: Iterable[str]) -> str:
+    return ", ".join(sorted(texts)) or "not set"
+
+
+def _add_if_different(
+    differ: Differ, subject: str, old: m.Cluster, new: m.Cluster, before: str, after: str
+) -> None:
+    if before != after:
+        differ.add(DIFFERENT, "cluster", subject, old, new, texts=(before, after))
 
 
 def compare_links(differ: Differ, old: m.Cluster, new: m.Cluster) -> None:

@@ -100,6 +100,8 @@ def _key_length(line: Line) -> int:
         length = 2 if simple and _begins_statement(tokens[2]) else 0
     elif line.kind == "CLIENT" and kind == "NAME":
         length = next(index for index, token in enumerate(tokens) if token.kind == "RPAR") + 1
+    elif kind == "DEPENDS":
+        length = 2
     elif (line.kind in _SETTING_BLOCKS and kind != "AFTER") or kind in _SCENARIO_SETTINGS:
         length = 1
     return length if length < len(tokens) else 0
