@@ -12,7 +12,7 @@ from tests.support.docker import require_engine
 
 from planc.exit_status import CLEAN, FINDINGS
 from planc.project.project import Compiled, CompiledPlan, CompiledScenario
-from planc.project.stack_backend import unavailable_stacks
+from planc.runner.stack_backend import unavailable_stacks
 from planc_runtime.results.progress_messages import ScenarioResult
 
 SECRETS = ("env-file-canary", "dot-env-canary", "secret-file-canary")

@@ -101,7 +101,8 @@ def dockerfile_of(service: StackService) -> str | None:
     build = service.settings.get("build")
     if build is None or "dockerfile_inline" in build or REMOTE.match(build["context"]):
         return None
-    return os.path.normpath(os.path.join(build["context"], build.get("dockerfile", "Dockerfile")))
+    path: str = os.path.join(build["context"], build.get("dockerfile", "Dockerfile"))
+    return os.path.normpath(path)
 
 
 def _exposed_by_dockerfile(service: StackService, read: Read) -> list[str]:

@@ -76,7 +76,7 @@ class Redactor:
             with contextlib.suppress(ValueError, RecursionError):
                 self._json_file(path)
                 return
-        with path.open("r+b") as file, mmap.mmap(file.fileno(), 0) as data:
+        with path.open("r+b") as writable, mmap.mmap(writable.fileno(), 0) as data:
             self._mask(data)
 
     def _json_file(self, path: Path) -> None:

@@ -17,7 +17,7 @@ from planc.hunt.corpus import Corpus
 from planc.hunt.summary import exit_status, plural, summary_lines
 from planc.project.host_capabilities import require_backend
 from planc.project.project import Project
-from planc.project.stack_backend import default_backends
+from planc.runner.stack_backend import default_backends
 from planc_vocabulary import limits
 from planc_vocabulary.planted_bug_option import OnePlant
 from planc_vocabulary.units import UNITS

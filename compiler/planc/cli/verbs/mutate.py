@@ -25,10 +25,10 @@ from planc.mutation.planted.matrix import build
 from planc.mutation.source.mutant_runner import REPORT_FILE, run_mutants
 from planc.project.host_capabilities import require_backend
 from planc.project.project import Compiled, Project
-from planc.project.stack_backend import default_backends
 from planc.runner.executors import default_parallelism
 from planc.runner.report_dir import display_path, lock_exclusively
 from planc.runner.request import RunRequest
+from planc.runner.stack_backend import default_backends
 from planc.runner.violation_classification import read_violations
 from planc_vocabulary import limits
 

@@ -35,12 +35,6 @@ from planc.gates.input_collection import GateInputs, collect_inputs
 from planc.project.host_capabilities import require_backend
 from planc.project.project import Compiled, Project, key_of
 from planc.project.requirements_catalogue import read_catalogue
-from planc.project.stack_backend import (
-    DOCKER,
-    WITHOUT_CONTAINERS,
-    default_backends,
-    unavailable_stacks,
-)
 from planc.runner import determinism_check
 from planc.runner.debugger_job_control import Terminal
 from planc.runner.executors import Executor, ForkServerExecutor, SubprocessExecutor
@@ -53,6 +47,12 @@ from planc.runner.report_pipeline import RunReports, report_compile_errors
 from planc.runner.request import RunRequest
 from planc.runner.result import NO_TESTS, RunResult, record_errors
 from planc.runner.selection import ScenarioFilter, Selection, at_least
+from planc.runner.stack_backend import (
+    DOCKER,
+    WITHOUT_CONTAINERS,
+    default_backends,
+    unavailable_stacks,
+)
 from planc.runner.stale_junit_cleanup import remove_stale_junit
 from planc_runtime.results.quality_gate_results import GateResults
 from planc_vocabulary.report_dir_lock import ReportDir

@@ -87,9 +87,10 @@ def _container(stack: Stack, source: StackService) -> Container:
         **{name: settings[name] for name in _SAME_NAME if settings.get(name, "") != ""},
         **{_LIMITS[name]: value for name, value in limits.items()},
     }
+    given |= {name: tuple(value) for name, value in given.items() if isinstance(value, list)}
     health = settings.get("healthcheck", {})
     return Container(
-        **{name: tuple(v) if isinstance(v, list) else v for name, v in given.items()},
+        **given,
         build=_build(stack, settings["build"]) if "build" in settings else None,
         pull_policy=PULL_POLICIES.get(settings.get("pull_policy", ""), "missing"),  # type: ignore[arg-type]
         extra_hosts=_hosts(settings.get("extra_hosts", ())),
