@@ -1,8 +1,8 @@
-"""Benchmark of the start-up of Compose stacks under planc, compared with `docker compose up --wait`.
+"""Benchmark of the start-up of Compose stacks, compared with `docker compose up --wait`.
 
     sudo python tests/benchmarks/compose_startup.py [--rounds 5] [--stack NAME] [--write]
 
-It starts a private engine with a bridge, or uses the one that PLANC_ENGINE names if that is running.
+It starts a private engine with a bridge, unless the one that PLANC_ENGINE names is running.
 Docker Compose is `docker-compose` on the PATH, or the program that PLANC_DOCKER_COMPOSE names. The
 sides alternate, and medians are compared. `--write` puts the table into docs/performance.md.
 """

@@ -63,3 +63,6 @@ class HasImageReadiness(Protocol):
 
     async def wait_until_listening(self) -> None:
         """Give a server a bounded time to open a port. It is no error if it opens none."""
+
+    async def wait_for_new_port(self, seconds: float) -> bool:
+        """Wait until the node opens another port, and return whether it did in time."""

@@ -124,7 +124,7 @@ class DockerWorld:
             self._engine, self._run_labels, image, names, self._settings.seed
         )
         self._network = network
-        self._holders = NetworkHolders(self._engine, self._run_labels, image, network)
+        self._holders = NetworkHolders(self._engine, self._run_labels, image, network, names)
         self._specs = SpecBuilder(
             self._settings, self._run_labels, image, names, self._images, self._volumes
         )

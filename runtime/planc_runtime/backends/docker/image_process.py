@@ -7,7 +7,6 @@ line, and the settings of `local` apply where the image has none.
 
 from __future__ import annotations
 
-import contextlib
 import os
 import posixpath
 import re
@@ -21,9 +20,8 @@ from planc_runtime.interfaces.node import Launch, Placement, StopPolicy
 _PYTHON_ENTRY = ("python3", "-P", "-m", "planc_runtime.backend_support.launch.python_node_main")
 _OWN_INIT = "/init"
 """The entry point of s6-overlay, which refuses to run unless it is pid 1."""
-_LISTENING = "0A"
-_LOOPBACK = re.compile(r"(?:(?:0{16}F{4}0{4})?\w{6}7F|0{24}01000000):\w+")
-"""A loopback address in /proc/net/tcp or tcp6, whose words are little-endian."""
+_INTERPRETER = re.compile(r"(?:python|php|ruby)[\d.]*|(?:ba|a)?sh|node|npm|yarn|java|bundle|dotnet")
+"""Programs whose name does not tell whether they run a server."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,11 +100,12 @@ def runs_default_command(launch: Launch) -> bool:
     return all(each is None for each in overrides) and not (launch.entry and not launch.container)
 
 
-def has_listener(pid: int) -> bool:
-    """Return whether the network of a process has a TCP port that other hosts can connect to."""
-    for table in ("tcp", "tcp6"):
-        with contextlib.suppress(OSError), open(f"/proc/{pid}/net/{table}") as lines:
-            for _, local, _, state, *_ in map(str.split, lines):
-                if state == _LISTENING and not _LOOPBACK.fullmatch(local):
-                    return True
-    return False
+def runs_own_server(launch: Launch, image: Image) -> bool:
+    """Return whether a node runs its image's server, perhaps with other arguments."""
+    container = launch.container or Container()
+    command = launch.argv or container.command
+    if runs_default_command(launch) or not command:
+        return runs_default_command(launch)
+    program = posixpath.basename(command[0])
+    usual = [posixpath.basename(word) for word in image.words("Cmd")[:1]]
+    return program.startswith("-") or (usual == [program] and not _INTERPRETER.fullmatch(program))

@@ -66,11 +66,16 @@ def build(
 
 def idle(spec: ContainerSpec, names: Path) -> ContainerSpec:
     """Return the settings of a container like `spec`, whose program waits until it is killed."""
-    code = StaticProgram()
-    code.call("ppoll")
-    argv = (install(names, "idle", code.finish("", 0)),)
+    argv = (idle_program(names),)
     labels = {**spec.labels, NODE: f"command of {spec.name}"}
     return replace(with_programs(spec, names), argv=argv, labels=labels)
+
+
+def idle_program(names: Path) -> str:
+    """Install a program that waits until it is killed, and return its path in a container."""
+    code = StaticProgram()
+    code.call("ppoll")
+    return install(names, "idle", code.finish("", 0))
 
 
 def with_programs(spec: ContainerSpec, names: Path) -> ContainerSpec:

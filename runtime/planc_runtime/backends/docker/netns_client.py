@@ -128,6 +128,8 @@ def _run(engine: EngineClient, run_labels: Labels, image: str, names: Path) -> A
         command=["-I", "-S", "-X", "utf8", "-c", _START, import_path, str(names)],
         host_config=settings,
         labels=run_labels.of(SERVER_NAME),
+        # It still gets its own namespace, without the engine's slow setup of one.
+        network_disabled=True,
     )
     api.start(created["Id"])
     return engine.client.containers.get(created["Id"])

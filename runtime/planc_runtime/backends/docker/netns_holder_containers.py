@@ -10,9 +10,9 @@ from __future__ import annotations
 import asyncio
 import os
 from collections.abc import Mapping
-from typing import Any
+from pathlib import Path
 
-from planc_runtime.backends.docker import container_options, host_image_builder
+from planc_runtime.backends.docker import container_options, host_image_builder, launcher
 from planc_runtime.backends.docker.engine_client import EngineClient, explain
 from planc_runtime.backends.docker.netns_client import ContainerNetwork
 from planc_runtime.backends.docker.ownership_labels import Labels
@@ -20,7 +20,6 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.container import Container
 from planc_runtime.linux.netns.network import TESTER
 
-_IDLE_COMMAND = ["sleep", "infinity"]
 _HOST_GATEWAY = "host-gateway"
 
 
@@ -40,12 +39,19 @@ class NetworkHolders:
     """The holders of one world. They start concurrently and are awaited when they are needed."""
 
     def __init__(
-        self, engine: EngineClient, run_labels: Labels, image: str, network: ContainerNetwork
+        self,
+        engine: EngineClient,
+        run_labels: Labels,
+        image: str,
+        network: ContainerNetwork,
+        names: Path,
     ) -> None:
         self._engine = engine
         self._run_labels = run_labels
         self._image = image
         self._network = network
+        self._names = names
+        self._program = launcher.idle_program(names)
         self._pending: dict[str, Container] = {}
         self._tasks: dict[str, asyncio.Task[str]] = {}
 
@@ -79,17 +85,16 @@ class NetworkHolders:
         from docker.errors import DockerException
 
         try:
-            container = await self._engine.request(self._start, node, settings)
+            holder, pid = await self._engine.request(self._start, node, settings)
         except DockerException as error:
             raise CannotRun(
                 f"the container engine cannot start the network container of {node!r}: "
                 f"{explain(error)}"
             ) from None
-        address = self._network.place(node, container.attrs["State"]["Pid"])
+        address = self._network.place(node, pid)
         if entries := self._host_entries(settings, address):
             self._network.rpc.request("add_host_entries", name=node, entries=entries)
-        found: str = container.id
-        return found
+        return holder
 
     def _host_entries(self, settings: Container, address: str) -> list[tuple[str, str]]:
         """Return the names and addresses that only this node knows."""
@@ -106,18 +111,32 @@ class NetworkHolders:
             ),
         ]
 
-    def _start(self, node: str, settings: Container) -> Any:
-        container = self._engine.client.containers.run(
-            self._image,
-            command=_IDLE_COMMAND,
-            detach=True,
-            labels=self._run_labels.of(f"network of {node}"),
-            mounts=host_image_builder.mounts(),
-            network_mode="none",
-            # A container that joins this network gets these names too.
-            hostname=settings.hostname or node,
-            domainname=settings.domainname,
-            sysctls=_sysctls() | container_options.sysctls_of(settings, network=True),
-        )
-        container.reload()
-        return container
+    def _start(self, node: str, settings: Container) -> tuple[str, int]:
+        """Start a holder, and return its id and its pid.
+
+        Each feature that is switched off here would add to the start-up time of every node.
+        """
+        api = self._engine.client.api
+        holder = api.create_container_from_config(
+            {
+                "Image": self._image,
+                "Cmd": [self._program],
+                "Labels": self._run_labels.of(f"network of {node}"),
+                # A container that joins this network gets these names too.
+                "Hostname": settings.hostname or node,
+                "Domainname": settings.domainname or "",
+                "NetworkDisabled": True,
+                "HostConfig": {
+                    "CapDrop": ["ALL"],
+                    "IpcMode": "none",
+                    "LogConfig": {"Type": "none"},
+                    "Mounts": [host_image_builder.bind_mount(self._names, target=launcher.FOLDER)],
+                    "NetworkMode": "none",
+                    # Its program makes one system call.
+                    "SecurityOpt": ["seccomp=unconfined"],
+                    "Sysctls": _sysctls() | container_options.sysctls_of(settings, network=True),
+                },
+            }
+        )["Id"]
+        api.start(holder)
+        return holder, api.inspect_container(holder)["State"]["Pid"]

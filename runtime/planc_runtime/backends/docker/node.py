@@ -5,6 +5,7 @@ container.
 from __future__ import annotations
 
 import asyncio
+import functools
 import signal
 import time
 from collections.abc import Awaitable, Callable, Hashable
@@ -18,15 +19,16 @@ from planc_runtime.backends.docker.container_spec_builder import SpecBuilder
 from planc_runtime.backends.docker.container_user import user_ids
 from planc_runtime.backends.docker.engine_client import EngineClient
 from planc_runtime.backends.docker.image_process import (
-    has_listener,
     own_user,
     runs_default_command,
+    runs_own_server,
     stop_policy,
 )
 from planc_runtime.backends.docker.images.image import Image
 from planc_runtime.backends.docker.instrumentation import Instrumentation
 from planc_runtime.backends.docker.netns_holder_containers import NetworkHolders
 from planc_runtime.backends.docker.node_disk import FileAccess, NodeDisk
+from planc_runtime.backends.docker.open_ports import OpenPorts
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
 from planc_runtime.interfaces.images import Healthcheck
@@ -36,7 +38,7 @@ from planc_runtime.linux.host_faults.fault_rule_merging import ActiveRules, Stat
 PERIOD = CPU_PERIOD
 _LISTEN_TIMEOUT = 15.0
 """Seconds that a server without any probe gets to open a port."""
-_LISTEN_INTERVAL = 0.02
+_EXIT_CHECK_INTERVAL = 0.25
 _EXIT_TIMEOUT = 10.0
 """Seconds within which the engine must report the exit of a killed container."""
 
@@ -50,6 +52,11 @@ class Incarnation:
         self.ended: asyncio.Future[int] = asyncio.get_running_loop().create_future()
         self.asked: NodeState | None = None
         """The state that the node enters if it exits at planc's request."""
+
+    @functools.cached_property
+    def ports(self) -> OpenPorts:
+        """The watcher of its ports. Use it only after the start."""
+        return OpenPorts(self.pid)
 
 
 class HostFaultCalls(NamedTuple):
@@ -83,6 +90,8 @@ class DockerNode:
         self._holders = holders
         self._fault_calls = fault_calls
         self._shares_data = False
+        self._declares_ports = bool(placement.ports)
+        """The ports that an image exposes are added to the placement later."""
         self._starting = asyncio.Lock()
         self._policy = StopPolicy()
         self._incarnation: Incarnation | None = None
@@ -209,15 +218,21 @@ class DockerNode:
         return self._image.healthcheck if applies else None
 
     async def wait_until_listening(self) -> None:
-        """Wait for the server of an image that exposes a port; see `HasImageReadiness`."""
+        """Wait for a server that is expected to open a port; see `HasImageReadiness`."""
         image, launch = self._image, self._launch
-        if image is None or launch is None or not image.tcp_ports:
+        if image is None or launch is None:
             return
-        deadline = time.monotonic() + _LISTEN_TIMEOUT * runs_default_command(launch)
-        while self.incarnation is not None and time.monotonic() < deadline:
-            if has_listener(self.incarnation.pid):
-                return
-            await asyncio.sleep(_LISTEN_INTERVAL)
+        if self._declares_ports or (image.tcp_ports and runs_own_server(launch, image)):
+            for _ in range(round(_LISTEN_TIMEOUT / _EXIT_CHECK_INTERVAL)):
+                running = self.incarnation
+                if not running or running.ports.known:
+                    return
+                await running.ports.wait_for_new(_EXIT_CHECK_INTERVAL)
+
+    async def wait_for_new_port(self, seconds: float) -> bool:
+        """See `HasImageReadiness`."""
+        running = self.incarnation
+        return await (running.ports if running else OpenPorts(0)).wait_for_new(seconds)
 
     async def stop(self) -> Evidence:
         """Stop the node according to its StopPolicy; see `Node.stop`."""

@@ -41,6 +41,8 @@ from planc_vocabulary.grpc.statuses import HEALTH_CHECK
 
 PAUSE = 0.02
 """Seconds between two probes of one node."""
+_MIN_EXEC_PAUSE, _MAX_EXEC_PAUSE = 0.125, 1.0
+"""Seconds between two commands that probe a container."""
 _MAX_TRACEBACK_LINES = 400
 """The maximum number of log lines that a traceback may span."""
 
@@ -153,6 +155,8 @@ class Readiness:
         return f"it listens {message}, but is probed at {wanted}{request_text}"
 
     async def _probe_until(self, node: ClusterNode, ready: Ready, waiting: WaitState) -> None:
+        if isinstance(ready.probe, Command) and isinstance(node.node, HasImageReadiness):
+            return await self._probe_container_until(node, node.node, ready, waiting)
         # Readiness can only be polled.
         while True:
             try:
@@ -161,6 +165,24 @@ class Readiness:
                 waiting.last = str(answer)
             if not await _switch_to_ipv6(node, ready.probe):
                 await asyncio.sleep(PAUSE)
+
+    async def _probe_container_until(
+        self, node: ClusterNode, container: HasImageReadiness, ready: Ready, waiting: WaitState
+    ) -> None:
+        """Probe rarely, but as soon as a port opens.
+
+        A command in a container costs so much CPU that probing without pauses would slow down the
+        servers that are starting.
+        """
+        longest = min(_MAX_EXEC_PAUSE, number(ready.within, self.context.scope()) / 10)
+        pause = 2 * _MIN_EXEC_PAUSE
+        while True:
+            opened = await container.wait_for_new_port(min(pause, longest))
+            pause = _MIN_EXEC_PAUSE if opened else min(2 * pause, longest)
+            try:
+                return await self.probe(node, ready)
+            except NotReady as answer:
+                waiting.last = str(answer)
 
     async def probe(self, node: ClusterNode, ready: Ready) -> None:
         """Probe a node once. Raises NotReady."""
