@@ -153,6 +153,13 @@ MEASURES: dict[str, MeasureDefinition] = {
             better="lower", needs_shared_history=True, function="staleness",
         ),
         MeasureDefinition(
+            "delivery latency", with_statistics("delivery latency"), "duration",
+            "the time from a write's scheduled start until a subscriber received it",
+            controls=MeasureControls(("late-deliveries",)),
+            examples=("p99 delivery latency outside faults < 200ms",),
+            better="lower", sub_second=True, needs_shared_history=True,
+        ),
+        MeasureDefinition(
             "throughput", "throughput", "rate",
             "operations served per second, including those that were refused",
             controls=_SUCCESS_CONTROLS, examples=("throughput >= 90/s",),

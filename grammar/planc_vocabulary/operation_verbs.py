@@ -53,6 +53,9 @@ VERBS: dict[str, Verb] = {
     )
 }  # fmt: skip
 
+PUBLISHING_VERBS = frozenset({"enqueue", "append", "add", "push", "write", "cas"})
+"""The verbs whose values a subscriber can be owed."""
+
 STEPS = {"read": "r", "append": "append", "write": "w"}
 """The verbs of transaction steps, mapped to their names in a history."""
 

@@ -38,6 +38,12 @@ class Protocol:
     """All such codes, if they can be listed."""
     text_fields: tuple[str, ...] = ()
     """The response fields that are strings, although they are numbers in other protocols."""
+    streams: bool = False
+    """Whether its transport can subscribe to streams."""
+    module: str = ""
+    """An optional Python module that its transport imports."""
+    extra: str = ""
+    """The extra of planc that installs that module."""
 
 
 PROTOCOLS: dict[str, Protocol] = {
@@ -46,6 +52,14 @@ PROTOCOLS: dict[str, Protocol] = {
         Protocol("http", "a request", 'read(k) GET "/{k}"', ("http",),
                  ("json", "text", "headers", "code"),
                  "planc_runtime.clients.http:HttpTransport", needs_port=True),
+        Protocol("sse", "a request for a stream", 'feed(k) GET "/events/{k}" returns json.value',
+                 ("http",), ("json", "text", "event", "id"),
+                 "planc_runtime.clients.sse:SseTransport", needs_port=True, streams=True,
+                 module="httpx_sse", extra="sse"),
+        Protocol("websocket", "a message or a subscription",
+                 'read(k) SEND "/rpc" json { read: k }', ("http",), ("json", "text"),
+                 "planc_runtime.clients.websocket:WebSocketTransport", needs_port=True,
+                 streams=True, module="wsproto", extra="websocket"),
         Protocol("redis", "a command", 'read(k) command ["GET", k]', ("redis",), ("reply",),
                  "planc_runtime.clients.redis:RedisTransport", needs_port=True,
                  error_codes=rf"{_HTTP_STATUS}|[A-Z][A-Z0-9_]+"),
@@ -63,14 +77,18 @@ PROTOCOLS: dict[str, Protocol] = {
                  ("message", "messages", "code", "details", "metadata"),
                  "planc_runtime.clients.grpc.transport:GrpcTransport", needs_port=True,
                  error_codes="|".join(STATUSES[1:]), error_names=STATUSES[1:],
-                 text_fields=("code", "details")),
+                 text_fields=("code", "details"), streams=True, module="h2", extra="grpc"),
         Protocol("python", "only a signature; the class has the method", "read(k)", ("",), (),
                  "planc_runtime.clients.python:PythonTransport", answers=False),
     )
 }  # fmt: skip
 
-REQUEST_FORMS = {form: name for name, row in PROTOCOLS.items() for form in row.actions if form}
+REQUEST_FORMS = {
+    form: name for name, row in reversed(PROTOCOLS.items()) for form in row.actions if form
+}
 """The protocol that defines each request form."""
+HTTP_PROTOCOLS = ("http", "sse", "websocket")
+"""The protocols whose requests carry headers and cookies."""
 
 
 def plugin_protocol(name: str) -> Protocol:

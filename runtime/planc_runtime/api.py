@@ -115,6 +115,7 @@ from planc_runtime.plan.declaration_builders import (
     sized,
     status,
     steps,
+    subscribers,
     tls,
     token,
     transition,
@@ -194,6 +195,8 @@ from planc_runtime.plan.fault_builders import (
     throttle_cpu,
 )
 from planc_runtime.plan.fault_builders import stop_nodes as _stop_nodes
+from planc_runtime.plan.flows import flow, flow_call, flow_expect, flow_wait
+from planc_runtime.plan.form_encoding import form_body, multipart_body
 from planc_runtime.plan.library_loader import library
 from planc_runtime.plan.lifecycle_settings import depends_on, job, restart_policy
 from planc_runtime.plan.node_targets import (
@@ -346,10 +349,15 @@ __all__ = [
     "flap",
     "flip_bits",
     "float_",
+    "flow",
+    "flow_call",
+    "flow_expect",
+    "flow_wait",
     "followers",
     "for_each",
     "for_good",
     "for_values",
+    "form_body",
     "generated",
     "goodput",
     "group",
@@ -403,6 +411,7 @@ __all__ = [
     "mock",
     "module",
     "mount",
+    "multipart_body",
     "near",
     "negate",
     "no_acknowledged_write_is_lost",
@@ -475,6 +484,7 @@ __all__ = [
     "steps",
     "stop",
     "str_",
+    "subscribers",
     "succeeds",
     "sum_",
     "tcp_open",

@@ -26,6 +26,7 @@ CASES = [
     ("isolation", None, "false-failures split-transactions dropped-writes"),
     ("orders", None, "dropped-writes duplicated-requests false-failures diverged-reads"),
     ("upgrade", None, "lost-data no-recovery"),
+    ("stream", None, "duplicated-deliveries missed-deliveries late-deliveries reordered-writes"),
     ("bank", None, "torn-reads"),
 ]  # fmt: skip
 

@@ -7,13 +7,14 @@ from planc.analysis.call_resolver import CallResolver
 from planc.analysis.scope import Local, Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.syntax import nodes as n
+from planc_vocabulary.protocols import HTTP_PROTOCOLS
 
 Headers = tuple[tuple[m.Expression, m.Expression], ...]
 _AUTHORIZATION = "authorization"
 
 
 def client_token(
-    body: SettingsBlock, calls: CallResolver, scope: Scope, over: str
+    body: SettingsBlock, calls: CallResolver, scope: Scope, over: str, *, cookies: bool = False
 ) -> m.ClientCall | None:
     """Resolve `auth call CLIENT.OPERATION(...)`."""
     node = body.only(n.ClientToken, "auth call")
@@ -22,16 +23,24 @@ def client_token(
     resolved = calls.client_call(node.call, scope)
     login_client = calls.resolver.names.model(resolved.client.key) if resolved else None
     login_protocol = login_client.over if isinstance(login_client, m.Client) else over
-    if over != "http" or login_protocol != "http":
+    if over not in HTTP_PROTOCOLS or login_protocol != "http":
         calls.problems.report(
             "no-token",
             node.span,
             "tokens are obtained and sent only over http, not over "
-            f"{over if over != 'http' else login_protocol}",
+            f"{login_protocol if over in HTTP_PROTOCOLS else over}",
             help="a client over Python can log in from its own class",
         )
         return None
-    if resolved is not None and calls.returns_nothing(resolved):
+    called = (
+        login_client.operation(node.call.operation.id)
+        if isinstance(login_client, m.Client)
+        else None
+    )
+    if called is not None and called.calls:
+        message = f"`{called.name}` is a flow, but `auth call` sends a single request"
+        calls.problems.report("bad-flow", node.span, message, help="log in at the start of a flow")
+    if resolved is not None and calls.returns_nothing(resolved) and not cookies:
         calls.problems.report(
             "no-token",
             node.call.span,

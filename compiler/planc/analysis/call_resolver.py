@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.form_resolver import with_form
 from planc.analysis.operator_type_rules import check_pattern
 from planc.analysis.port_checks import check_published_port
 from planc.analysis.scope import Local, Scope
@@ -36,8 +37,14 @@ def _type_of(word: str) -> str:
 
 class CallResolver:
     def __init__(
-        self, resolver: ExpressionResolver, *, unsure: bool = False, has_default_port: bool = False
+        self,
+        resolver: ExpressionResolver,
+        *,
+        unsure: bool = False,
+        has_default_port: bool = False,
+        methods: tuple[str, ...] = HTTP_METHODS,
     ) -> None:
+        self.methods = methods
         self.resolver = resolver
         self.has_default_port = has_default_port
         """Whether a request without a port goes to the first one, as in a Compose service."""
@@ -168,7 +175,7 @@ class CallResolver:
             if node.timeout
             else None
         )
-        return m.HttpCall(
+        call = m.HttpCall(
             span=node.span,
             method=self.method(node, scope),
             url=resolver.text(node.url, scope, "the URL"),
@@ -179,6 +186,7 @@ class CallResolver:
             port=node.port.id if node.port else None,
             origin=self.origin(node.origin, scope),
         )
+        return with_form(resolver, node, call, scope)
 
     def headers(
         self, headers: tuple[tuple[n.Text, n.Text], ...], scope: Scope
@@ -193,7 +201,7 @@ class CallResolver:
 
     def method(self, node: n.HttpCall, scope: Scope) -> m.Expression:
         """Resolve an HTTP method, or the name of a column that holds one."""
-        if node.method in HTTP_METHODS:
+        if node.method in self.methods:
             return m.Constant(span=node.span, type="text", value=node.method)
         if scope.find(node.method) is not None:
             return self.resolver.names.name(n.Name(node.span, node.method), scope)

@@ -10,6 +10,7 @@ from planc.analysis import sql_client_resolver
 from planc.analysis.auth_token_resolver import client_token, headers_with, with_token
 from planc.analysis.call_resolver import CallResolver, with_words
 from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.flow_resolver import flow
 from planc.analysis.http_status_resolver import declared_statuses
 from planc.analysis.operation_checks import check_verbs_and_roles
 from planc.analysis.operation_role_inference import infer_semantics, shape
@@ -24,7 +25,7 @@ from planc.analysis.tls_settings_resolver import client_tls, tls_words
 from planc.syntax import nodes as n
 from planc.vocabulary import OUTCOME_WORDS, ROUTES
 from planc.vocabulary.plugins import plugin_names
-from planc_vocabulary.protocols import GROUP, PROTOCOLS, get_protocol
+from planc_vocabulary.protocols import GROUP, HTTP_PROTOCOLS, PROTOCOLS, get_protocol
 
 _TARGET_NODE_FIELDS = ("name", "ip", "ip6", "port")
 _TARGET_NODE_LOCALS = {
@@ -33,8 +34,8 @@ _TARGET_NODE_LOCALS = {
 """The fields of the target node that a command can use."""
 
 
-def _positions(line: n.Operation, request: m.Action | None) -> ParameterPositions:
-    if line.action is None or request is None:
+def _positions(line: n.Operation, request: m.Action | m.Flow | None) -> ParameterPositions:
+    if line.action is None or request is None or isinstance(line.action, n.Flow):
         return ParameterPositions()
     return module_for(line.action.form).parameter_positions(request)
 
@@ -63,7 +64,9 @@ class _ClientResolver:
         node = self.node
         fail, unknown = self.outcomes()
         statuses = declared_statuses(self.body, node)
-        token = client_token(self.body, self.calls, self.scope, node.protocol)
+        cookies = self.cookies()
+        token = client_token(self.body, self.calls, self.scope, node.protocol, cookies=cookies)
+        sent_token = None if token and self.calls.returns_nothing(token) and cookies else token
         operations = self.operations()
         return m.Client(
             span=node.span,
@@ -82,11 +85,19 @@ class _ClientResolver:
             lease=self.lease(operations),
             timeout=self.timeout(),
             route=self.route(),
-            headers=headers_with(token, (*self.headers(token), *self.basic())),
+            headers=headers_with(sent_token, (*self.headers(sent_token), *self.basic())),
+            cookies=cookies,
             token=token,
             tls=client_tls(self.body, self.scope),
             **self.of_sql(),
         )
+
+    def cookies(self) -> bool:
+        line = self.body.setting_line("cookies")
+        if line is not None and self.node.protocol not in HTTP_PROTOCOLS:
+            message = f"a client over {self.node.protocol} has no cookies"
+            self.problems.report("foreign-setting", line.span, message, help="remove the line")
+        return self.body.has_flag("cookies")
 
     def of_sql(self) -> dict[str, Any]:
         """Return the SQL-specific fields. Report SQL settings in a client of another protocol."""
@@ -184,12 +195,22 @@ class _ClientResolver:
             scope = self.scope.inner({**_TARGET_NODE_LOCALS, **tls_words(self.symbol.file)}).inner(
                 names
             )
-        response_scope = self.response_scope(scope)
+        action: m.Action | m.Flow | None
+        if isinstance(line.action, n.Flow):
+            action, response_scope = flow(self.body, self.protocol, line.action, scope)
+        else:
+            response_scope = self.response_scope(scope)
+            action = self.action(line, with_words(scope, ("resume",)) if line.resume else scope)
+        self.check_stream_options(line)
+        position, start = (line.resume.position, line.resume.start) if line.resume else (None, None)
         return m.Operation(
             span=line.span,
             name=line.name.id,
             parameters=tuple(each.id for each in line.parameters),
-            action=self.action(line, scope),
+            action=action,
+            only_when=self.when(line.only_when, response_scope),
+            resume=self.resolver.analyse(position, response_scope) if position else None,
+            resume_from=self.resolver.analyse(start, self.scope) if start else None,
             returns=self.resolver.analyse(line.returns, response_scope) if line.returns else None,
             fails_when=self.when(line.fails_when, response_scope),
             unknown_when=self.when(line.unknown_when, response_scope),
@@ -198,11 +219,23 @@ class _ClientResolver:
     def response_scope(self, scope: Scope) -> Scope:
         return with_words(scope, self.protocol.answer, self.protocol.text_fields)
 
+    def check_stream_options(self, line: n.Operation) -> None:
+        streams = self.protocol.streams and not isinstance(line.action, n.Flow)
+        for word, option in (("only when", line.only_when), ("resume", line.resume)):
+            if option is not None and not streams and not self.unknown_protocol:
+                self.problems.report(
+                    "bad-subscription",
+                    option.span,
+                    f"`{word}` applies to the messages of a stream, and `{line.name.id}` has none",
+                    help="declare streams in a client over sse or websocket",
+                )
+
     def when(self, node: n.Expr | None, scope: Scope) -> m.Expression | None:
         return condition(self.resolver, node, scope, "the condition after `when`") if node else None
 
     def action(self, line: n.Operation, scope: Scope) -> m.Action | None:
         action, protocol = line.action, self.node.protocol
+        assert not isinstance(action, n.Flow)
         request_form = action.form if action is not None else ""
         if not self.unknown_protocol and request_form not in self.protocol.actions:
             self.problems.report(
@@ -214,7 +247,7 @@ class _ClientResolver:
             return None
         if action is None:
             return None
-        return module_for(action.form).resolve(
+        return module_for(action.form, protocol).resolve(
             action, RequestContext(self.body, line, scope, self.node.reference)
         )
 

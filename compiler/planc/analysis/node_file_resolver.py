@@ -13,6 +13,7 @@ from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.file_path_resolver import PathError, resolve
 from planc.analysis.scope import Scope
 from planc.analysis.settings_reader import SettingsBlock
+from planc.source.span import Span
 from planc.syntax import nodes as n
 
 _MODE = re.compile(r"[0-7]{3,4}")
@@ -58,19 +59,24 @@ def check_place(resolver: ExpressionResolver, name: str, line: n.FileLine) -> No
 def source(resolver: ExpressionResolver, node: n.Text) -> str:
     """Return the path of a project file, relative to the project root."""
     text = resolver.plain(node, "the path")
-    if resolver.modules is None or node.span.path not in resolver.modules.project.files:
-        return text  # The span is in an editor buffer that has no file.
-    found = resolve(resolver.modules.project.root, node.span.path, text)
-    resolver.modules.project.files[node.span.path].tried.update(found.tried)
+    return find_source(resolver, text, node.span) or text
+
+
+def find_source(resolver: ExpressionResolver, text: str, span: Span) -> str | None:
+    """Return the path of a project file, or None if there is none."""
+    if resolver.modules is None or span.path not in resolver.modules.project.files:
+        return None  # The span is in an editor buffer that has no file.
+    found = resolve(resolver.modules.project.root, span.path, text)
+    resolver.modules.project.files[span.path].tried.update(found.tried)
     if isinstance(found, PathError):
         resolver.problems.report(
             "missing-file",
-            node.span,
+            span,
             f"`{text}` is not a file in this project",
             help="a path is relative to this file or to the project root, and must stay "
             "inside the project",
         )
-        return text
+        return None
     return found.path
 
 

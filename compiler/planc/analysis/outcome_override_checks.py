@@ -17,6 +17,7 @@ _SQLSTATE = re.compile(r"[0-9A-Z]{2}|[0-9A-Z]{5}")
 _HELP_BY_PROTOCOL = {
     "redis": "name the first word of an error reply, such as `WRONGTYPE`",
     "tcp": 'test the reply in the operation: `fails when reply == "NO"`',
+    "websocket": 'test the response in the operation: `fails when json.error == "busy"`',
     "exec": "test the exit status in the operation: `fails when exit == 1`",
     "python": "raise `Refused` in the method for a definite failure; other exceptions are unknown "
     "outcomes",

@@ -12,6 +12,7 @@ from planc.analysis.generator_source_resolver import resolve_value_source
 from planc.analysis.operation_checks import check_workload_settings
 from planc.analysis.scope import Scope
 from planc.analysis.settings_reader import SettingsBlock
+from planc.analysis.subscriber_resolver import check_writes, is_listening, subscribers
 from planc.analysis.symbol_tables import Symbol
 from planc.diagnostics import Severity
 from planc.syntax import nodes as n
@@ -34,10 +35,12 @@ class _WorkloadResolver:
         self.node = node
         self.body = SettingsBlock(resolver, f"the workload `{symbol.name}`", node.body)
         self.scope = Scope(symbol.file, {}, incomplete=self.body.broken)
+        self.subscribers: tuple[m.Subscribers, ...] = ()
 
     def model(self) -> m.Workload | None:
         cluster = self.resolver.names.declared(self.node.cluster, self.scope, "cluster")
         client = self.client()
+        self.subscribers = subscribers(self.body, self.scope, client, cluster)
         mix = self.mix(client)
         rate, think = self.rate(), self.amount("think", "duration")
         if rate and think:
@@ -74,6 +77,7 @@ class _WorkloadResolver:
             timeout=timeout,
             nodes=self.nodes(cluster),
             processes=self.amount("processes", "number", least=1),
+            subscribers=self.subscribers,
         )
 
     def nodes(self, cluster: m.Reference) -> m.Expression | None:
@@ -115,6 +119,7 @@ class _WorkloadResolver:
                 self.check_generated_values_used(used_operations, values)
                 lines[1] = None
             check_workload_settings(self.problems, used_operations, *lines)
+            check_writes(self.body, client, mix)
 
     def check_generated_values_used(self, operations: list[m.Operation], values: m.Values) -> None:
         """Report generated values that no operation sends, since the test would pass vacuously."""
@@ -215,12 +220,20 @@ class _WorkloadResolver:
         return tuple(found)
 
     def default_mix(self, client: m.Reference | None) -> tuple[tuple[str, float], ...]:
-        """Return the default mix. For SQL it excludes setup queries such as `create()`."""
+        """Return the default mix, without streams, the steps of flows and SQL's setup queries."""
         model = self.resolver.names.model(client.key) if client else None
-        if not isinstance(model, m.Client) or model.over != "sql":
+        if not isinstance(model, m.Client):
+            return ()
+        left_out = {name for op in model.operations for name in op.calls}
+        left_out |= {op.name for op in model.operations if op.resume or is_listening(op)}
+        left_out |= {each.operation for each in self.subscribers if each.client.key == model.key}
+        if model.over != "sql" and not left_out:
             return ()
         operation_names = [
-            op.name for op in model.operations if parse_meaning(op.means).verb in VERBS
+            op.name
+            for op in model.operations
+            if op.name not in left_out
+            if model.over != "sql" or op.calls or parse_meaning(op.means).verb in VERBS
         ]
         return tuple((name, 1 / len(operation_names)) for name in operation_names)
 

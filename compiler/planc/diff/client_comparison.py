@@ -59,6 +59,13 @@ def compare_operations(differ: Differ, old: m.Client, new: m.Client) -> None:
 
 def _compare_operation(differ: Differ, old: m.Operation, new: m.Operation) -> Verdict:
     one, other = (e.changed(returns=None, fails_when=None, unknown_when=None) for e in (old, new))
+    if isinstance(old.action, m.Flow) and isinstance(new.action, m.Flow):
+        checks = [
+            {side.of(s, Scope().new) for s in flow.steps if isinstance(s, m.FlowExpect)}
+            for side, flow in ((differ.old_canon, old.action), (differ.new_canon, new.action))
+        ]
+        if checks[0] - checks[1] and len(checks[1]) < len(checks[0]):
+            return WEAKER
     if not differ.same(one, other, Scope()):
         return DIFFERENT
     verdicts = (

@@ -178,6 +178,14 @@ def compare_workloads(differ: Differ, old: m.Workload, new: m.Workload) -> None:
         compare_attribute(
             differ, "workload", f"`{field}` of {name}", old, new, field, item_verdict, caveat
         )
+    streams = workload_comparison.compare_subscribers(differ, old.subscribers, new.subscribers)
+    texts = [
+        "; ".join(side.text(each.span) for each in part.subscribers) or "none"
+        for side, part in ((differ.old, old), (differ.new, new))
+    ]
+    differ.add(
+        streams, "workload", f"the subscribers of {name}", old, new, texts=(texts[0], texts[1])
+    )
     for field in ("cluster", "client", "processes"):
         compare_attribute(differ, "workload", f"`{field}` of {name}", old, new, field)
 
@@ -371,7 +379,7 @@ def compare_clients(differ: Differ, old: m.Client, new: m.Client) -> None:
             texts=(declared[0], declared[1]),
             caveat=None if field == "unknown_on" else client_comparison.NOT_CHECKED,
         )
-    for field in ("over", "port", "python", "isolation", "token", "tls"):
+    for field in ("over", "port", "python", "isolation", "token", "tls", "cookies"):
         compare_attribute(differ, "client", f"`{field}` of {name}", old, new, field)
     absent = client_comparison.holds_more(differ, old.absent_when, new.absent_when, WEAKER)
     compare_attribute(differ, "client", f"`absent when` of {name}", old, new, "absent_when", absent,

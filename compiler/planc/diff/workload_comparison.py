@@ -5,6 +5,7 @@ likely to find more or fewer defects.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from math import inf
 from typing import Any
 
 from planc import model as m
@@ -84,6 +85,24 @@ def _compare_nodes(
     if old is None or new is None:
         return WEAKER if old is None else STRONGER
     return strictness.compare_node_sets(*differ.forms(old, new, Scope()), differ.sizes)
+
+
+def compare_subscribers(
+    differ: Differ, old: tuple[m.Subscribers, ...], new: tuple[m.Subscribers, ...]
+) -> Verdict | None:
+    """Compare subscribers. Fewer of them, or fewer reconnections, check fewer deliveries."""
+    if differ.same(old, new, Scope()):
+        return None
+    if len(old) != len(new):
+        return by_size(len(old), len(new), STRONGER)
+    steps: list[Verdict | None] = []
+    for a, b in zip(old, new, strict=True):
+        one, other = (each.changed(count=None, reconnect=None) for each in (a, b))
+        if not differ.same(one, other, Scope()):
+            return DIFFERENT
+        steps.append(strictness.compare_amounts(*differ.forms(a.count, b.count, Scope()), STRONGER))
+        steps.append(by_size(a.reconnect or inf, b.reconnect or inf, WEAKER))
+    return _combine(*steps)
 
 
 def _combine(*steps: Verdict | None) -> Verdict | None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from planc import model as m
 from planc.emit.expression_lowering import Expressions
 from planc.emit.python_tree import Argument, Call, Code, Constant, Dict, call, entry, keyword, planc
+from planc.emit.source_line_comments import SourceMarks
 
 _OUTCOME_FUNCTIONS = {"ok": "succeeds", "has": "answers", "fails": "fails", "late": "times_out"}
 
@@ -35,6 +36,26 @@ def request(exprs: Expressions, node: m.Probe | m.Action) -> Code:
             if node.port is not None:
                 options.append(keyword("port", Constant(node.port)))
             return planc("request", Constant(form), *map(exprs.lower, arguments), *options)
+
+
+def flow(exprs: Expressions, marks: SourceMarks, node: m.Flow) -> Call:
+    steps = (Argument(_flow_step(exprs, each), comment=marks.comment(each)) for each in node.steps)
+    return planc("flow", *steps)
+
+
+def _flow_step(exprs: Expressions, step: m.FlowCall | m.FlowExpect | m.FlowWait) -> Call:
+    if isinstance(step, m.FlowExpect):
+        return planc("flow_expect", exprs.lower(step.condition))
+    if isinstance(step, m.FlowWait):
+        return planc("flow_wait", Constant(step.seconds))
+    given = {"name": step.name, "every": step.every, "within": step.within}
+    return planc(
+        "flow_call",
+        Constant(step.operation),
+        *map(exprs.lower, step.arguments),
+        *exprs.options(until=step.until),
+        *(keyword(name, Constant(value)) for name, value in given.items() if value is not None),
+    )
 
 
 def python(exprs: Expressions, node: m.PythonCall) -> Call:

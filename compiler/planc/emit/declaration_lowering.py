@@ -7,7 +7,7 @@ from collections.abc import Mapping
 
 from planc import model as m
 from planc.emit.action_lowering import Actions
-from planc.emit.call_lowering import headers, request
+from planc.emit.call_lowering import flow, headers, request
 from planc.emit.expression_lowering import Expressions
 from planc.emit.python_tree import (
     Argument,
@@ -37,6 +37,7 @@ class Declarations:
     def __init__(self, exprs: Expressions, marks: SourceMarks) -> None:
         self.exprs = exprs
         self.actions = Actions(exprs, marks)
+        self.marks = marks
 
     def lower(self, node: Assigned) -> Call:
         """Lower any declaration other than a fault, which becomes a function."""
@@ -190,6 +191,7 @@ class Declarations:
         args += self.exprs.options(isolation=node.isolation)
         args += [keyword("token", self.token(node.token))] if node.token else []
         args += [keyword("tls", self.tls(node.tls))] if node.tls else []
+        args += [constant("cookies", True)] if node.cookies else []
         return args
 
     def token(self, node: m.ClientCall) -> Call:
@@ -201,7 +203,10 @@ class Declarations:
         return planc("tls", *self.exprs.options(name=node.name), *options)
 
     def operation(self, node: m.Operation) -> Call:
-        action = [request(self.exprs, node.action)] if node.action else []
+        if isinstance(node.action, m.Flow):
+            action: list[Code] = [flow(self.exprs, self.marks, node.action)]
+        else:
+            action = [request(self.exprs, node.action)] if node.action else []
         return planc(
             "operation",
             Constant(node.name),
@@ -211,6 +216,9 @@ class Declarations:
                 returns=node.returns, fails_when=node.fails_when, unknown_when=node.unknown_when
             ),
             *([constant("means", node.means)] if self.needs_explicit_semantics(node) else []),
+            *self.exprs.options(
+                only_when=node.only_when, resume=node.resume, resume_from=node.resume_from
+            ),
         )
 
     def needs_explicit_semantics(self, node: m.Operation) -> bool:
@@ -228,7 +236,17 @@ class Declarations:
         args += [keyword("values", self.values(node.values))] if node.values else []
         args += [keyword("steps", self.steps(node.steps))] if node.steps else []
         args += self.numbers(operations=node.operations, timeout=node.timeout)
+        args += self.list_argument("subscribers", list(map(self.subscribers, node.subscribers)))
         return args + self.exprs.options(nodes=node.nodes)
+
+    def subscribers(self, node: m.Subscribers) -> Call:
+        what = (
+            self.exprs.number(node.count),
+            self.exprs.lower(node.client),
+            Constant(node.operation),
+        )
+        options = *self.exprs.options(on=node.on), *durations(reconnect=node.reconnect)
+        return planc("subscribers", *what, *options)
 
     def rate(self, rate: m.Rate) -> Code:
         if rate.end is None or rate.over is None:

@@ -54,11 +54,13 @@ class Load:
 
     @property
     def mix(self) -> dict[str, float]:
-        """The share of each operation. Without `mix`, all operations have equal shares."""
-        if self.workload.mix:
-            return dict(self.workload.mix)
-        names = [each.name for each in self.client.operations] if self.client else []
-        return {name: 1 / len(names) for name in names}
+        """The share of each operation, including the requests of flows. The default is equal."""
+        operations = self.client.operations if self.client else ()
+        shares = dict(self.workload.mix) or {each.name: 1 / len(operations) for each in operations}
+        for flow in operations:
+            for name in flow.calls:
+                shares[name] = shares.get(name, 0.0) + shares.get(flow.name, 0.0)
+        return shares
 
 
 @dataclass

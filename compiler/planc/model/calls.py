@@ -98,6 +98,34 @@ class ProtocolRequest(Item):
     """The port of a probe."""
 
 
+class FlowCall(Item):
+    kind: Literal["flow call"] = "flow call"
+    operation: str
+    arguments: tuple[Expression, ...]
+    name: str | None = None
+    """The name under which later steps find the operation's value."""
+    until: Expression | None = None
+    every: float | None = None
+    within: float | None = None
+
+
+class FlowExpect(Item):
+    kind: Literal["flow expect"] = "flow expect"
+    condition: Expression
+
+
+class FlowWait(Item):
+    kind: Literal["flow wait"] = "flow wait"
+    seconds: float
+
+
+class Flow(Item):
+    """An operation that calls other operations of its client."""
+
+    kind: Literal["flow"] = "flow"
+    steps: tuple[FlowCall | FlowExpect | FlowWait, ...]
+
+
 Call = ClientCall | HttpCall | ExecCall | PythonCall
 
 

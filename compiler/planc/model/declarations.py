@@ -10,7 +10,7 @@ from __future__ import annotations
 from typing import Literal
 
 from planc.model.base import Item
-from planc.model.calls import Action, ClientCall, Probe, ProtocolRequest, Request
+from planc.model.calls import Action, ClientCall, Flow, FlowCall, Probe, ProtocolRequest, Request
 from planc.model.compose import Compose
 from planc.model.expressions import Expression, Reference
 from planc.model.statements import Statement
@@ -216,12 +216,21 @@ class Cluster(Declaration):
 class Operation(Item):
     name: str
     parameters: tuple[str, ...]
-    action: Action | None
+    action: Action | Flow | None
     returns: Expression | None = None
     fails_when: Expression | None = None
     unknown_when: Expression | None = None
     means: str = ""
     """The semantics of the operation for workloads and checkers, such as "write(key, value)"."""
+    only_when: Expression | None = None
+    resume: Expression | None = None
+    resume_from: Expression | None = None
+
+    @property
+    def calls(self) -> tuple[str, ...]:
+        """The operations that it calls if it is a flow."""
+        steps = self.action.steps if isinstance(self.action, Flow) else ()
+        return tuple(step.operation for step in steps if isinstance(step, FlowCall))
 
 
 class ClientTls(Item):
@@ -254,6 +263,7 @@ class Client(Declaration):
     token: ClientCall | None = None
     """The call that obtains the token that is sent with every request."""
     tls: ClientTls | None = None
+    cookies: bool = False
 
     def operation(self, name: str) -> Operation | None:
         return next((each for each in self.operations if each.name == name), None)
@@ -290,6 +300,15 @@ class Values(Item):
     """A schema or a Python reference."""
 
 
+class Subscribers(Item):
+    count: Expression
+    """The number of subscribers of each key."""
+    client: Reference
+    operation: str
+    on: Reference | None = None
+    reconnect: float | None = None
+
+
 class Workload(Declaration):
     kind: Literal["workload"] = "workload"
     cluster: Reference
@@ -306,6 +325,7 @@ class Workload(Declaration):
     nodes: Expression | None = None
     """The target nodes, or None for all nodes."""
     processes: Expression | None = None
+    subscribers: tuple[Subscribers, ...] = ()
 
 
 # --- faults, mocks, state machines --------------------------------------------------------------

@@ -23,6 +23,7 @@ from planc.source import Span
 from planc_vocabulary import program_lookup
 from planc_vocabulary.limits import LOCAL_NODES
 from planc_vocabulary.measures import MEASURES
+from planc_vocabulary.protocols import get_protocol
 
 _RUNTIME_PLACEHOLDER = "\U000f0000"
 """The placeholder for a value in a command that is known only at run time."""
@@ -238,6 +239,11 @@ class Prerequisites:
                 assert isinstance(part, m.Item)
                 message = "generated values need the Python package `hypothesis`"
                 yield part.span, message, "pip install 'planc[inputs]'"
+            if isinstance(part, m.Client):
+                row = get_protocol(part.over)
+                if row.module and program_lookup.find_module(row.module) is None:
+                    message = f"a client over {part.over} needs the Python package `{row.module}`"
+                    yield part.span, message, f"pip install 'planc[{row.extra}]'"
         folders = tuple(dict.fromkeys((self._folder, *libraries, *self._project)))
         for part in parts:
             reference = _reference(part)

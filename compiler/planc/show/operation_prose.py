@@ -26,6 +26,9 @@ def _operation(client: m.Client, operation: m.Operation) -> str:
     meaning = parse_meaning(operation.means)
     verb = VERBS.get(meaning.verb)
     effect = f"{meaning.verb}: {verb.meaning}" if verb else "unknown to the checkers"
+    if operation.calls:
+        steps = f"a flow of {join_words([f'`{name}`' for name in operation.calls])}"
+        effect = f"{steps}, as {effect}" if verb else steps
     pairs = zip(operation.parameters, meaning.roles, strict=True)
     parts = [f"`{name}` is {_describe_role(role)}" for name, role in pairs]
     signature = f"{client.name}.{operation.name}({', '.join(operation.parameters)})"

@@ -117,6 +117,12 @@ class _PlanDescriber(StatementDescriber):
             f"{self.text(load.rate.end)}, regardless of responses")  # fmt: skip
         mix = [f"{share * 100:.6g}% {name}" for name, share in load.mix]
         description = f"{subject}, {pace}{': ' + join_words(mix) if mix else ''}."
+        for each in load.subscribers:
+            description += (
+                f" {self.text(each.count)} subscribers of each key listen to "
+                f"`{each.client.name}.{each.operation}`"
+                + (f" and reconnect every {each.reconnect:g} s." if each.reconnect else ".")
+            )
         if load.values is None or load.values.described is None:
             return description
         return f"{description} It writes {self.generated(load.values.form, load.values.described)}."

@@ -179,6 +179,8 @@ class HttpCall(Node):
     timeout: Expr | None = None
     port: Name | None = None
     origin: Expr | None = None
+    form_fields: Expr | None = None
+    multipart: Expr | None = None
 
 
 class ExecCall(Node):
@@ -701,6 +703,42 @@ class ProtocolRequest(Node):
     """The children of the grammar rule. An absent optional part is None."""
 
 
+class FlowCall(Node):
+    name: Name | None
+    operation: Name
+    arguments: tuple[Expr, ...]
+    until: Expr | None = None
+    every: Expr | None = None
+    within: Expr | None = None
+
+
+class FlowExpect(Node):
+    condition: Expr
+
+
+class FlowWait(Node):
+    duration: Expr
+
+
+class Flow(Node):
+    steps: tuple[FlowCall | FlowExpect | FlowWait | Broken, ...]
+
+
+class Resume(Node):
+    """`resume POSITION from START`."""
+
+    position: Expr
+    start: Expr | None = None
+
+
+class Subscribers(Node):
+    count: Expr
+    client: Name | None
+    operation: Name
+    on: Name | None = None
+    reconnect: Expr | None = None
+
+
 Action = (
     HttpCall
     | RedisCommand
@@ -724,7 +762,7 @@ class Named(Node):
 class Operation(Node):
     name: Name
     parameters: tuple[Name, ...]
-    action: Action | None
+    action: Action | Flow | None
     roles: tuple[Name | None, ...] = ()
     """The role keyword before each parameter, if any."""
     verb: Name | None = None
@@ -732,6 +770,8 @@ class Operation(Node):
     returns: Expr | None = None
     fails_when: Expr | None = None
     unknown_when: Expr | None = None
+    only_when: Expr | None = None
+    resume: Resume | None = None
 
 
 class Rate(Node):
@@ -854,7 +894,7 @@ class Client(Node):
 class Workload(Node):
     name: Name
     cluster: Name | Attribute
-    body: tuple[Setting | Rate | Mix | Keys | Values | Broken, ...]
+    body: tuple[Setting | Rate | Mix | Keys | Values | Subscribers | Broken, ...]
 
 
 class FaultDeclaration(Node):

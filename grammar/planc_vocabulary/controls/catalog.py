@@ -148,6 +148,12 @@ CONTROLS: dict[str, Control] = {
             settings=("delay", "share"),
         ),
         Control(
+            "late-deliveries",
+            "subscribers receive their messages later than the limit",
+            "give the workload `subscribers`, and send enough messages in the window",
+            settings=("delay",),
+        ),
+        Control(
             "error-responses",
             "responses are errors",
             "tighten the expectation so that a service that only returns errors violates it",

@@ -9,15 +9,17 @@ from __future__ import annotations
 
 import gc
 from collections.abc import Iterator, Mapping
-from functools import wraps
+from functools import partial, wraps
 from importlib import import_module
 from typing import TYPE_CHECKING, Any, Protocol
 
 from planc_runtime.checkers.budget import Budget, OutOfBudget
+from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_history
+from planc_runtime.history.operation_kinds import checked_operations, is_stream_event, whole_flows
 
 if TYPE_CHECKING:
-    from planc_runtime.history import History, Verdict
+    from planc_runtime.history import Verdict
 
 __all__ = [
     "HISTORY_CHECKS",
@@ -87,13 +89,20 @@ NEED_FINAL_READS_OF_EACH_NODE = frozenset({"replicas-equal"})
 """Checkers that need a final read of every key from each node separately."""
 
 
+STREAM_PROPERTIES = frozenset(
+    {"at-least-once", "exactly-once", "queue-total", "ordered-per-sender"}
+    | {"watch-ordered", "watch-complete"}
+)
+"""Checkers that examine what subscribers have received."""
+
+
 class _Registry(Mapping[str, HistoryCheck]):
     """Lazy registry that imports a checker on first use, because a run needs only one or two."""
 
     def __getitem__(self, name: str) -> HistoryCheck:
         module, function = _CHECKER_PATHS[name].split(":")
         found: HistoryCheck = getattr(import_module(f"{__name__}.{module}"), function)
-        return _without_gc(_with_normalized_history(found))
+        return _without_gc(_with_subscribers(name, _with_normalized_history(found)))
 
     def __iter__(self) -> Iterator[str]:
         return iter(_CHECKER_PATHS)
@@ -110,8 +119,34 @@ def _with_normalized_history(check: HistoryCheck) -> HistoryCheck:
 
     @wraps(check)
     def wrapper(history: History, /, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-        form = history if callable(options.get("model")) else normalize_history(history)
+        if callable(options.get("model")):
+            form = History(checked_operations(history.operations))
+        else:
+            form = normalize_history(history)
         return check(form, options=options, budget=budget)
+
+    return wrapper
+
+
+def _with_subscribers(name: str, check: HistoryCheck) -> HistoryCheck:
+    """Wrap a checker so that it also judges subscribers, and sees the ids that flows return."""
+    if name not in STREAM_PROPERTIES and name != "unique-ids":
+        return check
+
+    @wraps(check)
+    def wrapper(history: History, /, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
+        check_rest = partial(check, options=options, budget=budget)
+        if not any(operation.extra for operation in history):
+            return check_rest(history)
+        if name == "unique-ids":
+            return check_rest(
+                history if "of" in options else History(whole_flows(history.operations))
+            )
+        if not any(map(is_stream_event, history)):
+            return check_rest(history)
+        from planc_runtime.checkers.stream_delivery import with_subscribers
+
+        return with_subscribers(name, history, check_rest)
 
     return wrapper
 

@@ -170,9 +170,14 @@ def ordered_per_sender(history: History, *, options: Mapping[str, Any], budget: 
     unknown outcome may take effect late, so its message may arrive late. For a log that is read as
     a whole, each final read is a separate consumer.
     """
+    return order_per_sender(channels(history))
+
+
+def order_per_sender(found: Sequence[Channel]) -> Verdict:
+    """Check `ordered-per-sender` on the channels of a history."""
     property_name = "ordered-per-sender"
     compared = 0
-    for channel in channels(history):
+    for channel in found:
         send_positions = _send_positions(channel)
         for consumer in _consumers(channel):
             latest: dict[int, tuple[int, Operation, Operation]] = {}

@@ -8,9 +8,12 @@ from __future__ import annotations
 import importlib
 import random
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from importlib.metadata import entry_points
 from typing import cast
 
+from planc_runtime.clients.flow_connection import FlowConnection
+from planc_runtime.clients.http_cookies import CookieJar
 from planc_runtime.clients.routing import RoutedConnection
 from planc_runtime.clients.spec import ClientSpec, Endpoint
 from planc_runtime.clients.transport import Transport
@@ -34,9 +37,19 @@ def connect(
 
     Raises CannotRun if the protocol is unknown or its library is not installed.
     """
-    transport = (spec.transport or transport_class(spec.over))(spec)
-    connection = RoutedConnection(spec, endpoints, transport, clock=clock, rng=rng, start=start)
-    return connection if spec.intercept is None else cast("Connection", spec.intercept(connection))
+    transport = transport_of(spec)
+    routed = RoutedConnection(spec, endpoints, transport, clock=clock, rng=rng, start=start)
+    connection = routed if spec.intercept is None else cast("Connection", spec.intercept(routed))
+    if any(each.flow is not None for each in spec.operations.values()):
+        return FlowConnection(spec, connection, clock)
+    return connection
+
+
+def transport_of(spec: ClientSpec) -> Transport:
+    """Return the transport of one logical client."""
+    if spec.cookies and spec.jar is None:
+        spec = replace(spec, jar=CookieJar())
+    return (spec.transport or transport_class(spec.over))(spec)
 
 
 def transport_class(over: str) -> Callable[[ClientSpec], Transport]:
@@ -45,9 +58,10 @@ def transport_class(over: str) -> Callable[[ClientSpec], Transport]:
         try:
             return cast("Callable[[ClientSpec], Transport]", getattr(load(module), name))
         except ModuleNotFoundError as missing:
+            extra = PROTOCOLS[over].extra
             raise CannotRun(
                 f"a client over {over} needs the Python package {missing.name!r}",
-                help=f"pip install {missing.name}",
+                help=f"pip install 'planc[{extra}]'" if extra else f"pip install {missing.name}",
             ) from missing
     for point in entry_points(group=GROUP, name=over):
         return cast("Callable[[ClientSpec], Transport]", point.load())

@@ -30,3 +30,13 @@ class Unsendable(NotSent):
     def __init__(self, reason: str) -> None:
         super().__init__(reason)
         self.word = f"cannot be sent: {reason}"
+
+
+class Rejected(NotSent):
+    """The server answered the request that opens a stream with another HTTP status."""
+
+    def __init__(self, status: int) -> None:
+        super().__init__(f"the server answered {status}")
+        self.status = status
+        self.word = f"stream refused: {status}"
+        self.lasting = status < 500

@@ -10,10 +10,12 @@ from __future__ import annotations
 import itertools
 from collections.abc import Callable, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import Any, cast
 
 from planc_runtime.clients.errors import NoResponse, NotSent
 from planc_runtime.clients.http_body import fields_of, lossy_fields, scan_json
+from planc_runtime.clients.http_cookies import NODES, CookieJar
 from planc_runtime.clients.http_encoder import RequestEncoder
 from planc_runtime.clients.http_parser import HttpResponse, ResponseParser, parse_simple_head
 from planc_runtime.clients.http_redirects import (
@@ -56,6 +58,7 @@ _NEVER_SERVED = frozenset({401, 429, 502, 503, 504})
 """Statuses with which a service rejects a request without accessing its data."""
 _MAX_CACHED_HEADS = 1024
 """Maximum number of cached response heads. The Date header makes a new one every second."""
+_Encoder = Callable[[Arguments], bytes | None]
 
 
 class HttpTransport:
@@ -64,10 +67,14 @@ class HttpTransport:
     def __init__(self, spec: ClientSpec) -> None:
         self._spec = spec
         self._requests = RequestEncoder(spec.headers)
+        self._jar = spec.jar
         self._pool = ConnectionPool(ResponseParser, spec.timeout * CONNECT_SHARE)
         self._origin: Endpoint | None = None
         """The destination of the last request, if it had an absolute URL."""
         self._nodes: Sequence[Endpoint] = ()
+        self._declares_202 = is_declared(spec, ACCEPTED)
+        self._outcomes: dict[tuple[str, int], Outcome] = {}
+        self._secure_hosts: set[str] = set()
         self._cached_request: tuple[OperationSpec, Scope, HttpRequest] | None = None
         """The most recent operation and arguments, with the request built from them."""
         self._heads: dict[bytes, int] = {}
@@ -151,7 +158,22 @@ class HttpTransport:
         if operation.template is None:
             return None
         requests = self._requests.compiled(operation.template, operation.parameters)
+        if requests is not None and self._jar is not None:
+            given = (*self._spec.headers, *operation.template.request.headers)
+            has_own = "cookie" in map(str.lower, given)
+            requests = None if has_own else partial(self._with_cookies, self._jar, requests)
         return None if requests is None else CompiledOperation(requests, self._value(operation))
+
+    def _with_cookies(
+        self, jar: CookieJar, requests: Callable[[str], _Encoder], host: str
+    ) -> _Encoder:
+        encode, secure = requests(host), host in self._secure_hosts
+
+        def request(args: Arguments) -> bytes | None:
+            data = encode(args)
+            return data and jar.inserted(data, secure=secure)
+
+        return request
 
     def _value(self, operation: OperationSpec) -> Callable[[bytes, Arguments], Any]:
         """Return a function that extracts the value from a complete, simple, successful
@@ -216,9 +238,10 @@ class HttpTransport:
             or head.length is None
             or not head.keep_alive
             or "content-encoding" in head.headers
+            or (self._jar is not None and "set-cookie" in head.headers)
         ):
             raise SlowPathRequired
-        unconfirmed = head.status == ACCEPTED and not is_declared(self._spec, ACCEPTED)
+        unconfirmed = head.status == ACCEPTED and not self._declares_202
         if unconfirmed or outcome_of_status(self._spec, head.status) is not Outcome.OK:
             raise SlowPathRequired
         if len(self._heads) >= _MAX_CACHED_HEADS:
@@ -233,7 +256,11 @@ class HttpTransport:
         status = response.status
         if 300 <= status < 400 or status in MISDIRECTED:
             return None
-        outcome = outcome_of_response(self._spec, operation, status)
+        if self._jar is not None and "set-cookie" in response.headers:
+            assert operation.template is not None
+            self._jar.store(response.headers, operation.template.path(scope))
+        if (outcome := self._outcomes.get(key := (operation.name, status))) is None:
+            outcome = self._outcomes[key] = outcome_of_response(self._spec, operation, status)
         fields = fields_of(response, operation.used_names)
         return self._build_reply(operation, outcome, scope, response, fields)
 
@@ -294,16 +321,27 @@ class HttpTransport:
             self._pending_result, self.sent = None, True
             if isinstance(result, Exception):
                 raise result
+            if self._jar is not None:
+                self._jar.store(result.headers, request.path)
             return cast("HttpResponse", result)
         host, self._origin = host_port(endpoint.address, endpoint.port), None
         if is_url(request.path):
             endpoint, host, request = split_url(request, endpoint.tls)
             self._origin = endpoint
+        site, secure = NODES, endpoint.tls is not None
+        if self._jar is not None:
+            if not any(endpoint.address in (each.address, each.node) for each in self._nodes):
+                site = NODES if self._origin is None else endpoint.address
+            if secure:
+                self._secure_hosts.add(host)
+            request = self._jar.added_to(request, self._spec.headers, secure=secure, host=site)
         data = self._requests.encode(host, request)
         connection = await self._pool.to(endpoint, endpoint.port)
         cast("ResponseParser", connection.reader).expect(request.method)
         self.sent = True
         response = cast("HttpResponse", await connection.ask(data))
+        if self._jar is not None:
+            self._jar.store(response.headers, request.path, site)
         if self._requests.closes(host, request):
             self._pool.drop(endpoint)
         return response

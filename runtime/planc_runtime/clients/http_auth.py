@@ -1,4 +1,4 @@
-"""HTTP transport with token authentication.
+"""Transport that logs in over HTTP, for a token or a session cookie.
 
 The client logs in at the target node before its first operation. It logs in again when a node
 rejects the token, for example after a restart or expiry.
@@ -10,13 +10,16 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from planc_runtime.clients.errors import NoResponse, NotSent
-from planc_runtime.clients.http import HttpTransport
+from planc_runtime.clients.connect import transport_of
+from planc_runtime.clients.errors import NoResponse, NotSent, Rejected
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
+from planc_runtime.clients.streams import MessageStream
+from planc_runtime.clients.transport import RedirectingTransport, Transport
+from planc_runtime.history.operation import REDIRECTS
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 
-UNAUTHORIZED = 401
+UNAUTHORIZED, FORBIDDEN = 401, 403
 _MAX_QUOTED = 120
 """Number of characters of a response that an error message quotes."""
 
@@ -29,6 +32,8 @@ class Login:
     operation: str
     arguments: tuple[Any, ...]
     headers: Callable[[str], Mapping[str, str]]
+    needs_token: bool = True
+    """False if the login only sets a cookie."""
 
 
 class LoginFailed(NotSent):
@@ -41,24 +46,25 @@ class LoginFailed(NotSent):
 
 
 class TokenAuthTransport:
-    """A transport that logs in and delegates to one HttpTransport per token."""
+    """A transport that logs in and delegates to one transport of its protocol per token."""
 
     def __init__(self, spec: ClientSpec, login: Login) -> None:
         self._spec = spec
         self._login = login
         # The login client may need a token of its own.
-        self._login_transport = (login.client.transport or HttpTransport)(login.client)
-        self._inner: HttpTransport | None = None
+        self._login_transport = transport_of(replace(login.client, jar=spec.jar))
+        self._inner: Any = None
         self._nodes: Sequence[Endpoint] = ()
 
     @property
     def sent(self) -> bool:
-        return self._inner is not None and self._inner.sent
+        return self._inner is not None and bool(self._inner.sent)
 
     def meet(self, nodes: Sequence[Endpoint]) -> None:
         """See `RedirectingTransport`."""
         self._nodes = nodes
-        self._login_transport.meet(nodes)
+        if isinstance(self._login_transport, RedirectingTransport):
+            self._login_transport.meet(nodes)
 
     async def prepare(self, endpoint: Endpoint) -> None:
         """Log in ahead of time, because servers make password checks deliberately slow."""
@@ -68,15 +74,40 @@ class TokenAuthTransport:
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
         fresh = self._inner is None
         await self.prepare(endpoint)
-        assert self._inner is not None
-        reply = await self._inner.ask(endpoint, operation, scope)
+        try:
+            reply: Reply = await self._inner.ask(endpoint, operation, scope)
+        except Rejected as refusal:
+            if not await self._logged_out(refusal) or fresh:
+                raise
+            return await self.ask(endpoint, operation, scope)
         if reply.fields.get("status") != UNAUTHORIZED or fresh:
             return reply
         # A 401 after a 303 rejects only the follow-up GET. The operation itself took effect.
-        rejected = not self._inner.applied and reply.outcome is not Outcome.UNKNOWN
+        applied = getattr(self._inner, "applied", False)
+        rejected = not applied and reply.outcome is not Outcome.UNKNOWN
         await self._inner.close()
         self._inner = None
         return await self.ask(endpoint, operation, scope) if rejected else reply
+
+    async def subscribe(
+        self, endpoint: Endpoint, operation: OperationSpec, scope: Scope
+    ) -> MessageStream:
+        """See `StreamingTransport`. After a rejected token, the next attempt logs in again."""
+        await self.prepare(endpoint)
+        try:
+            stream: MessageStream = await self._inner.subscribe(endpoint, operation, scope)
+        except Rejected as refusal:
+            await self._logged_out(refusal)
+            raise
+        return stream
+
+    async def _logged_out(self, refusal: Rejected) -> bool:
+        """Discard a token that was rejected. Many servers reject every handshake with 403."""
+        if refusal.status not in (UNAUTHORIZED, FORBIDDEN):
+            return False
+        await self._inner.close()
+        self._inner = None
+        return True
 
     async def drop(self, endpoint: Endpoint) -> None:
         await self._login_transport.drop(endpoint)
@@ -88,7 +119,7 @@ class TokenAuthTransport:
         if self._inner is not None:
             await self._inner.close()
 
-    async def _with_token(self, endpoint: Endpoint) -> HttpTransport:
+    async def _with_token(self, endpoint: Endpoint) -> Transport:
         """Log in. Every failure raises NotSent, because the operation itself has not been sent."""
         login = self._login
         operation = login.client.operations[login.operation]
@@ -97,16 +128,24 @@ class TokenAuthTransport:
             reply = await self._login_transport.ask(endpoint, operation, scope)
         except NoResponse as lost:
             raise NotSent(str(lost), silence=True) from lost
-        if reply.outcome is not Outcome.OK or not isinstance(reply.value, str):
+        if login.needs_token:
+            logged_in = reply.outcome is Outcome.OK and isinstance(reply.value, str)
+        else:
+            logged_in = bool(self._spec.jar) and (reply.succeeded or reply.error in REDIRECTS)
+        if not logged_in:
             raise LoginFailed(self._failure_reason(reply), lasting=reply.outcome is Outcome.FAIL)
-        transport = HttpTransport(replace(self._spec, headers=login.headers(reply.value)))
-        transport.meet(self._nodes)
+        headers = login.headers(reply.value)
+        transport = transport_of(replace(self._spec, headers=headers, transport=None))
+        if isinstance(transport, RedirectingTransport):
+            transport.meet(self._nodes)
         return transport
 
     def _failure_reason(self, reply: Reply) -> str:
         name = f"{self._login.client.name}.{self._login.operation}"
         if reply.outcome is Outcome.OK:
-            return f"{name} returned no text"
+            return (
+                f"{name} returned no text" if self._login.needs_token else f"{name} set no cookie"
+            )
         message = " ".join(str(reply.fields.get("text", "")).split())[:_MAX_QUOTED]
         return f"{name} ended {reply.outcome.value}: {reply.error}" + (
             f", {message}" if message else ""

@@ -52,7 +52,10 @@ class RequestEncoder:
         """Encode a request to a host. Raises InvalidRequest."""
         try:
             head, body = self._head(host, request), _body_of(request)
-            begin = f"{request.method} {_target(request.path)} HTTP/1.1\r\n".encode() + head.lines
+            begin = (
+                f"{request.method} {request_target(request.path)} HTTP/1.1\r\n".encode()
+                + head.lines
+            )
         except UnicodeEncodeError:
             raise InvalidRequest("the request has a lone surrogate, which is not UTF-8") from None
         if head.chunked:
@@ -80,16 +83,27 @@ class RequestEncoder:
 
         def to(host: str) -> Callable[[Arguments], bytes | None]:
             prefixes = template.prefixes.setdefault(host, {})
+            heads: list[_Head] = []
+
+            def prefix(scope: Scope) -> bytes | None:
+                """Return the bytes before the body, or the whole request if it has none."""
+                if not heads:
+                    heads.append(self._head(host, template.request))
+                head, path = heads[0], template.path(scope)
+                if head.chunked or head.closes or _PATH.fullmatch(path) is None:
+                    return None
+                begin = f"{method} {path} HTTP/1.1\r\n".encode() + head.lines
+                return begin if body else _with_body(method, begin, b"")
 
             def begun(args: Arguments) -> bytes | None:
                 names = dict(zip(parameters, args, strict=True))
                 value = None if at is None else args[at]
                 if type(value) is not str:
                     # Only strings are cached, because 1, 1.0 and true are the same dict key.
-                    return self._encode_prefix(host, template, names)
+                    return prefix(names)
                 if len(prefixes) >= _MAX_CACHED_HEADS:
                     prefixes.clear()
-                begin = prefixes[value] = self._encode_prefix(host, template, names)
+                begin = prefixes[value] = prefix(names)
                 return begin
 
             def request(args: Arguments) -> bytes | None:
@@ -108,17 +122,6 @@ class RequestEncoder:
 
         return to
 
-    def _encode_prefix(self, host: str, template: HttpTemplate, scope: Scope) -> bytes | None:
-        """Return the bytes before the body, or the whole bodiless request. None means: use
-        `encode`.
-        """
-        method, path = template.request.method, template.path(scope)
-        head = self._head(host, template.request)
-        if head.chunked or head.closes or _PATH.fullmatch(path) is None:
-            return None
-        begin = f"{method} {path} HTTP/1.1\r\n".encode() + head.lines
-        return begin if template.body else _with_body(method, begin, b"")
-
     def _head(self, host: str, request: HttpRequest) -> _Head:
         key = (host, request.method, request.has_json, *request.headers.items())
         if (head := self._heads.get(key)) is None:
@@ -135,16 +138,21 @@ def merge_headers(*layers: Mapping[str, str]) -> dict[str, str]:
     return dict(found.values())
 
 
+def checked_headers(headers: Mapping[str, str]) -> dict[str, str]:
+    """Return headers without the whitespace around their values. Raises InvalidRequest."""
+    for name, value in headers.items():
+        if _TOKEN.fullmatch(name) is None:
+            raise InvalidRequest(f"{name!r} is not a header name")
+        if _CONTROL.search(value):
+            raise InvalidRequest(f"the header {name} contains a line break or a control character")
+    return {name: value.strip(" \t") for name, value in headers.items()}
+
+
 def _head_of(request: HttpRequest, headers: Mapping[str, str]) -> _Head:
     if _TOKEN.fullmatch(request.method) is None:
         raise InvalidRequest(f"{request.method!r} is not an HTTP method")
     lines, values = [], {}
-    for name, given in headers.items():
-        if _TOKEN.fullmatch(name) is None:
-            raise InvalidRequest(f"{name!r} is not a header name")
-        if _CONTROL.search(given):
-            raise InvalidRequest(f"the header {name} contains a line break or a control character")
-        value = given.strip(" \t")
+    for name, value in checked_headers(headers).items():
         values[name.lower()] = value.lower()
         # A wrong length would make the rest of the body the start of the next request.
         if name.lower() != "content-length":
@@ -157,7 +165,7 @@ def _head_of(request: HttpRequest, headers: Mapping[str, str]) -> _Head:
     return _Head("".join(lines).encode(), "transfer-encoding" in values, closes)
 
 
-def _target(path: str) -> str:
+def request_target(path: str) -> str:
     """Return the request target: percent-encoded, and without a fragment."""
     if path == "*" or _PATH.fullmatch(path):
         return path

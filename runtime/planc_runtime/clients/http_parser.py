@@ -146,7 +146,7 @@ def parse_simple_head(data: bytes) -> ResponseHead | None:
         return None
     status = int(found[1])
     split = (line.partition(b":") for line in found[2].split(b"\r\n")[:-1])
-    headers = _join_headers((name, value.strip(b" \t")) for name, _, value in split)
+    headers = join_headers((name, value.strip(b" \t")) for name, _, value in split)
     framing = [name for name in ("content-length", "transfer-encoding") if name in headers]
     if len(framing) != 1 and not (status in _WITHOUT_BODY and not framing):
         return None
@@ -220,10 +220,10 @@ class _H11Parser:
 
 
 def _response(head: h11.Response | h11.InformationalResponse, body: list[bytes]) -> HttpResponse:
-    return HttpResponse(head.status_code, _join_headers(head.headers), b"".join(body))
+    return HttpResponse(head.status_code, join_headers(head.headers), b"".join(body))
 
 
-def _join_headers(pairs: Iterable[tuple[bytes, bytes]]) -> dict[str, str]:
+def join_headers(pairs: Iterable[tuple[bytes, bytes]]) -> dict[str, str]:
     """Return headers by lower-case name. Lines of one name form one list (RFC 9110, 5.3)."""
     headers: dict[str, str] = {}
     for raw_name, raw_value in pairs:

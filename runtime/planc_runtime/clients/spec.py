@@ -7,11 +7,15 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients.tls.config import TlsConfig
 from planc_vocabulary.operation_semantics import Meaning
 from planc_vocabulary.operation_verbs import canonical_verb
+
+if TYPE_CHECKING:
+    from planc_runtime.clients.flow_steps import FlowSpec
+    from planc_runtime.clients.http_cookies import CookieJar
 
 Scope = Mapping[str, Any]
 """The names that an operation's expressions can use: its parameters and the response fields."""
@@ -149,6 +153,13 @@ class OperationSpec:
     fast_returns: Callable[[Scope], Any] | None = None
     """A faster equivalent of `returns`. It may raise to fall back."""
     absent_when: Callable[[Scope], bool] | None = None
+    only_when: Callable[[Scope], bool] | None = None
+    """Selects the messages of a stream that concern the operation."""
+    resume: Callable[[Scope], Any] | None = None
+    """Returns the position after a message, from which a new connection continues."""
+    resume_from: Any = None
+    """The position before the first message."""
+    flow: FlowSpec | None = None
 
     @property
     def conditions(self) -> list[Callable[[Scope], bool]]:
@@ -205,3 +216,6 @@ class ClientSpec:
     ok_on: frozenset[str] = frozenset()
     intercept: Callable[[Any], Any] | None = None
     """Wraps each connection, so that a control can change requests and responses."""
+    cookies: bool = False
+    jar: CookieJar | None = None
+    """The cookies of one logical client. With `cookies`, a connection creates it if needed."""

@@ -90,6 +90,13 @@ class Controller:
         )
         return replace(spec, intercept=intercept)
 
+    def deliver(self, workload: str, subscriber: int, record: Callable[[], None]) -> None:
+        """Pass a message of a stream to its subscriber."""
+        if self._defect is None:
+            record()
+        else:
+            self._defect.deliver(workload, subscriber, record)
+
     async def http(
         self, method: str, url: str, seconds: float, exchange: Exchange
     ) -> dict[str, Any]:

@@ -5,9 +5,10 @@ detect.
 from __future__ import annotations
 
 from collections import Counter
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Any
 
+from planc_runtime.checkers import STREAM_PROPERTIES
 from planc_runtime.controls.controls_for_conditions import CallLog, condition_requirements
 from planc_runtime.controls.controls_for_cross_service import cross_service_requirements
 from planc_runtime.controls.detection_requirement_types import Requirement, Requirements, Subject
@@ -27,7 +28,7 @@ from planc_runtime.plan.expectations import (
 from planc_runtime.plan.expr import Binary, subexpressions, value_of
 from planc_runtime.plan.scope import Missing
 from planc_vocabulary.controls.argument_parser import ControlSettings
-from planc_vocabulary.controls.catalog import CONTROLS
+from planc_vocabulary.controls.catalog import CONTROLS, READS, WRITES
 from planc_vocabulary.controls.controls_by_property import PROPERTY_CONTROLS
 from planc_vocabulary.measures import MEASURES_BY_LABEL, MeasureControls
 
@@ -38,6 +39,14 @@ _MARGIN = 1.2
 """A late response exceeds the limit by this factor."""
 _SLOWDOWN = 3
 _LEAST_DELAY = 0.001
+
+
+@dataclass(frozen=True, slots=True)
+class FlowCheck:
+    """An `expect` step in a flow of a workload."""
+
+    workload: Workload
+    flow: str
 
 
 class Derivation:
@@ -51,6 +60,8 @@ class Derivation:
         self._measured = measured
 
     def of(self, expectation: Any, window: Window | None) -> Requirements:
+        if isinstance(expectation, FlowCheck):
+            return _flow_requirements(expectation)
         if not any(isinstance(part, RunExpectation) for part in subexpressions(expectation)):
             return condition_requirements(expectation, self._line, self._calls, self._run)
         match expectation:
@@ -83,8 +94,13 @@ class Derivation:
         verbs = {
             w.client.operations[operation].meaning.verb
             for w in workloads
-            for operation in w.mix or w.client.operations
+            for named in w.mix or w.client.operations
+            for operation in w.client.operations_within(named)
         }
+        # A stream has delivered its messages before a fault can destroy them.
+        streams = name in STREAM_PROPERTIES and any(w.subscribers for w in workloads)
+        ignored = {"lost-data"} if streams and "dequeue" not in verbs else set()
+        verbs |= {"watch"} if streams else set()
         if not workloads or name == _NO_LOST_WRITES:
             verbs |= {call.verb for call in self._calls.calls}
         # Calls made during a workload are often outside its history, so only its effects count.
@@ -97,6 +113,7 @@ class Derivation:
                 relevant=not CONTROLS[control].verbs or bool(CONTROLS[control].verbs & verbs),
             )
             for control in PROPERTY_CONTROLS.get(name, ())
+            if control not in ignored
         )
         return Requirements(items, "its controls act on operations that the scenario does not send")
 
@@ -135,6 +152,9 @@ class Derivation:
             case "late-responses":
                 delay = max(limit * _MARGIN, _LEAST_DELAY)
                 return Requirement(ControlSettings(name, delay, _late_share(measure.stat)), subject)
+            case "late-deliveries":
+                settings = ControlSettings(name, max(limit * _MARGIN, _LEAST_DELAY))
+                return Requirement(settings, replace(subject, operation=""))
             case "no-recovery":
                 return self._no_recovery(measure, subject)
             case "error-responses" | "false-successes":
@@ -183,6 +203,20 @@ class Derivation:
             return float(value_of(value, self._run.scope()))
         except (Missing, TypeError, ValueError):
             return None
+
+
+def _flow_requirements(check: FlowCheck) -> Requirements:
+    """Require a flow that reads what it has written to notice if the write is dropped."""
+    client = check.workload.client
+    verbs = [client.operations[each].meaning.verb for each in client.operations_within(check.flow)]
+    written = next((at for at, verb in enumerate(verbs) if at and verb in WRITES), len(verbs))
+    requirement = Requirement(
+        ControlSettings("dropped-writes"),
+        Subject(frozenset({check.workload.name})),
+        shared=True,
+        relevant=not READS.isdisjoint(verbs[written:]),
+    )
+    return Requirements((requirement,), "its flow has no write that a read follows")
 
 
 def property_of(expectation: Any) -> str | None:

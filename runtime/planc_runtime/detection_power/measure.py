@@ -59,6 +59,8 @@ def with_power(
     A verdict that the checker has already marked as vacuous gets the reason and the remedy. Any
     other verdict is returned unchanged.
     """
+    if "subscribers" in verdict.data:
+        return verdict  # Every owed message is checked, and a run without one is inconclusive.
     method = method_of(name, history, options)
     if method is not None and (untested := verdict.data.get(UNTESTED)):
         reason = reason_of(history, method.no_position)

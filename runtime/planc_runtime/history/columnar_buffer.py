@@ -22,6 +22,7 @@ class Invocation(NamedTuple):
     f: str
     workload: str = ""
     means: Meaning | None = None
+    extra: dict[str, Any] | None = None
 
 
 class Completion(NamedTuple):
@@ -139,6 +140,7 @@ class Columns:
                 end.error,
                 invocation.workload,
                 end.node,
+                invocation.extra or {},
                 began=began,
                 ended=ended[position] if over else -1,
                 means=invocation.means,

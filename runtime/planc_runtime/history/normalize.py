@@ -11,12 +11,13 @@ from planc_runtime.history.collection_type_inference import ADDS, normalize_coll
 from planc_runtime.history.history import History
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.operation import Operation
+from planc_runtime.history.operation_kinds import checked_operations
 from planc_vocabulary.operation_verbs import canonical_verb
 
 
 def normalize_history(history: History) -> History:
     """Return a normalized history, or the same object if it is already normalized."""
-    operations = with_absences(history.operations, as_data=True)
+    operations = with_absences(checked_operations(history.operations), as_data=True)
     # Two comprehensions are much faster than a function call per operation.
     names = {operation.f for operation in operations}
     declared = [operation for operation in operations if operation.means is not None]

@@ -107,3 +107,18 @@ class HasFastPath(Protocol):
 
         Use `invoke` for every call that the sender does not send.
         """
+
+
+class RequestJournal(Protocol):
+    """The recorder of the requests within a client's flows."""
+
+    def begin_flow(self, verb: str) -> None: ...
+    def begin(self, operation: str, args: tuple[Any, ...], now: float) -> None: ...
+    def end(self, reply: Reply, now: float) -> None: ...
+
+
+@runtime_checkable
+class RunsFlows(Protocol):
+    """A connection on which one operation can consist of several requests."""
+
+    def record_requests(self, journal: RequestJournal) -> None: ...

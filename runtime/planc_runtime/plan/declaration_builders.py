@@ -39,6 +39,7 @@ from planc_runtime.plan.entities import (
     Status,
     Steps,
     Stop,
+    Subscribers,
     Token,
     Transition,
     Values,
@@ -227,6 +228,9 @@ def operation(
     fails_when: Any = None,
     unknown_when: Any = None,
     means: str | None = None,
+    only_when: Any = None,
+    resume: Any = None,
+    resume_from: Any = None,
 ) -> Operation:
     """Declare one operation of a client.
 
@@ -235,7 +239,16 @@ def operation(
     """
     parsed_meaning = None if means is None else parse_meaning(means)
     return Operation(
-        name, tuple(parameters), action, returns, fails_when, unknown_when, parsed_meaning
+        name,
+        tuple(parameters),
+        action,
+        returns,
+        fails_when,
+        unknown_when,
+        parsed_meaning,
+        only_when,
+        resume,
+        resume_from,
     )
 
 
@@ -260,6 +273,7 @@ def client(
     absent_on: Sequence[str] = (),
     absent_when: Any = None,
     lease: float | None = None,
+    cookies: bool = False,
 ) -> Client:
     """Declare a client of a cluster."""
     for status in absent_on:
@@ -285,6 +299,7 @@ def client(
         ok_on=tuple(ok_on),
         absent_when=absent_when,
         lease=lease,
+        cookies=cookies,
     )
 
 
@@ -336,6 +351,18 @@ def generator_spec(like: Any, unlike: Any, python: str | None) -> GeneratorSpec:
     return GeneratorSpec("like", like) if unlike is None else GeneratorSpec("unlike", unlike)
 
 
+def subscribers(
+    count: Any,
+    client: Client,
+    operation: str,
+    *,
+    on: Cluster | None = None,
+    reconnect: float | None = None,
+) -> Subscribers:
+    """Describe the subscribers of each key of a workload. `reconnect` is in seconds."""
+    return Subscribers(count, client, operation, on, reconnect)
+
+
 def workload(
     name: str,
     *,
@@ -352,6 +379,7 @@ def workload(
     timeout: Any = None,
     nodes: Any = None,
     processes: Any = 1,
+    subscribers: Sequence[Subscribers] = (),
 ) -> Workload:
     """Declare a workload. It is open-loop if it has a rate."""
     return Workload(
@@ -359,6 +387,7 @@ def workload(
         on,
         client,
         clients=clients,
+        subscribers=tuple(subscribers),
         rate=rate,
         think=think,
         mix=mix or {},

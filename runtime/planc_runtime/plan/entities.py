@@ -9,6 +9,7 @@ from typing import Any
 from planc_runtime.interfaces.container import Container
 from planc_runtime.plan.compose_reference import ComposeReference
 from planc_runtime.plan.expr import Expr
+from planc_runtime.plan.flows import Flow, FlowCall
 from planc_runtime.plan.lifecycle_settings import Dependency, Job, RestartPolicy
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.nodeset import NodeSet
@@ -189,6 +190,9 @@ class Operation:
     unknown_when: Any = None
     means: Meaning | None = None
     """None if the module does not declare semantics. They are then inferred from the names."""
+    only_when: Any = None
+    resume: Any = None
+    resume_from: Any = None
 
     @property
     def meaning(self) -> Meaning:
@@ -240,6 +244,13 @@ class Client:
     """The condition on a response that means that the key does not exist."""
     lease: float | None = None
     """Seconds after which the server releases a lock automatically."""
+    cookies: bool = False
+
+    def operations_within(self, name: str) -> list[str]:
+        """Return the name of an operation, followed by those that it calls if it is a flow."""
+        action = self.operations[name].action
+        steps = action.steps if isinstance(action, Flow) else ()
+        return [name, *(step.operation for step in steps if isinstance(step, FlowCall))]
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -285,6 +296,17 @@ class Values:
 
 
 @dataclass(frozen=True, eq=False, slots=True)
+class Subscribers:
+    count: Any
+    """The number of subscribers of each key."""
+    client: Client
+    operation: str
+    on: Cluster | None = None
+    reconnect: float | None = None
+    """Seconds after which a subscriber leaves its connection."""
+
+
+@dataclass(frozen=True, eq=False, slots=True)
 class Workload:
     name: str
     on: Cluster
@@ -302,6 +324,7 @@ class Workload:
     nodes: Any = None
     """The target nodes. None means all nodes."""
     processes: Any = 1
+    subscribers: tuple[Subscribers, ...] = ()
 
     @property
     def key_name(self) -> str:

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.plan.expr import AsyncExpr, describe
+from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.location import SourceLocation, caller_location
 from planc_runtime.plan.url_encoding import as_url_template
 
@@ -121,6 +122,7 @@ Request = (
     | Line
     | Python
     | ProtocolRequest
+    | Flow
 )
 
 

@@ -16,6 +16,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from planc_runtime.history.operation_kinds import FLOW, FLOW_PROCESS, KIND
 from planc_runtime.report.jsonl_reader import read_records
 
 LIMIT = 100_000
@@ -64,6 +65,10 @@ class Columns:
     call: array[int] = field(default_factory=lambda: array("l"))
     answer: array[int] = field(default_factory=lambda: array("l"))
     workload: array[int] = field(default_factory=lambda: array("l"))
+    kind: array[int] = field(default_factory=lambda: array("l"))
+    """The word of `history.operation_kinds`, which is empty for a plain operation."""
+    flow: array[int] = field(default_factory=lambda: array("q"))
+    """The index of the flow that a request belongs to, or -1."""
     words: StringTable = field(default_factory=StringTable)
 
     def __len__(self) -> int:
@@ -80,6 +85,7 @@ SORTED = ("index", "due")
 def read_columns(path: Path) -> Columns:
     """Read `history.jsonl` line by line, skipping malformed lines."""
     columns = Columns()
+    flows: dict[Any, int] = {}
     for row in read_records(path, "intended"):
         due = float(row["intended"])
         completed = row.get("completed")
@@ -96,6 +102,13 @@ def read_columns(path: Path) -> Columns:
         columns.call.append(number(_call(row)))
         columns.answer.append(number(_answer(row)))
         columns.workload.append(number(str(row.get("workload") or "")))
+        extra = row["extra"] if isinstance(row.get("extra"), dict) else {}
+        columns.kind.append(number(str(extra.get(KIND, ""))))
+        if extra.get(KIND) == FLOW:
+            flows[str(columns.process[-1])] = columns.index[-1]
+        columns.flow.append(
+            flows.get(str(extra[FLOW_PROCESS]), -1) if FLOW_PROCESS in extra else -1
+        )
     return columns
 
 
@@ -131,6 +144,23 @@ def chosen(columns: Columns, evidence: Collection[int], limit: int) -> Sequence[
     order = sorted(range(len(columns)), key=lambda i: (columns.due[i], columns.index[i]))
     if len(order) <= limit:
         return order
+    requests: dict[int, list[int]] = {}
+    for i in order:
+        if columns.flow[i] >= 0:
+            requests.setdefault(columns.flow[i], []).append(i)
+    if not requests:
+        return _sample(columns, order, evidence, limit)
+    # A flow is shown with all of its requests.
+    whole = [i for i in order if columns.flow[i] < 0]
+    cited = {columns.flow[i] for i in order if columns.index[i] in evidence}
+    selected = set(_sample(columns, whole, {*evidence, *cited}, limit * len(whole) // len(order)))
+    selected.update([each for i in selected for each in requests.get(columns.index[i], ())])
+    return [i for i in order if i in selected]
+
+
+def _sample(
+    columns: Columns, order: Sequence[int], evidence: Collection[int], limit: int
+) -> Sequence[int]:
     selected = {i for i in order if columns.index[i] in evidence}
     notable = [i for i in order if columns.outcome[i] != 0 and i not in selected]
     selected.update(_sample_evenly(notable, max(0, limit // 2 - len(selected))))
@@ -159,6 +189,9 @@ def encoded(columns: Columns, evidence: Collection[int], limit: int = LIMIT) -> 
         if name in ("node", "call", "answer", "workload"):
             values = [words.number(columns.words.texts[value]) for value in values]
         found[name] = _differences(values) if name in SORTED else values
+    if any(columns.words.texts[kind] for kind in set(columns.kind)):
+        found["kind"] = [words.number(columns.words.texts[columns.kind[i]]) for i in rows]
+        found["flow"] = [columns.flow[i] for i in rows]
     return {**found, "words": words.texts}
 
 
@@ -167,7 +200,7 @@ def _differences(values: Sequence[int]) -> list[int]:
 
 
 def bands(columns: Columns, length: float) -> dict[str, Any]:
-    """Count all operations in bins of their intended start.
+    """Count the operations in bins of their intended start, without requests and stream events.
 
     `p50` and `p99` are the latencies of ok operations in microseconds, or None for a slice without
     any. They use their own slices, `slice` seconds wide, which hold enough operations for a
@@ -177,7 +210,10 @@ def bands(columns: Columns, length: float) -> dict[str, Any]:
     slices = min(BINS, max(FEWEST_SLICES, len(columns) // PER_SLICE))
     counts = [[0] * BINS for _ in OUTCOMES]
     took: list[list[int]] = [[] for _ in range(slices)]
+    counted = {at for at in set(columns.kind) if columns.words.texts[at] in ("", FLOW)}
     for i in range(len(columns)):
+        if columns.kind and columns.kind[i] not in counted:
+            continue
         place = min(BINS - 1, max(0, int(columns.due[i] / MICRO / width)))
         counts[columns.outcome[i]][place] += 1
         if columns.took[i] != NEVER and columns.outcome[i] == 0:
@@ -188,10 +224,10 @@ def bands(columns: Columns, length: float) -> dict[str, Any]:
         "width": width,
         "slice": width * BINS / slices,
         **dict(zip(OUTCOMES, counts, strict=True)),
-        "p50": [_rank(slice_, 0.5) for slice_ in took],
-        "p99": [_rank(slice_, 0.99) for slice_ in took],
+        "p50": [rank(slice_, 0.5) for slice_ in took],
+        "p99": [rank(slice_, 0.99) for slice_ in took],
     }
 
 
-def _rank(values: Sequence[int], share: float) -> int | None:
+def rank(values: Sequence[int], share: float) -> int | None:
     return values[min(len(values) - 1, int(share * len(values)))] if values else None

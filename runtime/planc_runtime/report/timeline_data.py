@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.report import inline_assets
+from planc_runtime.report.flow_summary import flow_rows
 from planc_runtime.report.model import PlanReport, ScenarioReport
 from planc_runtime.report.node_logs import HEAD, TAIL, Log, read_logs
 from planc_runtime.report.node_messages import read_messages
@@ -112,6 +113,7 @@ def _data(
         ],
         "operations": encoded(columns, evidence, limit),
         "bands": bands(columns, scenario_events.length),
+        "flows": flow_rows(columns),
         "evidence": sorted(evidence),
         "culprits": sorted(culprits),
         "logs": [

@@ -12,9 +12,14 @@ from dataclasses import dataclass, field
 from typing import Any, Protocol
 
 from planc_runtime.history.columnar_buffer import Columns, Completion
-from planc_runtime.interfaces.client import Connection, FastSender, HasFastPath, Reply
+from planc_runtime.interfaces.client import Connection, FastSender, HasFastPath, Reply, RunsFlows
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.workloads.operation_generator import GeneratedOperation, OperationGenerator
+from planc_runtime.workloads.operation_generator import (
+    GeneratedOperation,
+    OperationGenerator,
+    invocation_of,
+)
+from planc_runtime.workloads.request_journal import FlowJournal
 from planc_runtime.workloads.spec import LoadSpec
 
 
@@ -133,6 +138,15 @@ class Client:
             for name in run.spec.mix:
                 if (sends := connection.sender(name, self)) is not None:
                     self._senders[name] = sends
+        if isinstance(connection, RunsFlows):
+            requests = {
+                each.name: invocation_of(each, run.spec)
+                for shape in run.spec.operations.values()
+                for each in shape.requests
+            }
+            connection.record_requests(
+                FlowJournal(run.columns, requests, lambda: self._process, self._renew_process)
+            )
         # Attributes that every operation needs are looked up once.
         self._clock, self._next = run.clock, run.arguments.next
         self._begin, self._end = run.columns.begin, run.columns.end
@@ -281,14 +295,18 @@ class Client:
             if self._needs_replies:
                 run.arguments.ended(self._op, self._process, reply)
             if outcome is Outcome.UNKNOWN:
-                process, self._process = self._process, next(run.processes)
-                run.arguments.replaced(process, self._process)
+                self._renew_process()
             if reply.succeeded:
                 self._scheduler.idle(self, now)
             else:
                 self._scheduler.failed(self, now)
         except Exception as error:
             run.fail(error)
+
+    def _renew_process(self) -> int:
+        process, self._process = self._process, next(self._run.processes)
+        self._run.arguments.replaced(process, self._process)
+        return self._process
 
 
 async def _raise(error: Exception) -> None:

@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from planc_runtime.history.columnar_buffer import Invocation
+from planc_runtime.history.operation_kinds import FLOW, KIND
 from planc_runtime.history.padding_compression import FILL
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -109,8 +110,8 @@ class OperationGenerator:
             rule.replaced(process, successor)
 
     def _kind(self, name: str) -> OperationKind:
-        meaning = self._spec.operations[name].meaning
-        invocation = Invocation(name, self._spec.name, explicit_meaning(name, meaning))
+        shape = self._spec.operations[name]
+        meaning, invocation = shape.meaning, invocation_of(shape, self._spec)
         return OperationKind(name, meaning, invocation, self._argument_generator(name, meaning))
 
     def _argument_generator(self, name: str, meaning: Meaning) -> Callable[[int], tuple[Any, ...]]:
@@ -198,6 +199,12 @@ def _chooser(
     # If rounding exceeds the total weight, the last kind is chosen.
     every = (*kinds, kinds[-1])
     return lambda: every[bisect_right(shares, random() * total)]
+
+
+def invocation_of(shape: OperationShape, spec: LoadSpec) -> Invocation:
+    """Return the history's descriptor of an operation in a workload."""
+    means = shape.meaning if spec.subscribed else explicit_meaning(shape.name, shape.meaning)
+    return Invocation(shape.name, spec.name, means, {KIND: FLOW} if shape.requests else None)
 
 
 def explicit_meaning(name: str, meaning: Meaning) -> Meaning | None:

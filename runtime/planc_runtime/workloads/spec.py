@@ -86,6 +86,8 @@ class OperationShape:
     parameters: tuple[str, ...]
     means: Meaning | None = None
     """None means that the semantics are inferred from the names."""
+    requests: tuple[OperationShape, ...] = ()
+    """The operations that it calls if it is a flow."""
 
     @property
     def meaning(self) -> Meaning:
@@ -147,6 +149,8 @@ class LoadSpec:
     """True if the workload keeps a backlog of messages in a queue."""
     grants: Grants | None = None
     """Shared by the loads of a scenario that acquires locks."""
+    subscribed: bool = False
+    """True if the workload has subscribers, whose checkers need the role of every argument."""
 
     @property
     def most(self) -> float:

@@ -6,6 +6,7 @@ from . import (
     orders,
     registers,
     resources,
+    streams,
     transactions,
     upgrades,
     windows,
@@ -22,6 +23,7 @@ FAMILIES = {
         transactions,
         resources,
         orders,
+        streams,
     )
     for family in module.FAMILIES
 }

@@ -14,6 +14,7 @@ from planc.analysis.protocols.base import ProtocolModule
 from planc_vocabulary.protocols import REQUEST_FORMS
 
 
-def module_for(form: str) -> ProtocolModule:
-    """Return the module of the protocol that defines a request form."""
-    return cast("ProtocolModule", import_module(f"{__name__}.{REQUEST_FORMS[form]}"))
+def module_for(form: str, protocol: str = "") -> ProtocolModule:
+    """Return the module of the protocol that defines a request form, or that redefines it."""
+    name = protocol if (protocol, form) == ("websocket", "http") else REQUEST_FORMS[form]
+    return cast("ProtocolModule", import_module(f"{__name__}.{name}"))

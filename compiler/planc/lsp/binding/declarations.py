@@ -147,6 +147,13 @@ class DeclarationBinder(StatementBinder):
             match each:
                 case n.Setting(word="client"):
                     pass
+                case n.Subscribers(operation=operation):
+                    owner = self.declared(each.client) if each.client else client
+                    owners = (owner,) if owner else ()
+                    self.name(operation, Member(owners, "operation", operation.id))
+                    if each.on is not None:
+                        self.declared(each.on)
+                    self.visit_children(each, "client", "operation", "on")
                 case n.Mix(parts=parts):
                     for operation, share in parts:
                         owners = (client,) if client else ()
@@ -187,8 +194,23 @@ class DeclarationBinder(StatementBinder):
         self.open(node.span.end)
         for each in node.parameters:
             self.local(each, "parameter", node)
-        self.visit_children(node, "name", "parameters")
+        if isinstance(node.action, n.Flow):
+            for step in node.action.steps:
+                self.flow_step(client, step)
+        else:
+            self.visit_all(node.action)
+        self.visit_children(node, "name", "parameters", "action")
         self.close()
+
+    def flow_step(self, client: n.Name, step: n.Node) -> None:
+        if not isinstance(step, n.FlowCall):
+            self.visit(step)
+            return
+        self.name(step.operation, Member((Declared(client.id),), "operation", step.operation.id))
+        self.visit_all(step.arguments)
+        if step.name is not None:
+            self.local(step.name, "variable", step)
+        self.visit_children(step, "name", "operation", "arguments")
 
     def scenario(self, node: n.Scenario) -> None:
         for loop in node.loops:

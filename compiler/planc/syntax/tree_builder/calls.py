@@ -101,12 +101,42 @@ class Calls(Expressions):
     def option_header(self, span: Span, children: Children) -> Option:
         return Option("headers", span, (children[0], children[1]))
 
+    def option_resume(self, span: Span, children: Children) -> Option:
+        return Option("resume", span, n.Resume(span, *children))
+
+    def flow(self, span: Span, children: Children) -> n.Flow:
+        return n.Flow(span, tuple(children))
+
+    def flow_call(self, span: Span, children: Children) -> n.FlowCall:
+        name, operation, arguments, *poll = children
+        return n.FlowCall(span, name, operation, arguments or (), *poll)
+
+    def flow_expect(self, span: Span, children: Children) -> n.FlowExpect:
+        return n.FlowExpect(span, children[0])
+
+    def flow_wait(self, span: Span, children: Children) -> n.FlowWait:
+        return n.FlowWait(span, children[0])
+
+    def subscribers(self, span: Span, children: Children) -> n.Subscribers:
+        count, path, on, reconnect = children
+        client, _, operation = path.id.rpartition(".")
+        middle = path.span.end - len(operation)
+        owner = n.Name(self.span(path.span.start, middle - 1), client) if client else None
+        name = n.Name(self.span(middle, path.span.end), operation)
+        return n.Subscribers(span, count, owner, name, on, reconnect)
+
 
 def _option(name: str) -> Callable[..., Option]:
     return lambda self, span, children: Option(name, span, children[0])
 
 
-for _rule, _name in {"for": "duration", "fails": "fails_when", "unknown": "unknown_when"}.items():
+for _rule, _name in {
+    "for": "duration",
+    "fails": "fails_when",
+    "unknown": "unknown_when",
+    "only": "only_when",
+    "form": "form_fields",
+}.items():
     setattr(Calls, f"option_{_rule}", _option(_name))
 for _name in (
     "port",
@@ -119,5 +149,6 @@ for _name in (
     "every",
     "returns",
     "cut",
+    "multipart",
 ):
     setattr(Calls, f"option_{_name}", _option(_name))

@@ -18,6 +18,7 @@ from planc_runtime.checkers.measures.sample_filtering_and_reclassification impor
 from planc_runtime.checkers.measures.time_slice_metrics import measure_part
 from planc_runtime.history import History, Operation, Timeline, Window
 from planc_runtime.history.http_not_found import with_absences
+from planc_runtime.history.operation_kinds import FLOW, REQUEST, kind_of
 from planc_runtime.history.windows import NO_RESPONSE
 from planc_vocabulary.measures import MEASURES_BY_LABEL, METRIC
 
@@ -25,6 +26,7 @@ MEASURES = tuple(label for label in MEASURES_BY_LABEL if label != METRIC)
 """The names that `measure` accepts. Metrics have their own entry point, `of_metric`."""
 _NAMES_BY_FORM = {row.form: label for label, row in MEASURES_BY_LABEL.items()}
 _PER_NODE_MEASURE = "share of requests"
+_OF_REQUESTS = frozenset({_PER_NODE_MEASURE, "staleness"})
 
 
 def measure(
@@ -74,8 +76,13 @@ def measure(
 def counted(name: str, operations: Iterable[Operation], of: str | None) -> list[Operation]:
     """Return the operations that a measure considers, which excludes the engine's final reads."""
     function = None if name == _PER_NODE_MEASURE else of
+    # A flow and its requests are the same work, so only one of them counts unless it is named.
+    left_out = "" if function else FLOW if name in _OF_REQUESTS else REQUEST
     return [
-        o for o in operations if (o.f != "final_read" or o.workload) and function in (None, o.f)
+        o
+        for o in operations
+        if (o.f != "final_read" or o.workload) and function in (None, o.f)
+        if not o.extra or kind_of(o) != left_out
     ]
 
 

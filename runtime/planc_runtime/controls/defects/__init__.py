@@ -29,6 +29,7 @@ DEFECTS: dict[str, type[Defect]] = {
     "duplicated-deliveries": coordination_defect_injectors.DuplicatedDeliveries,
     "missed-deliveries": coordination_defect_injectors.MissedDeliveries,
     "late-responses": responses.LateResponses,
+    "late-deliveries": responses.LateDeliveries,
     "error-responses": responses.ErrorResponses,
     "false-successes": responses.FalseSuccesses,
     "slowdown": responses.Slowdown,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Hashable, Sequence
+from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -70,6 +70,13 @@ class Defect:
     async def alter(self, request: Request) -> Reply:
         """Handle a request that the defect applies to."""
         return await self.send(request)
+
+    def deliver(self, workload: str, subscriber: int, record: Callable[[], None]) -> None:
+        """Handle a message of a stream. `record` makes its subscriber receive it."""
+        record()
+
+    def record_delivery(self, workload: str) -> None:
+        self.effects.append(Effect(self.now(), self.now(), Origin(workload)))
 
     def observe(self, request: Request, reply: Reply) -> None:
         """Observe a request and the response that its client receives."""

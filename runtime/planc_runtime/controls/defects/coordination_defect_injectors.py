@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections import Counter
+from collections.abc import Callable
 from dataclasses import replace
 
 from planc_runtime.controls.defects.base import Defect, elements, succeeded
@@ -96,6 +98,12 @@ def _delivers(reply: Reply) -> bool:
 class DuplicatedDeliveries(Defect):
     idle = "no client asked again after it had received a message or an event"
 
+    def deliver(self, workload: str, subscriber: int, record: Callable[[], None]) -> None:
+        record()
+        if not self.effects or self.rng.random() < 0.1:
+            self.record_delivery(workload)
+            record()
+
     async def alter(self, request: Request) -> Reply:
         slot, start = ("delivered", request.name, request.key), self.now()
         if slot in request.session:
@@ -112,6 +120,17 @@ class DuplicatedDeliveries(Defect):
 
 class MissedDeliveries(Defect):
     idle = "no client received two messages or events"
+
+    def __init__(self, settings: ControlSettings, run: Run) -> None:
+        super().__init__(settings, run)
+        self._received: Counter[int] = Counter()
+
+    def deliver(self, workload: str, subscriber: int, record: Callable[[], None]) -> None:
+        self._received[subscriber] += 1
+        if self._received[subscriber] % _MISSED_PERIOD == 2:
+            self.record_delivery(workload)
+        else:
+            record()
 
     async def alter(self, request: Request) -> Reply:
         slot, start = ("deliveries", request.name, request.key), self.now()

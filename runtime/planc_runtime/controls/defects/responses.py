@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
+from collections.abc import Callable
 
 from planc_runtime.controls.defects.base import Defect, response_fields
 from planc_runtime.controls.interception import Request
@@ -41,6 +42,14 @@ class LateResponses(Defect):
         if self.settings.delay > left:
             return Reply(Outcome.UNKNOWN, error="timeout", node=reply.node)
         return reply
+
+
+class LateDeliveries(Defect):
+    idle = "no subscriber received a message"
+
+    def deliver(self, workload: str, subscriber: int, record: Callable[[], None]) -> None:
+        self.record_delivery(workload)
+        asyncio.get_running_loop().call_later(self.settings.delay, record)
 
 
 class Slowdown(LateResponses):

@@ -7,13 +7,16 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Coroutine, Mapping, Sequence
 from contextlib import asynccontextmanager
+from dataclasses import replace
 from socket import gaierror
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 from planc_runtime.clients.connect import connect
 from planc_runtime.clients.error_hints import suggest_fix
 from planc_runtime.clients.errors import NoResponse as NoAnswer
 from planc_runtime.clients.errors import NotSent
+from planc_runtime.clients.flow_steps import VIOLATED, flow_steps
+from planc_runtime.clients.http_cookies import CookieJar
 from planc_runtime.clients.http_encoder import InvalidRequest
 from planc_runtime.clients.http_step_client import send
 from planc_runtime.clients.tls.errors import failure_text
@@ -39,8 +42,10 @@ from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.plan.entities import Client, Schedule
 from planc_runtime.plan.expr import evaluate
+from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.requests import NOTHING, Http
 from planc_runtime.plan.url_encoding import as_url_template
+from planc_vocabulary.operation_verbs import VERBS
 
 T = TypeVar("T")
 
@@ -88,6 +93,8 @@ class CallExecutor:
         self._callers = callers
         self._idle: dict[tuple[Client, str, tuple[tuple[str, int], ...]], list[Connection]] = {}
         """The idle connections. A connection carries one operation at a time."""
+        self._jars: dict[tuple[Client, str], CookieJar] = {}
+        """The cookies of each client on each caller host, which outlast its connections."""
 
     async def close(self) -> None:
         for connections in self._idle.values():
@@ -152,6 +159,9 @@ class CallExecutor:
         self, client: Client, operation: str, values: Sequence[Any], on: Any, origin: Any
     ) -> Reply:
         nodes, host = await self._nodes(client, on), await self._host(origin)
+        declared = client.operations.get(operation)
+        if declared and isinstance(declared.action, Flow) and declared.meaning.verb not in VERBS:
+            return _unless_violated(await self._flow(client, operation, values, on, origin))
         async with self._connection(client, nodes, host) as connection:
             called = self.as_tester(connection.invoke(operation, values), host)
             called = log_call(self._topology.world, self._oplog, client, operation, values, called)
@@ -162,7 +172,24 @@ class CallExecutor:
                 self._config, self._topology.world, self._oplog, client, operation, values, called
             )
         self._absent_keys.record(client, operation, reply)
-        return reply
+        return _unless_violated(reply)
+
+    async def _flow(
+        self, client: Client, name: str, values: Sequence[Any], on: Any, origin: Any
+    ) -> Reply:
+        """Run a flow as separate calls, so that the checkers know the effect of each."""
+        operation = self._client_factory.client_spec(client).operations[name]
+        assert operation.flow is not None
+        steps, reply = flow_steps(operation, operation.flow, tuple(values), self._context.now), None
+        while True:
+            try:
+                action = steps.send(reply)
+            except StopIteration as end:
+                return cast("Reply", end.value)
+            if isinstance(action, tuple):
+                reply = await self._invoke(client, action[0].operation, action[1], on, origin)
+            else:
+                await asyncio.sleep(action)
 
     @asynccontextmanager
     async def _connection(
@@ -273,6 +300,8 @@ class CallExecutor:
 
     def _connected(self, client: Client, nodes: Sequence[ClusterNode], host: str) -> Connection:
         spec = self._client_factory.client_spec(client, host=host)
+        if client.cookies:
+            spec = replace(spec, jar=self._jars.setdefault((client, host), CookieJar()))
         rng = self._context.rng("step", client.name)
         destination = self._client_factory.endpoints(client, nodes)
         return connect(spec, destination, clock=self._context.now, rng=rng)
@@ -296,6 +325,13 @@ class CallExecutor:
     def _node(self, target: Any) -> ClusterNode:
         assert isinstance(target, ClusterNode)
         return target
+
+
+def _unless_violated(reply: Reply) -> Reply:
+    """Raise StepFailed if an `expect` of a flow was false, even if the plan examines the reply."""
+    if reply.error and reply.error.startswith(VIOLATED):
+        raise StepFailed(f"in a flow, an {reply.error}")
+    return reply
 
 
 def _failure_details(reply: Reply) -> str:

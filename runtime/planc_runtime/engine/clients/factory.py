@@ -13,6 +13,7 @@ from planc_runtime.clients.http_auth import Login, TokenAuthTransport
 from planc_runtime.clients.redis import RedisTransport
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.controls.controller import Controller
+from planc_runtime.engine.clients.flow_binding import with_flows
 from planc_runtime.engine.clients.prepared_requests import (
     form_of,
     protocol_request_builder,
@@ -37,6 +38,7 @@ from planc_runtime.plan.compiled_expr import compile_expr, compile_unguarded
 from planc_runtime.plan.compound_expr import Text
 from planc_runtime.plan.entities import Client, Operation, Service
 from planc_runtime.plan.expr import value_of
+from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.requests import (
     NOTHING,
     Command,
@@ -70,15 +72,17 @@ class ClientFactory:
         scope = self.context.scope()
         folders = self.user_code.folders(client.folder)
         given = client.connect
+        operations = {
+            name: _operation(op, scope, client.absent_when)
+            if client.over != "python" or isinstance(op.action, Flow)
+            else _shape(op)
+            for name, op in client.operations.items()
+        }
         spec = clients.ClientSpec(
             name=client.name,
             over=client.over,
-            operations={
-                name: _operation(op, scope, client.absent_when)
-                for name, op in client.operations.items()
-            }
-            if client.over != "python"
-            else {name: _shape(op) for name, op in client.operations.items()},
+            operations=with_flows(client, operations, scope),
+            cookies=client.cookies,
             timeout=number(client.timeout if timeout is None else timeout, scope),
             route=client.route,
             fail_on=frozenset(client.fail_on),
@@ -112,6 +116,7 @@ class ClientFactory:
         """Bind the call that obtains a client's token."""
         token, scope = client.token, self.context.scope()
         assert token is not None
+        login = token.client.operations[token.operation]
         return Login(
             self.client_spec(token.client),
             token.operation,
@@ -119,6 +124,7 @@ class ClientFactory:
             lambda token_value: render_templates(
                 client.headers, scope.with_names(token=token_value)
             ),
+            needs_token=not client.cookies or login.returns is not None,
         )
 
     def endpoints(self, client: Client, nodes: Sequence[ClusterNode]) -> list[clients.Endpoint]:
@@ -160,7 +166,8 @@ def _shape(operation: Operation) -> clients.OperationSpec:
 
 def _operation(operation: Operation, scope: Scope, absent: Any = None) -> clients.OperationSpec:
     method = operation.action.method if isinstance(operation.action, Http) else None
-    absent = absent if can_be_absent(operation.meaning.verb, method) else None
+    is_flow = isinstance(operation.action, Flow)
+    absent = absent if can_be_absent(operation.meaning.verb, method) and not is_flow else None
     conditions = (operation.returns, operation.fails_when, operation.unknown_when, absent)
     reads = [None if each is None else compile_expr(each, scope.view) for each in conditions]
     returns, fails_when, unknown_when, absent_when = (each and each[0] for each in reads)
@@ -182,8 +189,15 @@ def _operation(operation: Operation, scope: Scope, absent: Any = None) -> client
         if isinstance(operation.action, Redis)
         else None,
         value_statuses=statuses_in(operation.returns),
+        only_when=_compiled(operation.only_when, scope),
+        resume=_compiled(operation.resume, scope),
+        resume_from=plain(operation.resume_from, scope),
         fast_returns=None if operation.returns is None else compile_unguarded(operation.returns),
     )
+
+
+def _compiled(expression: Any, scope: Scope) -> Callable[[clients.Scope], Any] | None:
+    return None if expression is None else compile_expr(expression, scope.view)[0]
 
 
 def _builder(action: Request, scope: Scope) -> Callable[[clients.Scope], clients.Request]:

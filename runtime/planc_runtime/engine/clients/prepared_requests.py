@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from typing import Any
 
@@ -9,11 +10,14 @@ from planc_runtime.clients import spec
 from planc_runtime.clients.redis_protocol import bulk_string
 from planc_runtime.clients.spec import Arguments, HttpRequest, HttpTemplate
 from planc_runtime.engine.nodes.template_rendering import render_template
-from planc_runtime.plan.compiled_expr import ExprCompiler, NotCompilable, compile_expr
+from planc_runtime.plan.compiled_expr import ExprCompiler, Names, NotCompilable, compile_expr
 from planc_runtime.plan.compound_expr import Text, deep_value
 from planc_runtime.plan.expr import Expr
 from planc_runtime.plan.requests import NOTHING, Http, ProtocolRequest, Redis
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.scope import Scope, SystemView
+
+_PLAIN_VALUE = re.compile(r"[-._~0-9A-Za-z]*")
+_PLAIN_LITERAL = re.compile(r"[-._~0-9A-Za-z/?&=:,]*")
 
 
 def form_of(action: Http, parameters: tuple[str, ...], scope: Scope) -> HttpTemplate | None:
@@ -34,7 +38,7 @@ def form_of(action: Http, parameters: tuple[str, ...], scope: Scope) -> HttpTemp
     return HttpTemplate(
         sample,
         tuple(compiler.used_names),
-        lambda names: render_template(path, Scope(names, view)),
+        _path(path, view),
         body,
     )
 
@@ -56,6 +60,34 @@ def protocol_request_builder(
     return lambda names: spec.ProtocolRequest(
         action.form, tuple([each(names) for each in arguments]), until, action.location
     )
+
+
+def _path(path: Any, view: SystemView | None) -> Callable[[Names], str]:
+    """Return the function that renders a path. It joins pieces that need no percent-encoding."""
+    pieces = path.pieces if isinstance(path, Text) else (path,)
+    functions = [None if type(each) is str else ExprCompiler().function(each) for each in pieces]
+    parts = list(zip(pieces, functions, strict=True))
+    is_plain = all(function or _PLAIN_LITERAL.fullmatch(piece) for piece, function in parts)
+
+    def render(names: Names) -> str:
+        return render_template(path, Scope(names, view))
+
+    def join(names: Names) -> str:
+        output = ""
+        for piece, function in parts:
+            if function is not None:
+                try:
+                    piece = function(names)
+                except Exception:
+                    return render(names)
+                if type(piece) is int:
+                    piece = str(piece)
+                elif type(piece) is not str or not _PLAIN_VALUE.fullmatch(piece):
+                    return render(names)
+            output += piece
+        return output
+
+    return join if is_plain else render
 
 
 def redis_encoder(

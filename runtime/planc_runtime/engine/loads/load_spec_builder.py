@@ -7,7 +7,7 @@ from typing import Any
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun
-from planc_runtime.plan.entities import Operation, Ramp, Workload
+from planc_runtime.plan.entities import Client, Ramp, Workload
 from planc_runtime.plan.requests import Transaction
 from planc_runtime.plan.scope import Scope
 from planc_runtime.workloads import spec as loads
@@ -26,7 +26,7 @@ def load_spec(workload: Workload, context: EvalContext, rate: Any = None) -> loa
     limit = workload.operations
     return loads.LoadSpec(
         workload.name,
-        {name: _operation_shape(declared[name]) for name in shares},
+        {name: _operation_shape(workload.client, name) for name in shares},
         {name: share / total for name, share in shares.items()},
         clients=int(number(workload.clients, scope)),
         rate=_ramp(workload.rate if rate is None else rate, scope),
@@ -36,11 +36,14 @@ def load_spec(workload: Workload, context: EvalContext, rate: Any = None) -> loa
         steps=_steps(workload, scope),
         limit=None if limit is None else int(number(limit, scope)),
         timeout=number(timeout, scope),
+        subscribed=bool(workload.subscribers),
     )
 
 
-def _operation_shape(operation: Operation) -> loads.OperationShape:
-    return loads.OperationShape(operation.name, operation.parameters, operation.meaning)
+def _operation_shape(client: Client, name: str) -> loads.OperationShape:
+    operation = client.operations[name]
+    requests = tuple(_operation_shape(client, each) for each in client.operations_within(name)[1:])
+    return loads.OperationShape(name, operation.parameters, operation.meaning, requests)
 
 
 def _ramp(rate: Any, scope: Scope) -> loads.Ramp | None:

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from contextlib import AbstractAsyncContextManager, nullcontext
 from dataclasses import dataclass, replace
 from typing import Any
 
 from planc_runtime.controls.controller import Controller
+from planc_runtime.controls.controls_for_properties import FlowCheck
 from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
+from planc_runtime.engine.loads.flow_expectations import flow_checks, flow_verdict
 from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
 from planc_runtime.engine.loads.load_spec_builder import load_spec
 from planc_runtime.engine.loads.load_worker import LoadClient, LoadWorker
@@ -46,6 +49,25 @@ class LoadRunner:
     controls: Controller
     client_factory: ClientFactory
     reserved_keys: ReservedKeys
+
+    def subscribed(self, workloads: Sequence[Workload]) -> AbstractAsyncContextManager[None]:
+        """See `SubscriptionRunner.subscribed`."""
+        if not any(each.subscribers for each in workloads):
+            return nullcontext()
+        from planc_runtime.engine.loads.subscriptions import SubscriptionRunner
+
+        return SubscriptionRunner(
+            self.topology, self.context, self.oplog, self.faults, self.controls, self.client_factory
+        ).subscribed(workloads)
+
+    def check_flows(self, workloads: Sequence[Workload], since: float) -> None:
+        """Record the verdicts on the `expect` steps of the flows that have run since a time."""
+        for workload in workloads:
+            for name, check in flow_checks(workload):
+                operations = [o for o in self.oplog.history if o.invoked >= since]
+                verdict = flow_verdict(workload, name, check, operations)
+                with self.controls.check(check.location, FlowCheck(workload, name)):
+                    self.recorder.record_expectation(check.location, verdict.wanted, verdict)
 
     async def drive_workload(
         self,

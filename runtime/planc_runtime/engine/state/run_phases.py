@@ -11,6 +11,7 @@ from dataclasses import dataclass, field, replace
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
+from planc_runtime.history.operation_kinds import is_stream_event
 from planc_runtime.history.windows import Timeline
 from planc_runtime.plan.entities import Workload
 from planc_runtime.workloads import LoadStats
@@ -45,11 +46,15 @@ class RunPhases:
 
     @property
     def measured_history(self) -> History:
-        """The operations that measures are computed from, which excludes those of steps."""
+        """The operations that measures are computed from, without steps and subscribers."""
         if self.since == -math.inf and not self._oplog.has_steps:
             return self._oplog.history
         return self._oplog.history.where(
-            lambda o: o.intended >= self.since and bool(o.workload or o.f == "final_read")
+            lambda o: (
+                o.intended >= self.since
+                and bool(o.workload or o.f == "final_read")
+                and not is_stream_event(o)
+            )
         )
 
     def timeline(self) -> Timeline:

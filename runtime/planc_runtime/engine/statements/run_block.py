@@ -131,7 +131,10 @@ class BlockRunner:
         stretch = self._config.options.stretch if until is None else 1.0
         length = None if seconds is None else number(seconds, self._context.scope()) * stretch
         check_limit(limits.DURATION if until is None else limits.TIME_BOUND, length or 0.0)
-        await self.execute(collected, workloads, length, rate, until)
+        began = self._context.now()
+        async with self._load_runner.subscribed(workloads):
+            await self.execute(collected, workloads, length, rate, until)
+        self._load_runner.check_flows(workloads, began)
 
     async def execute(
         self,

@@ -71,7 +71,8 @@ def holds_across(prop: str, verdict: Verdict, history: History, faults: Sequence
     One restart per statement is enough.
     """
     restarts = _restarts(faults)
-    if verdict.result is not Result.PASSED or not restarts:
+    # A stream delivers at once, so no message waits in it for a restart.
+    if verdict.result is not Result.PASSED or not restarts or "subscribers" in verdict.data:
         return verdict
     if prop in _DATA_PROPERTIES:
         evidence = Evidence([normalize_history(history)])

@@ -10,6 +10,7 @@ from typing import Any
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.history import History
+from planc_runtime.history.operation_kinds import SUBSCRIBERS
 from planc_runtime.history.windows import Intervals, Load, Timeline
 from planc_runtime.plan.scope import Missing
 
@@ -62,9 +63,8 @@ def shared_history(workload: Any, oplog: OperationLog, phases: RunPhases) -> His
     if workload is None:
         return oplog.history
     keys = workload.key_name
-    return oplog.history.of_workload(
-        workload.name, *(each.name for each in phases.workloads if each.key_name == keys)
-    )
+    names = [workload.name, *(each.name for each in phases.workloads if each.key_name == keys)]
+    return oplog.history.of_workload(*names, *(name + SUBSCRIBERS for name in names))
 
 
 def no_mark(missing: KeyError | Missing) -> str:

@@ -44,7 +44,15 @@ function operationsOf(packed) {
     call: packed.call,
     answer: packed.answer,
     workload: packed.workload,
+    kind: packed.kind ? packed.kind.map((word) => packed.words[word]) : [],
+    flow: packed.flow || [],
+    requests: new Map(),
   };
+  operations.flow.forEach((index, place) => {
+    if (index < 0) return;
+    if (!operations.requests.has(index)) operations.requests.set(index, []);
+    operations.requests.get(index).push(place);
+  });
   operations.level = Float32Array.from(operations.took, (took) => Math.log10(Math.max(took, 1e-6)));
   operations.places = new Map(Array.from(operations.index, (index, place) => [index, place]));
   return operations;
@@ -62,7 +70,18 @@ function firstAt(times, time) {
   return low;
 }
 
+// A flow comes with its requests, and a request with its flow.
 function operationText(operations, i) {
+  const requests = operations.requests.get(operations.index[i]) || [];
+  const flow = operations.places.get(operations.flow[i]);
+  return {
+    ...plainText(operations, i),
+    requests: requests.map((place) => plainText(operations, place)),
+    flow: flow === undefined ? null : plainText(operations, flow),
+  };
+}
+
+function plainText(operations, i) {
   const word = (column) => operations.words[operations[column][i]];
   const took = operations.took[i];
   const outcome = OUTCOMES[operations.outcome[i]];
@@ -70,6 +89,7 @@ function operationText(operations, i) {
     call: word("call"),
     answer: word("answer"),
     outcome,
+    kind: operations.kind[i] || "",
     who: `process ${operations.process[i]}${word("node") ? ` → ${word("node")}` : ""}`,
     workload: word("workload"),
     due: operations.due[i],

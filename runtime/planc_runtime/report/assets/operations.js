@@ -21,7 +21,7 @@ class Operations {
     this.top = BANDS + BETWEEN;
     this.evidence = new Set(data.evidence);
     this.culprits = new Set(data.culprits);
-    const levels = this.all.level.filter((_, i) => this.all.took[i] >= 0);
+    const levels = this.all.level.filter((_, i) => this.all.took[i] >= 0 && !this.isInstant(i));
     const low = levels.reduce((a, b) => Math.min(a, b), 0);
     const high = levels.reduce((a, b) => Math.max(a, b), -6);
     this.low = Math.floor(low * 4) / 4 - 0.1;
@@ -37,7 +37,13 @@ class Operations {
   }
 
   yOf(i) {
+    if (this.isInstant(i)) return this.top + POINTS - 2;
     return this.all.took[i] < 0 ? this.top + 6 : this.y(this.all.level[i]);
+  }
+
+  // The events of a stream have no latency, so they lie on the floor of the chart.
+  isInstant(i) {
+    return this.all.kind[i] === "delivery" || this.all.kind[i] === "end";
   }
 
   range(view) {
@@ -87,7 +93,8 @@ class Operations {
       const [first, last] = this.range(view);
       for (let i = first; i < last; i++) {
         const place = Math.floor((this.all.due[i] - view.from) / width);
-        if (place >= 0 && place < number) counts[this.all.outcome[i]][place] += 1;
+        const counted = !this.all.kind[i] || this.all.kind[i] === "flow";
+        if (counted && place >= 0 && place < number) counts[this.all.outcome[i]][place] += 1;
       }
       return { number, rates: counts.map((each) => each.map((n) => n / width)) };
     }

@@ -34,8 +34,21 @@ class Scenario {
       logs.classList.add("none");
       logs.replaceChildren(html("p", { class: "soft empty" }, "The nodes wrote nothing to their logs."));
     }
+    this.showFlows();
     this.showMessages();
     this.bind();
+  }
+
+  showFlows() {
+    if (!this.data.flows || !this.data.flows.length) return;
+    const section = this.element.querySelector(".flows");
+    const cell = (text) => html("td", { class: "num" }, text);
+    section.hidden = false;
+    section.querySelector("tbody").replaceChildren(...this.data.flows.map((row) => html("tr", {},
+      html("td", { class: "mono" }, row.inner ? `\u2003↳ ${row.name}` : row.name),
+      html("td", { class: "soft" }, row.inner ? "" : row.workload),
+      ...row.counts.map((each) => cell(each.toLocaleString("en"))),
+      ...[row.p50, row.p99].map((each) => cell(each === null ? "" : words(each / MICRO))))));
   }
 
   // The messages start at the failed expectation or, without one, at the first fault.

@@ -2,6 +2,8 @@
 
 const OVERVIEW = 40;
 const EDGE = 14;
+const STREAM_EVENTS = { connect: "an attempt to connect", delivery: "a message arrived", end: "the subscription ended" };
+const RESULT_LABELS = { connect: "position", delivery: "message" };
 
 class Timeline {
   constructor(host, data, selected) {
@@ -345,12 +347,17 @@ function details({ operation, fault, lane, segment, version, moment }) {
     return [
       html("div", { class: `head ${operation.outcome}` }, operation.call),
       row("outcome", operation.outcome, operation.outcome),
-      row(operation.outcome === "ok" ? "result" : "error", operation.answer),
+      row(operation.outcome === "ok" ? RESULT_LABELS[operation.kind] || "result" : "error", operation.answer),
+      ...(operation.flow ? [row("in flow", `${operation.flow.call}: ${operation.flow.outcome}`, operation.flow.outcome)] : []),
+      ...(STREAM_EVENTS[operation.kind] ? [row("stream", STREAM_EVENTS[operation.kind])] : []),
       row("client", operation.who),
       row("latency", operation.took === null ? "no response" : words(operation.took)),
       ...(operation.lag > 1e-6 ? [row("sent late", words(operation.lag))] : []),
       row("due", `${operation.due.toFixed(6)} s`),
       row("index", `${operation.index}${operation.workload ? ` of ${operation.workload}` : ""}`),
+      ...(operation.requests.length ? [html("h5", {}, "requests")] : []),
+      ...operation.requests.map((each) => row(`+${words(each.due - operation.due)}`,
+        `${each.call} → ${each.answer} (${each.took === null ? "no response" : words(each.took)})`, each.outcome)),
     ];
   }
   if (fault) {

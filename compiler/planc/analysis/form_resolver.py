@@ -1,0 +1,97 @@
+"""Semantic analysis of `form` and `multipart`, which become a body and its Content-Type."""
+
+from __future__ import annotations
+
+import base64
+from pathlib import PurePosixPath
+
+from planc import model as m
+from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.node_file_resolver import find_source
+from planc.analysis.scope import Scope
+from planc.source.span import Span
+from planc.syntax import nodes as n
+from planc_vocabulary.form_bodies import MEDIA_TYPES
+
+MAX_UPLOAD = 1 << 20
+"""The size in bytes of the largest project file that a generated module embeds."""
+_FILE_FIELDS = ("content", "file", "filename", "type")
+
+
+def with_form(
+    resolver: ExpressionResolver, node: n.HttpCall, call: m.HttpCall, scope: Scope
+) -> m.HttpCall:
+    """Return a request with the body that its `form` or `multipart` describes."""
+    kind, fields = ("form", node.form_fields) if node.form_fields else ("multipart", node.multipart)
+    if fields is None:
+        return call
+    span = fields.span
+    if node.json or node.body or (node.form_fields and node.multipart):
+        resolver.problems.report(
+            "bad-form",
+            span,
+            f"the request has another body besides `{kind}`",
+            help="keep one of `json`, `body`, `form` and `multipart`",
+        )
+    record = resolver.typed(fields, scope, "record", f"the fields of `{kind}`")
+    if kind == "multipart" and isinstance(record, m.RecordOf):
+        parts = tuple((name, _part(resolver, value)) for name, value in record.fields)
+        record = record.changed(fields=parts)
+    body = m.Apply(span=span, type="text", function=f"{kind}_body", arguments=(record,))
+    content_type = (_text("Content-Type", span), _text(MEDIA_TYPES[kind], span))
+    return call.changed(body=body, headers=(content_type, *call.headers))
+
+
+def _text(value: str, span: Span) -> m.Constant:
+    return m.Constant(span=span, type="text", value=value)
+
+
+def _part(resolver: ExpressionResolver, value: m.Expression) -> m.Expression:
+    """Check the description of a file, and embed the content of a project file."""
+    if isinstance(value, m.ListOf):
+        return value.changed(items=tuple(_part(resolver, each) for each in value.items))
+    if not isinstance(value, m.RecordOf):
+        return value
+    fields = dict(value.fields)
+    if not fields.keys() <= set(_FILE_FIELDS) or ("content" in fields) == ("file" in fields):
+        resolver.problems.report(
+            "bad-form",
+            value.span,
+            "a record in `multipart` describes a file, by its `content` or by a project `file`",
+            help='write { filename: "a.txt", type: "text/plain", content: v } or { file: "a.png" }',
+        )
+        return value
+    if (path := fields.pop("file", None)) is None:
+        return value
+    if not (isinstance(path, m.Constant) and isinstance(path.value, str)):
+        message = "the path of an uploaded file must be a plain string"
+        resolver.problems.report("not-constant", path.span, message)
+        return value
+    encoded = _text(base64.b64encode(_content(resolver, path.value, path.span)).decode(), path.span)
+    fields["content"] = m.Apply(
+        span=path.span, type="text", function="unbase64", arguments=(encoded,)
+    )
+    fields.setdefault("filename", _text(PurePosixPath(path.value).name, path.span))
+    return value.changed(fields=tuple(fields.items()))
+
+
+def _content(resolver: ExpressionResolver, written: str, span: Span) -> bytes:
+    path = find_source(resolver, written, span)
+    if path is None or resolver.modules is None:
+        return b""
+    try:
+        with (resolver.modules.project.root / path).open("rb") as file:
+            content = file.read(MAX_UPLOAD + 1)
+    except OSError as error:
+        message = f"`{written}` cannot be read: {error.strerror}"
+        resolver.problems.report("missing-file", span, message, help="check its permissions")
+        return b""
+    if len(content) > MAX_UPLOAD:
+        resolver.problems.report(
+            "bad-form",
+            span,
+            f"`{written}` is larger than {MAX_UPLOAD >> 20} MiB",
+            help="upload generated data instead: `content: v` and the workload's `values size`",
+        )
+        return b""
+    return content

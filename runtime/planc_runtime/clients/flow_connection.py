@@ -1,0 +1,156 @@
+"""Connection that runs a client's flows by sending their requests over another connection.
+
+A flow has one task. Requests on the fast path follow each other in callbacks, and the task takes
+over only for a pause or a request on the slow path.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Coroutine, Sequence
+from typing import Any
+
+from planc_runtime.clients.flow_steps import CallStep, Steps, flow_steps
+from planc_runtime.clients.spec import ClientSpec
+from planc_runtime.interfaces.client import (
+    Connection,
+    FastSender,
+    HasFastPath,
+    OperationObserver,
+    Reply,
+    RequestJournal,
+)
+from planc_runtime.interfaces.operation_outcome import Outcome
+
+_Pending = Reply | Exception | float | Coroutine[Any, Any, Reply] | tuple[str, tuple[Any, ...]]
+"""The result of a flow, or what its task must do next."""
+
+
+class FlowConnection:
+    """A Connection for a client that has flows. Other operations pass through."""
+
+    def __init__(self, spec: ClientSpec, inner: Connection, clock: Callable[[], float]) -> None:
+        self._inner = inner
+        self._runner = _FlowRunner(spec, inner, clock)
+        self._flows: Connection = spec.intercept(self._runner) if spec.intercept else self._runner
+        self._names = {name for name, each in spec.operations.items() if each.flow is not None}
+
+    def record_requests(self, journal: RequestJournal) -> None:
+        """See `RunsFlows`."""
+        self._runner.journal = journal
+
+    async def prepare(self) -> None:
+        await self._inner.prepare()
+
+    def invoke(self, operation: str, args: Sequence[Any]) -> Coroutine[Any, Any, Reply]:
+        return (self._flows if operation in self._names else self._inner).invoke(operation, args)
+
+    def sender(self, operation: str, observer: OperationObserver) -> FastSender | None:
+        """See `HasFastPath`."""
+        if operation in self._names or not isinstance(self._inner, HasFastPath):
+            return None
+        return self._inner.sender(operation, observer)
+
+    async def close(self) -> None:
+        await self._inner.close()
+
+
+class _FlowRunner:
+    """Runs one flow at a time. It is the `OperationObserver` of the flow's requests."""
+
+    def __init__(self, spec: ClientSpec, inner: Connection, clock: Callable[[], float]) -> None:
+        self._operations = spec.operations
+        self._inner = inner
+        self._clock = clock
+        self.journal: RequestJournal | None = None
+        self._senders: dict[str, FastSender | None] = {}
+        self._steps: Steps
+        self._step: CallStep
+        self._sender: FastSender
+        self._pending: asyncio.Future[_Pending]
+
+    async def prepare(self) -> None:
+        """The inner connection belongs to the FlowConnection."""
+
+    close = prepare
+
+    async def invoke(self, operation: str, args: Sequence[Any]) -> Reply:
+        spec, loop = self._operations[operation], asyncio.get_running_loop()
+        assert spec.flow is not None
+        self._steps = flow_steps(spec, spec.flow, tuple(args), self._clock)
+        if self.journal is not None:
+            self.journal.begin_flow(spec.verb)
+        reply: Reply | None = None
+        while True:
+            self._pending = loop.create_future()
+            if reply is None:
+                self._advance(None, self._clock())
+            else:
+                self.ended(reply)
+            pending = await self._pending
+            if isinstance(pending, Reply):
+                return pending
+            if isinstance(pending, Exception):
+                raise pending
+            if isinstance(pending, float):
+                await asyncio.sleep(pending)
+                reply = None
+            elif isinstance(pending, tuple):
+                reply = await self._inner.invoke(*pending)
+            else:
+                reply = await pending
+
+    def on_data(self, data: bytes) -> bool:
+        """See `OperationObserver`."""
+        if self._step.needs_fields:
+            return False
+        sender = self._sender
+        try:
+            value = sender.value(data, sender.args)
+        except Exception:
+            return False
+        sender.connection.idle = True
+        self.ended(Reply(Outcome.OK, value, None, sender.node))
+        return True
+
+    def ended(self, reply: Reply) -> None:
+        """See `OperationObserver`."""
+        now = self._clock()
+        if self.journal is not None:
+            self.journal.end(reply, now)
+        if not self._pending.done():
+            self._advance(reply, now)
+
+    def defer(self, rest: Coroutine[Any, Any, Reply]) -> None:
+        """See `OperationObserver`."""
+        if self._pending.done():
+            rest.close()
+        else:
+            self._pending.set_result(rest)
+
+    def _advance(self, reply: Reply | None, now: float) -> None:
+        try:
+            action = self._steps.send(reply)
+        except StopIteration as end:
+            self._pending.set_result(end.value)
+            return
+        except Exception as error:
+            self._pending.set_result(error)
+            return
+        if not isinstance(action, tuple):
+            self._pending.set_result(action)
+            return
+        self._step, args = action
+        name = self._step.operation
+        if self.journal is not None:
+            self.journal.begin(name, args, now)
+        if name not in self._senders:
+            inner = self._inner
+            self._senders[name] = (
+                inner.sender(name, self) if isinstance(inner, HasFastPath) else None
+            )
+        sender = self._senders[name]
+        if sender is not None and sender.send(args, now):
+            self._sender = sender
+        else:
+            self._pending.set_result((name, args))

@@ -1,0 +1,152 @@
+"""Subscriber that keeps one stream open, reconnects, and reports what it receives."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Sequence
+from math import inf
+from typing import Any, Protocol
+
+from planc_runtime.clients.errors import NoResponse, NotSent
+from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
+from planc_runtime.clients.streams import (
+    POSITION,
+    RESUME,
+    MessageStream,
+    StreamingTransport,
+    is_wanted,
+)
+
+RECONNECT_PAUSE = 0.1
+_LONGEST_PAUSE = 1.0
+_UNREADABLE = (LookupError, TypeError, ValueError, ArithmeticError)
+
+
+class SubscriberObserver(Protocol):
+    def connected(self, began: float, node: str, position: Any, error: str | None) -> None:
+        """Record an attempt to connect. `position` is None unless it resumed the stream."""
+
+    def received(self, node: str, value: Any) -> None: ...
+
+    def unreadable(self, node: str, error: str) -> None:
+        """Record a message whose value could not be computed."""
+
+
+class Subscriber:
+    def __init__(
+        self,
+        spec: ClientSpec,
+        transport: StreamingTransport,
+        operation: OperationSpec,
+        arguments: Scope,
+        endpoints: Sequence[Endpoint],
+        observer: SubscriberObserver,
+        *,
+        clock: Callable[[], float],
+        start: int = 0,
+        lifetime: float | None = None,
+    ) -> None:
+        """`start` is the index of the first node. It leaves each connection after `lifetime`."""
+        self._spec = spec
+        self._transport = transport
+        self._operation = operation
+        self._arguments = arguments
+        self._endpoints = endpoints
+        self._observer = observer
+        self._clock = clock
+        self._at = start
+        self._lifetime = lifetime
+        self._limit: asyncio.Timeout | None = None
+        self.position: Any = None
+        self.attempted = asyncio.Event()
+        """Set once it has connected, or has tried every node."""
+        self.error: str | None = "no connection"
+        """The reason why the latest attempt to connect failed, or None if it succeeded."""
+        self.reachable_since = inf
+        """The time of the first connection after the latest failed attempt."""
+        self.heard_at = -inf
+        """The time of the latest connection or message."""
+
+    def reconnect(self) -> None:
+        """Leave the current connection."""
+        if self._limit is not None and not self._limit.expired():
+            self._limit.reschedule(asyncio.get_running_loop().time())
+
+    def stay(self) -> None:
+        """Stop leaving connections after their lifetime."""
+        self._lifetime = None
+        if self._limit is not None and not self._limit.expired():
+            self._limit.reschedule(None)
+
+    async def run(self) -> None:
+        """Receive messages until cancelled."""
+        failures = 0
+        while True:
+            endpoint = self._next_endpoint()
+            stream = await self._open(endpoint)
+            failures = failures + 1 if stream is None else 0
+            rounds = failures // len(self._endpoints)
+            if stream is not None or rounds:
+                self.attempted.set()
+            if stream is not None:
+                await self._read(stream, endpoint.node)
+            await asyncio.sleep(min(_LONGEST_PAUSE, RECONNECT_PAUSE * max(1, rounds)))
+
+    def _next_endpoint(self) -> Endpoint:
+        """Return the next node in turn, as a load balancer would, or a leader if one is wanted."""
+        count = len(self._endpoints)
+        order = [(self._at + step) % count for step in range(count)]
+        if self._spec.route == "leader":
+            order = [at for at in order if (f := self._endpoints[at].leads) and f()] or order
+        self._at = order[0] + 1
+        return self._endpoints[order[0]]
+
+    async def _open(self, endpoint: Endpoint) -> MessageStream | None:
+        position, began, stream = self.position, self._clock(), None
+        resume = self._operation.resume_from if position is None else position
+        scope = {POSITION: position, RESUME: resume, **self._arguments}
+        try:
+            async with asyncio.timeout(self._spec.timeout):
+                stream = await self._transport.subscribe(endpoint, self._operation, scope)
+        except TimeoutError:
+            self.error, self.reachable_since = "timeout", inf
+        except (NotSent, NoResponse) as error:
+            self.error, self.reachable_since = error.word, inf
+        else:
+            self.error, self.heard_at = None, self._clock()
+            self.reachable_since = min(self.reachable_since, self.heard_at)
+        self._observer.connected(began, endpoint.node, position, self.error)
+        return stream
+
+    async def _read(self, stream: MessageStream, node: str) -> None:
+        try:
+            async with asyncio.timeout(self._lifetime) as self._limit:
+                while True:
+                    self._handle(await stream.receive(), node)
+        except (TimeoutError, NotSent, NoResponse):
+            pass
+        finally:
+            self._limit = None
+            stream.close()
+
+    def _handle(self, fields: dict[str, Any], node: str) -> None:
+        operation, names = self._operation, {**fields, **self._arguments}
+        self.heard_at = self._clock()
+        if operation.resume is None:
+            self.position = fields.get(POSITION, self.position) or None
+        else:
+            try:
+                position = operation.resume(names)
+            except _UNREADABLE:
+                position = None  # Greetings and heartbeats have no position.
+            self.position = self.position if position is None else position
+        if not is_wanted(operation, fields, names):
+            return
+        try:
+            value = operation.returns(names) if operation.returns else None
+        except _UNREADABLE as error:
+            self._observer.unreadable(node, f"cannot read the message: {error}")
+            return
+        for each in value if isinstance(value, list | tuple) else (value,):
+            if each is not None:
+                self._observer.received(node, each)

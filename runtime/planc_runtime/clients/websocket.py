@@ -1,0 +1,199 @@
+"""WebSocket transport, based on wsproto: subscriptions, and requests with responses.
+
+A message that may have been sent is never sent again. After a timeout its connection is closed, so
+that a late response cannot be mistaken for the response to the next request.
+"""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+
+from wsproto import ConnectionType, WSConnection, events
+from wsproto.utilities import ProtocolError
+
+from planc_runtime.clients.errors import NoResponse, NotSent, Rejected, Unsendable
+from planc_runtime.clients.http_encoder import checked_headers, merge_headers, request_target
+from planc_runtime.clients.http_parser import join_headers
+from planc_runtime.clients.spec import ClientSpec, Endpoint, HttpRequest, OperationSpec, Scope
+from planc_runtime.clients.stream_connection import (
+    MAX_MESSAGE,
+    StreamConnection,
+    message_fields,
+    opening_request,
+    store_cookies,
+    with_cookies,
+)
+from planc_runtime.clients.streams import RESUME, first_message
+from planc_runtime.clients.tcp_connection import host_port
+from planc_runtime.interfaces.client import Reply
+
+_MAX_CONNECTIONS = 16
+"""The number of connections that a client keeps, one for each node, path and set of headers."""
+
+
+class WebSocketTransport:
+    def __init__(self, spec: ClientSpec) -> None:
+        self._spec = spec
+        self._connections: dict[tuple[Any, ...], _WebSocket] = {}
+        self.sent = False
+
+    async def subscribe(
+        self, endpoint: Endpoint, operation: OperationSpec, scope: Scope
+    ) -> _WebSocket:
+        """See `StreamingTransport`."""
+        self.sent = False
+        request = opening_request(operation, scope)
+        message = _message_of(request)
+        connection = await self._connect(endpoint, request)
+        if message is not None:
+            self.sent = True
+            connection.send(message)
+        return connection
+
+    async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
+        """Send a message and return its response, or return the first message of a stream."""
+        self.sent, scope = False, {RESUME: operation.resume_from, **scope}
+        request = opening_request(operation, scope)
+        if request.method == "LISTEN":
+            stream = await self.subscribe(endpoint, operation, scope)
+            try:
+                return await first_message(stream, operation, scope)
+            finally:
+                stream.close()
+        message = _message_of(request)
+        key = (endpoint.node, request.path, *request.headers.items())
+        connection = self._connections.pop(key, None)
+        if connection is None or connection.inbox.error is not None:
+            connection = await self._connect(endpoint, request)
+        self._connections[key] = connection
+        if len(self._connections) > _MAX_CONNECTIONS:
+            self._connections.pop(next(iter(self._connections))).close()
+        if connection.inbox.error is not None:
+            raise NotSent("the server closed the connection before the message was sent")
+        # What has arrived before a request cannot be its response.
+        connection.inbox.items.clear()
+        self.sent = connection.listening = True
+        connection.send(message or "")
+        reply = await first_message(connection, operation, scope)
+        connection.listening = False
+        return reply
+
+    async def drop(self, endpoint: Endpoint) -> None:
+        for key in [each for each in self._connections if each[0] == endpoint.node]:
+            self._connections.pop(key).close()
+
+    async def close(self) -> None:
+        for connection in self._connections.values():
+            connection.close()
+        self._connections.clear()
+
+    async def _connect(self, endpoint: Endpoint, request: HttpRequest) -> _WebSocket:
+        """Open a connection. Every failure raises NotSent, because no message has been sent."""
+        request = with_cookies(request, self._spec, endpoint)
+        host = {"Host": host_port(endpoint.address, endpoint.port)}
+        headers = checked_headers(merge_headers(host, self._spec.headers, request.headers))
+        headers = {name.lower(): value for name, value in headers.items()}
+        protocols = headers.pop("sec-websocket-protocol", "").replace(",", " ").split()
+        connection = _WebSocket()
+        try:
+            handshake = connection.protocol.send(
+                events.Request(
+                    headers.pop("host"),
+                    request_target(request.path),
+                    extra_headers=[(k.encode(), v.encode()) for k, v in headers.items()],
+                    subprotocols=protocols,
+                )
+            )
+        except Exception as error:  # wsproto passes on the errors of h11 and of codecs.
+            raise Unsendable(f"the handshake is invalid: {error}") from error
+        try:
+            await connection.open(endpoint, self._spec)
+            connection.write(handshake)
+            store_cookies(await connection.inbox.get(), request, self._spec)
+        except BaseException as error:
+            connection.close()
+            if isinstance(error, NoResponse):
+                raise NotSent(str(error), silence=True) from error
+            raise
+        return connection
+
+
+def _message_of(request: HttpRequest) -> str | bytes | None:
+    """Return the message of a request. A string that is not UTF-8 is sent as a binary message."""
+    if request.has_json or request.body is None:
+        return json.dumps(request.json) if request.has_json else None
+    try:
+        request.body.encode()
+    except UnicodeEncodeError:
+        try:
+            return request.body.encode(errors="surrogateescape")
+        except UnicodeEncodeError as error:
+            raise Unsendable(str(error)) from error
+    return request.body
+
+
+class _WebSocket(StreamConnection[dict[str, Any]]):
+    """Implements `MessageStream`. The first item of its inbox is the headers of the handshake."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.protocol = WSConnection(ConnectionType.CLIENT)
+        self.listening = True
+        """False between requests, when messages are discarded."""
+        self._accepted = False
+        self._fragments: list[Any] = []
+        self._size = 0
+
+    def send(self, message: str | bytes) -> None:
+        if self.inbox.error is None:
+            kind: Any = events.TextMessage if isinstance(message, str) else events.BytesMessage
+            self.write(self.protocol.send(kind(message)))
+
+    async def receive(self) -> dict[str, Any]:
+        return await self.inbox.get()
+
+    def close(self) -> None:
+        if self._accepted and self.inbox.error is None:
+            self.write(self.protocol.send(events.CloseConnection(1000)))
+        super().close()
+
+    def data_received(self, data: bytes) -> None:
+        try:
+            self.protocol.receive_data(data)
+            for event in self.protocol.events():
+                if self.inbox.error is None:
+                    self._handle(event)
+        except (ProtocolError, ValueError) as error:
+            self.end(NoResponse(str(error)))
+
+    def _handle(self, event: events.Event) -> None:
+        match event:
+            case events.Message():
+                self._add_fragment(event.data, last=event.message_finished)
+            case events.Ping():
+                self.write(self.protocol.send(event.response()))
+            case events.AcceptConnection():
+                self._accepted = True
+                self.inbox.put(join_headers(event.extra_headers))
+            case events.RejectConnection():
+                self.end(Rejected(event.status_code))
+            case events.CloseConnection():
+                self.write(self.protocol.send(event.response()))
+                closed = NoResponse(f"closed with code {event.code:d}")
+                closed.word = f"connection lost: {closed}"
+                self.end(closed)
+
+    def _add_fragment(self, data: str | bytes | bytearray, *, last: bool) -> None:
+        self._size += len(data)
+        if self._size > MAX_MESSAGE:
+            self.end(NoResponse(f"a message is larger than {MAX_MESSAGE >> 20} MiB"))
+            return
+        self._fragments.append(data)
+        if not last:
+            return
+        parts, self._fragments, self._size = self._fragments, [], 0
+        if self.listening:
+            is_text = isinstance(data, str)
+            text = "".join(parts) if is_text else b"".join(parts).decode(errors="surrogateescape")
+            self.inbox.put(message_fields(text))

@@ -1,0 +1,80 @@
+"""Binding of a flow's expressions to the plain functions that a client runs."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+from typing import Any
+
+from planc_runtime.clients import spec as clients
+from planc_runtime.clients.flow_steps import READ_ONLY, CallStep, CheckStep, FlowSpec, Poll
+from planc_runtime.plan.compiled_expr import compile_expr
+from planc_runtime.plan.entities import Client
+from planc_runtime.plan.expr import Expr, Var, describe, subexpressions
+from planc_runtime.plan.flows import Flow, FlowCall, FlowExpect, FlowWait
+from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.status_code_extraction import statuses_in
+from planc_vocabulary.protocols import get_protocol
+
+
+def with_flows(
+    client: Client, operations: Mapping[str, clients.OperationSpec], scope: Scope
+) -> dict[str, clients.OperationSpec]:
+    """Return a client's operations with its flows bound."""
+    bound = dict(operations)
+    for name, operation in client.operations.items():
+        if not isinstance(operation.action, Flow):
+            continue
+        steps = tuple(_step(client, each, scope) for each in operation.action.steps)
+        bound[name] = replace(bound[name], flow=FlowSpec(steps, "202" in client.ok_on))
+        for step in operation.action.steps:
+            if (
+                isinstance(step, FlowCall)
+                and (used := bound[step.operation].used_names) is not None
+            ):
+                used |= _response_fields(client, step.until)
+                bound[step.operation] = replace(bound[step.operation], used_names=used)
+    return bound
+
+
+def _response_fields(client: Client, condition: Any) -> frozenset[str]:
+    parts = subexpressions(condition) if isinstance(condition, Expr) else ()
+    names = frozenset(part.name for part in parts if isinstance(part, Var))
+    return names.intersection(get_protocol(client.over).answer)
+
+
+def _step(
+    client: Client, step: FlowCall | FlowExpect | FlowWait, scope: Scope
+) -> CallStep | CheckStep | float:
+    if isinstance(step, FlowWait):
+        return float(step.seconds)
+    if isinstance(step, FlowExpect):
+        return CheckStep(describe(step.condition), _violation(step.condition, scope))
+    poll = None
+    if step.until is not None:
+        until, statuses = compile_expr(step.until, scope.view)[0], statuses_in(step.until)
+        poll = Poll(until, statuses, float(step.every), float(step.within))
+    functions = [compile_expr(each, scope.view)[0] for each in step.arguments]
+    return CallStep(
+        step.operation,
+        lambda names: tuple([function(names) for function in functions]),
+        step.name,
+        client.operations[step.operation].meaning.verb not in READ_ONLY,
+        poll,
+        bool(_response_fields(client, step.until)),
+    )
+
+
+def _violation(condition: Any, scope: Scope) -> Callable[[clients.Scope], str | None]:
+    holds = compile_expr(condition, scope.view)[0]
+
+    def violation(names: clients.Scope) -> str | None:
+        try:
+            if holds(names):
+                return None
+        except Missing as missing:
+            return missing.message
+        is_computed = isinstance(condition, Expr)
+        return ", ".join(condition.witness(Scope(names, scope.view))) if is_computed else "false"
+
+    return violation

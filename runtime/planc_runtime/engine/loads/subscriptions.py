@@ -1,0 +1,208 @@
+"""Lifecycle of the subscribers of a `run` block: they connect before it and finish after it."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Iterator, Sequence
+from contextlib import asynccontextmanager
+from contextvars import Context
+from dataclasses import dataclass
+from math import inf
+from typing import Any
+
+from planc_runtime.checkers.subscriptions import REGISTRATION, Subscription, subscriptions
+from planc_runtime.clients.connect import transport_of
+from planc_runtime.clients.streams import StreamingTransport
+from planc_runtime.clients.subscriber import Subscriber
+from planc_runtime.clients.transport import Transport
+from planc_runtime.controls.controller import Controller
+from planc_runtime.engine.clients.factory import ClientFactory
+from planc_runtime.engine.loads.load_spec_builder import load_spec
+from planc_runtime.engine.nodes.template_rendering import number
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.task_groups import first_error
+from planc_runtime.errors import CannotRun
+from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.history.columnar_buffer import Completion, Invocation
+from planc_runtime.history.operation_kinds import CONNECT, DELIVERY, END, KIND, SUBSCRIBERS
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.plan.entities import Subscribers, Workload
+from planc_runtime.plan.value_range_checks import check_limit
+from planc_vocabulary import limits
+from planc_vocabulary.operation_semantics import Meaning
+
+PATIENCE = 10.0
+"""Seconds without a delivery after which a connected subscriber's missing messages are lost."""
+_LONGEST_DRAIN = 60.0
+_SILENCE = 3.0
+"""Seconds after which a connection that has been silent since a fault is considered broken."""
+_LINGER = 0.5
+"""Seconds to wait for duplicates of the last messages."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Journal:
+    """Records the events of one subscriber. Each is an instant, so that it overlaps no other."""
+
+    runner: SubscriptionRunner
+    workload: str
+    process: int
+    args: tuple[Any, ...]
+    invocations: dict[str, Invocation]
+
+    def connected(self, began: float, node: str, position: Any, error: str | None) -> None:
+        self.record(CONNECT, node, position, error, began)
+
+    def received(self, node: str, value: Any) -> None:
+        self.runner.controls.deliver(
+            self.workload, self.process, lambda: self.record(DELIVERY, node, value)
+        )
+
+    def unreadable(self, node: str, error: str) -> None:
+        self.record(DELIVERY, node, None, error)
+
+    def record(
+        self,
+        kind: str,
+        node: str | None,
+        value: Any,
+        error: str | None = None,
+        began: float | None = None,
+    ) -> None:
+        columns, now = self.runner.oplog.history.columns, self.runner.context.now()
+        intended = now if began is None else began
+        index = columns.begin(self.invocations[kind], self.process, self.args, intended, now)
+        outcome = Outcome.OK if error is None else Outcome.FAIL
+        columns.end(index, now, Completion(outcome, error, node), value)
+
+
+@dataclass(slots=True)
+class _Member:
+    subscriber: Subscriber
+    transport: Transport
+    journal: _Journal
+    host: Context
+    deliveries: int = 0
+    progressed: float = -inf
+    doubt: str | None = None
+    """The reason why its missing messages may still arrive."""
+
+
+@dataclass(frozen=True, slots=True)
+class SubscriptionRunner:
+    topology: Topology
+    context: EvalContext
+    oplog: OperationLog
+    faults: ActiveFaults
+    controls: Controller
+    client_factory: ClientFactory
+
+    @asynccontextmanager
+    async def subscribed(self, workloads: Sequence[Workload]) -> AsyncIterator[None]:
+        """Keep the subscribers of some workloads connected, and then wait for their messages."""
+        members = [
+            member
+            for workload in workloads
+            for position, group in enumerate(workload.subscribers, 1)
+            for member in self._members(workload, group, position)
+        ]
+        if not members:
+            yield
+            return
+        self.oplog.has_steps = True
+        await self.faults.extend_to_new_hosts()
+        try:
+            async with asyncio.TaskGroup() as group:
+                tasks = [group.create_task(m.subscriber.run(), context=m.host) for m in members]
+                for member in members:
+                    await member.subscriber.attempted.wait()
+                await asyncio.sleep(REGISTRATION)
+                yield
+                await self._drain(members)
+                for member, task in zip(members, tasks, strict=True):
+                    member.journal.record(END, None, None, member.doubt)
+                    task.cancel()
+        except BaseExceptionGroup as errors:
+            raise first_error(errors) from None
+        finally:
+            for member in members:
+                await member.transport.close()
+
+    def _members(self, workload: Workload, group: Subscribers, position: int) -> Iterator[_Member]:
+        client, scope = group.client, self.context.scope()
+        spec = self.client_factory.client_spec(client)
+        operation = spec.operations[group.operation]
+        endpoints = self.client_factory.endpoints_of(client, (group.on or workload.on).name)
+        # A parameter selects the stream unless it names the subscriber.
+        declared = client.operations[group.operation].meaning.roles
+        roles = tuple(each if each in ("client", "other") else "key" for each in declared)
+        keys = load_spec(workload, self.context).keys.count if "key" in roles else 1
+        count = int(number(group.count, scope))
+        check_limit(limits.CLIENTS, count * keys)
+        host = f"client-{workload.name}-s{position}"
+        self.topology.hosts[host] = None
+        means, name = Meaning("subscribe", roles), workload.name + SUBSCRIBERS
+        invocations = {
+            kind: Invocation(operation.name, name, means, {KIND: kind})
+            for kind in (CONNECT, DELIVERY, END)
+        }
+        for index in range(count * keys):
+            process, key = next(self.oplog.processes), f"{workload.key_name}-{index // count}"
+            args = tuple(key if role == "key" else f"c{process}" for role in roles)
+            transport = transport_of(spec)
+            if not isinstance(transport, StreamingTransport):
+                raise CannotRun(f"a client over {client.over} cannot subscribe to a stream")
+            journal = _Journal(self, workload.name, process, args, invocations)
+            subscriber = Subscriber(
+                spec,
+                transport,
+                operation,
+                dict(zip(operation.parameters, args, strict=True)),
+                endpoints,
+                journal,
+                clock=self.context.now,
+                start=index,
+                lifetime=group.reconnect,
+            )
+            yield _Member(subscriber, transport, journal, self.topology.world.host(host))
+
+    async def _drain(self, members: Sequence[_Member]) -> None:
+        """Wait until each subscriber has all its messages, or has waited long enough for them."""
+        began, pause = self.context.now(), 0.05
+        for member in members:
+            member.subscriber.stay()
+        while True:
+            found = {each.process: each for each in subscriptions(self.oplog.history.operations)[0]}
+            waiting = False
+            for member in members:
+                subscription, member.doubt = found[member.journal.process], None
+                if subscription.missing():
+                    waiting |= self._waits(member, subscription, began)
+            if not waiting or self.context.now() - began > _LONGEST_DRAIN:
+                break
+            await asyncio.sleep(pause)
+            pause = min(2 * pause, 1.0)
+        await asyncio.sleep(_LINGER)
+
+    def _waits(self, member: _Member, subscription: Subscription, began: float) -> bool:
+        """Return whether a subscriber that lacks messages should wait longer, and set its doubt."""
+        subscriber, now = member.subscriber, self.context.now()
+        if (deliveries := subscription.known_deliveries()) > member.deliveries:
+            member.deliveries, member.progressed = deliveries, now
+        idle = now - max(began, member.progressed)
+        if subscriber.error is not None:
+            member.doubt = f"it could not reconnect ({subscriber.error})"
+            return idle < 2 * PATIENCE
+        disturbed = (inf if each.end is None else each.end for each in self.faults.windows())
+        if subscriber.heard_at < max(disturbed, default=-inf) and not subscription.has_gap():
+            # TCP does not notice a broken connection on which the client sends nothing.
+            member.doubt = "its connection has been silent since a fault: let the load run longer"
+            if idle >= _SILENCE and subscriber.position is not None:
+                subscriber.reconnect()
+            return idle < 2 * PATIENCE
+        if min(idle, now - subscriber.reachable_since) < PATIENCE:
+            member.doubt = f"it was still catching up after {_LONGEST_DRAIN:g} s: lower the `rate`"
+            return True
+        return False

@@ -1,0 +1,61 @@
+"""The kinds of history entry besides plain operations: flows, their requests, and stream events.
+
+An entry's kind is stored in `extra`, so a history without flows and streams has none.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from planc_runtime.history.operation import Operation
+from planc_vocabulary.operation_verbs import VERBS, canonical_verb
+
+KIND = "kind"
+FLOW, REQUEST = "flow", "request"
+FLOW_PROCESS = "flow_process"
+"""The process of a request's flow. The flow is the latest one that this process has begun."""
+INTERNAL = "internal"
+"""True for a request of a flow that the checkers see as one operation, such as `as write`."""
+CONNECT, DELIVERY, END = "connect", "delivery", "end"
+STREAM_KINDS = frozenset({CONNECT, DELIVERY, END})
+SUBSCRIBERS = "/subscribers"
+"""The suffix that turns a workload's name into the name under which its subscribers record."""
+
+
+def kind_of(operation: Operation) -> str | None:
+    return operation.extra.get(KIND) if operation.extra else None
+
+
+def verb_of(operation: Operation) -> str:
+    return canonical_verb(operation.f) if operation.means is None else operation.means.verb
+
+
+def is_stream_event(operation: Operation) -> bool:
+    return kind_of(operation) in STREAM_KINDS
+
+
+def checked_operations(operations: list[Operation]) -> list[Operation]:
+    """Return the operations that checkers examine, or the same list if those are all of them.
+
+    They are either a flow or its requests, so that no effect is counted twice.
+    """
+    if not [o for o in operations if o.extra]:
+        return operations
+    checked = [o for o in operations if not o.extra or _is_checked(o)]
+    return operations if len(checked) == len(operations) else checked
+
+
+def whole_flows(operations: list[Operation]) -> list[Operation]:
+    """Return the operations with each flow as a plain operation in place of its requests."""
+    return [
+        replace(o, extra={}) if kind_of(o) == FLOW else o
+        for o in operations
+        if kind_of(o) != REQUEST
+    ]
+
+
+def _is_checked(operation: Operation) -> bool:
+    kind = kind_of(operation)
+    if kind == FLOW:
+        return verb_of(operation) in VERBS
+    return kind not in STREAM_KINDS and not operation.extra.get(INTERNAL)

@@ -1,0 +1,75 @@
+"""Encoding of records as the bodies of HTML forms, as a browser submits them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from typing import Any
+from urllib.parse import quote_plus
+
+from planc_runtime.plan.compound_expr import Call, Record
+from planc_runtime.plan.expr import Expr
+from planc_runtime.plan.value_formatting import as_text
+from planc_vocabulary.form_bodies import BOUNDARY
+
+_IN_QUOTES = str.maketrans({'"': "%22", "\r": "%0D", "\n": "%0A"})
+
+
+def form_body(fields: Any) -> Expr:
+    """Encode a record as `application/x-www-form-urlencoded`."""
+    return _encoded("form", _urlencoded, fields)
+
+
+def multipart_body(fields: Any) -> Expr:
+    """Encode a record as `multipart/form-data`. A record with `content` is a file."""
+    return _encoded("multipart", _multipart, fields)
+
+
+def _encoded(name: str, encode: Callable[[Any], str], fields: Any) -> Expr:
+    literal = fields.fields if isinstance(fields, Record) else fields
+    if not isinstance(literal, dict):
+        return Call(name, encode, (fields,))
+    if any(isinstance(value, dict | list | tuple) for value in literal.values()):
+        return Call(name, encode, (Record(literal),))
+    # A call with one argument for each field can be compiled for the fast path.
+    return Call(
+        name, lambda *values: encode(dict(zip(literal, values, strict=True))), (*literal.values(),)
+    )
+
+
+def _entries(fields: Any) -> Iterator[tuple[str, Any]]:
+    """Yield each name and value. A list repeats its name, and none omits it."""
+    if not isinstance(fields, Mapping):
+        raise TypeError("the fields of a form must be a record")
+    for name, given in fields.items():
+        for value in given if isinstance(given, list | tuple) else (given,):
+            if value is not None:
+                yield name, value
+
+
+def _urlencoded(fields: Any) -> str:
+    return "&".join(
+        [f"{_quoted(name)}={_quoted(as_text(value))}" for name, value in _entries(fields)]
+    )
+
+
+def _quoted(text: str) -> str:
+    return text if text.isalnum() and text.isascii() else quote_plus(text, errors="surrogateescape")
+
+
+def _multipart(fields: Any) -> str:
+    parts = [_part(name, value) for name, value in _entries(fields)]
+    if any(BOUNDARY in part for part in parts):
+        raise ValueError("a field contains the boundary that separates the parts")
+    return "".join(f"--{BOUNDARY}\r\n{part}\r\n" for part in parts) + f"--{BOUNDARY}--\r\n"
+
+
+def _part(name: str, value: Any) -> str:
+    head = f'Content-Disposition: form-data; name="{name.translate(_IN_QUOTES)}"'
+    if not (isinstance(value, Mapping) and "content" in value):
+        return f"{head}\r\n\r\n{as_text(value)}"
+    if (filename := value.get("filename", name)) is not None:
+        head += f'; filename="{as_text(filename).translate(_IN_QUOTES)}"'
+    media_type = as_text(value.get("type", "application/octet-stream"))
+    if not media_type.isprintable():
+        raise ValueError("the type of a file contains a control character")
+    return f"{head}\r\nContent-Type: {media_type}\r\n\r\n{as_text(value['content'])}"

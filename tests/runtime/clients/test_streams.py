@@ -1,0 +1,228 @@
+"""Server-sent events and WebSocket, against uvicorn, the `websockets` library and Chromium."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import shutil
+import time
+from collections.abc import AsyncIterator
+from dataclasses import dataclass, field
+from typing import Any
+
+import pytest
+from starlette.applications import Starlette
+from starlette.requests import Request
+from starlette.responses import HTMLResponse, Response, StreamingResponse
+from starlette.routing import Route
+from websockets.asyncio.client import connect
+from websockets.asyncio.server import ServerConnection, serve
+
+import planc_runtime.api as planc
+from planc_runtime.clients import ClientSpec, Endpoint
+from planc_runtime.clients.connect import transport_of
+from planc_runtime.clients.subscriber import Subscriber
+from planc_runtime.interfaces.operation_outcome import Outcome
+from support.web import client_spec, connected, served
+
+TEXT, JSON, WORD = planc.var("text"), planc.var("json"), planc.var("word")
+
+
+@dataclass
+class Journal:
+    values: list[Any] = field(default_factory=list)
+    connections: list[tuple[Any, str | None]] = field(default_factory=list)
+    done: asyncio.Event = field(default_factory=asyncio.Event)
+
+    def connected(self, began: float, node: str, position: Any, error: str | None) -> None:
+        self.connections.append((position, error))
+        if error:
+            self.done.set()
+
+    def received(self, node: str, value: Any) -> None:
+        self.values.append(value)
+        if value == "end":
+            self.done.set()
+
+    def unreadable(self, node: str, error: str) -> None:
+        self.values.append(error)
+
+
+async def subscribed(spec: ClientSpec, port: int) -> Journal:
+    """Run a subscriber until it receives "end" or cannot connect."""
+    journal, nodes = Journal(), [Endpoint("n1", "127.0.0.1", port)]
+    operation, transport = spec.operations["feed"], transport_of(spec)
+    subscriber = Subscriber(spec, transport, operation, {}, nodes, journal, clock=time.monotonic)
+    task = asyncio.create_task(subscriber.run())
+    await asyncio.wait_for(journal.done.wait(), 60)
+    task.cancel()
+    return journal
+
+
+# --- server-sent events -------------------------------------------------------------------------
+
+CONNECTIONS = {
+    None: "\ufeffdata: one\n\n: comment\ndata:two\r\ndata:  é\u2028\r\n\r\nretry: 10\nid: 7\n\n"
+    "unknown: field\ndata: three\r\rid: 8\ndata: cut off",
+    "7": "data: without an id\n\nid: 9\0\ndata: an invalid id\n\n",
+}
+"""The response to each Last-Event-ID. The second one is followed by the end of the events."""
+EVENTS = [
+    "one",
+    "two\n é\u2028",
+    "three",
+    "without an id",
+    "an invalid id",
+    "resumed from 7",
+    "end",
+]
+
+
+def event_server() -> Starlette:
+    requests = []
+
+    async def events(request: Request) -> Response:
+        requests.append(last := request.headers.get("last-event-id"))
+        ending = f"data: resumed from {last}\n\ndata: end\n\n"
+        body = (CONNECTIONS[last] if len(requests) < 3 else ending).encode()
+
+        async def single_bytes() -> AsyncIterator[bytes]:
+            for at in range(len(body)):
+                yield body[at : at + 1]
+
+        return StreamingResponse(single_bytes(), media_type="text/event-stream")
+
+    return Starlette(routes=[Route("/events", events), Route("/", lambda _: HTMLResponse("page"))])
+
+
+def feed(path: str) -> ClientSpec:
+    return client_spec("sse", planc.operation("feed", (), planc.http("GET", path), TEXT))
+
+
+def test_events_are_decoded_and_resumed() -> None:
+    async def receive() -> Journal:
+        async with served(event_server()) as port:
+            return await subscribed(feed("/events"), port)
+
+    journal = asyncio.run(receive())
+    assert journal.values == EVENTS
+    assert journal.connections == [(None, None), ("7", None), ("7", None)]
+
+
+@pytest.mark.system
+@pytest.mark.nightly
+@pytest.mark.skipif(not shutil.which("chromium"), reason="apt-get install chromium")
+def test_chromium_receives_the_same_events() -> None:
+    api = pytest.importorskip("playwright.async_api")
+    script = """() => new Promise((done) => {
+      const seen = [];
+      new EventSource("/events").onmessage = ({ data }) => seen.push(data) && data === "end" && done(seen);
+    })"""  # noqa: E501
+
+    async def receive() -> list[str]:
+        async with served(event_server()) as port, api.async_playwright() as driver:
+            path = shutil.which("chromium")
+            browser = await driver.chromium.launch(executable_path=path, args=["--no-sandbox"])
+            page = await browser.new_page()
+            await page.goto(f"http://127.0.0.1:{port}/")
+            return await page.evaluate(script)
+
+    assert asyncio.run(receive()) == EVENTS
+
+
+@pytest.mark.parametrize(
+    ("path", "error", "outcome"),
+    [
+        ("/elsewhere", "stream refused: 404", Outcome.FAIL),
+        ("/", "the response is text/html, not text/event-stream", Outcome.UNKNOWN),
+    ],
+)
+def test_another_response_is_no_stream(path: str, error: str, outcome: Outcome) -> None:
+    async def attempt() -> None:
+        async with served(event_server()) as port, connected(feed(path), port) as connection:
+            assert (await subscribed(feed(path), port)).connections == [(None, error)]
+            assert (await connection.invoke("feed", ())).outcome is outcome
+
+    asyncio.run(attempt())
+
+
+# --- WebSocket ----------------------------------------------------------------------------------
+
+
+async def varied_messages(socket: ServerConnection) -> None:
+    await socket.send(await socket.recv())
+    await socket.send(["frag", "menté"])
+    await (await socket.ping())
+    for message in (b"\xff\x00", [b"\xc3", b"\xa9"], "x" * 200_000, socket.subprotocol, "end"):
+        await socket.send(message)
+    await socket.wait_closed()
+
+
+def test_a_subscriber_receives_what_the_websockets_client_receives() -> None:
+    listen = planc.http("LISTEN", "/a b", body="hello", headers={"Sec-WebSocket-Protocol": "a, b"})
+    spec = client_spec("websocket", planc.operation("feed", (), listen, TEXT))
+
+    async def compare() -> None:
+        async with serve(varied_messages, "127.0.0.1", 0, subprotocols=["b"]) as server:
+            port = server.sockets[0].getsockname()[1]
+            async with connect(
+                f"ws://127.0.0.1:{port}", subprotocols=["a", "b"], proxy=None
+            ) as peer:
+                await peer.send("hello")
+                wanted = [await peer.recv() for _ in range(7)]
+            texts = [
+                m if isinstance(m, str) else m.decode(errors="surrogateescape") for m in wanted
+            ]
+            assert (await subscribed(spec, port)).values == texts
+
+    asyncio.run(compare())
+
+
+def test_requests_have_their_outcomes_and_are_sent_once() -> None:
+    seen: list[str] = []
+
+    async def respond(socket: ServerConnection) -> None:
+        seen.append("connection")
+        await socket.send("a greeting")
+        async for word in socket:
+            seen.append(word)
+            if word == "close":
+                await socket.close(1011)
+            else:
+                await socket.send(json.dumps({"to": word}))
+
+    def refuse(socket: ServerConnection, request: Any) -> Any:
+        return socket.respond(403, "no") if request.path == "/private" else None
+
+    say = planc.operation(
+        "say",
+        ("path", "word"),
+        planc.http("SEND", planc.text(planc.var("path")), body=WORD),
+        JSON["to"],
+        fails_when=JSON["to"] == "busy",
+        only_when=JSON["to"] == WORD,
+    )
+
+    async def outcomes() -> list[tuple[str, str | None]]:
+        async with serve(respond, "127.0.0.1", 0, process_request=refuse) as server:
+            port, found = server.sockets[0].getsockname()[1], []
+            async with connected(client_spec("websocket", say), port) as connection:
+                for args in (
+                    ("/", "a"),
+                    ("/", "busy"),
+                    ("/", "close"),
+                    ("/", "b"),
+                    ("/private", "c"),
+                ):
+                    reply = await connection.invoke("say", args)
+                    found.append((reply.outcome.value, reply.error or reply.value))
+        return found
+
+    assert asyncio.run(outcomes()) == [
+        ("ok", "a"),
+        ("fail", "the plan calls it failed"),
+        ("unknown", "connection lost: closed with code 1011"),
+        ("ok", "b"),
+        ("fail", "stream refused: 403"),
+    ]
+    assert seen == ["connection", "a", "busy", "close", "connection", "b"]
