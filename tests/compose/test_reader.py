@@ -127,7 +127,7 @@ def test_the_compiler_accepts_variables_that_are_set_later(tmp_path: Path) -> No
     assert found(read(tmp_path, {})) == [("compose-variable", 6)]
 
 
-def test_ports_are_named_and_only_certain_ones_are_awaited(tmp_path: Path) -> None:
+def test_ports_are_named_and_those_of_servers_are_awaited(tmp_path: Path) -> None:
     text = """
 services:
   web: {image: x, ports: ['1:8080', '2:80', {target: 9, name: admin-ui}, 53/udp], expose: [7]}
@@ -136,13 +136,21 @@ services:
   client: {image: postgres, command: psql}
   api: {build: {context: ., target: slim}}
   worker: {image: x, expose: [80], command: work}
+  own: {image: y, expose: [81], command: work}
 """
     dockerfile = "FROM a AS base\nEXPOSE 8000\nFROM base AS slim\nFROM b\nEXPOSE 1\n"
     stack = read(tmp_path, {"compose.yaml": text, "Dockerfile": dockerfile})
     assert stack.port_names["web"] == {"http": 8080, "p80": 80, "admin_ui": 9, "p7": 7}
     assert (stack.port_names["db"], stack.port_names["api"]) == ({"sql": 5432}, {"http": 8000})
-    awaited = {name: ports for name, e in stack.services.items() if (ports := server_ports(e))}
-    assert awaited == {"web": [8080, 80, 9, 7], "db": [5432]}
+    assert {name: server_ports(stack, each) for name, each in stack.services.items()} == {
+        "web": ((8080, 80, 9, 7), True),
+        "db": ((5432,), True),
+        "moved": ((7000, 6379), False),
+        "client": ((), False),
+        "api": ((8000,), False),
+        "worker": ((), False),
+        "own": ((81,), False),
+    }
 
 
 @pytest.mark.parametrize("seed", range(25))

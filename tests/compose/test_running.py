@@ -118,3 +118,33 @@ def test_a_chosen_backend_skips_a_stack_with_a_warning(planc: Planc) -> None:
     done = planc("run", "--on", "sim")
     assert done.status == CLEAN, done.out + done.err
     assert "use `--on docker`" in done.err
+
+
+@pytest.mark.system
+@pytest.mark.nightly
+def test_a_late_server_is_awaited_and_a_silent_worker_counts_as_ready(
+    planc: Planc, tmp_path: Path
+) -> None:
+    require_engine()
+    import_image("planc-test-compose", programs=["redis-server", "redis-cli"])
+    compose = """
+services:
+  late:
+    image: planc-test-compose
+    command: sh -c "sleep 5; exec redis-server --protected-mode no"
+    expose: [6379]
+  silent: {image: planc-test-compose, command: sleep 6001, expose: [6001], depends_on: [late]}
+"""
+    plan = """plan "Late"
+use "compose.yaml"
+extend late { replicas 2 }
+client kv over redis { ping() command ["PING"] returns reply }
+scenario "both are ready" {
+  let answer = call kv.ping() on late2
+  expect answer == "PONG"
+  expect ready(silent)
+}
+"""
+    write_files(tmp_path, {"compose.yaml": compose, "plans/stack.plan": plan})
+    done = planc("run", "plans/stack.plan")
+    assert done.status == CLEAN, done.out + done.err

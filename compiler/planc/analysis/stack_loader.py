@@ -14,6 +14,7 @@ from planc.config import CONFIGS
 from planc.diagnostics import Diagnostic, Severity
 from planc.source.span import Span
 from planc.syntax import nodes as n
+from planc_vocabulary.compose import is_compose_file
 
 if TYPE_CHECKING:
     from planc_vocabulary.compose.problems import Location
@@ -63,6 +64,10 @@ def load_used_stack(
     from planc_vocabulary.compose.loader import Selection, load_stack
 
     used = UsedStack(node, os.path.abspath(root))
+    if not is_compose_file("".join(map(str, node.path.parts[-1:]))):
+        message = "only a Compose file takes `with`, `profiles` and `without`"
+        problems.report("compose-reference", node.span, message, help="remove the options")
+        return used
     paths = [_resolve(root, user, text, used, problems) for text in (node.path, *node.files)]
     if None in paths:
         return used

@@ -33,6 +33,7 @@ from planc.pipeline.plan_discovery import find_plans
 from planc.source import SourceFile, load
 from planc.source.load import from_text
 from planc.syntax import nodes as n
+from planc_vocabulary.compose import is_compose_file
 
 
 @dataclass(frozen=True, slots=True)
@@ -146,7 +147,7 @@ class Project:
     def _stack(self, user: Document, node: n.UseStack) -> str | None:
         """Bring the outline of a stack up to date, and return its path."""
         path = self.target_of(user, node)
-        if path is None:
+        if path is None or not is_compose_file(path):
             return None
         known = self._stacks.get(path)
         is_current = known and all(self._stamp(each) == stamp for each, stamp in known[1].items())

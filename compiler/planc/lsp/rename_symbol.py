@@ -12,8 +12,8 @@ from collections.abc import Mapping
 from planc.lsp.document import Document
 from planc.lsp.navigation import symbol_at
 from planc.lsp.project_index import Project, ResolvedSymbol, Site
-from planc.lsp.stack_outline import is_compose_file
 from planc.syntax import nodes as n
+from planc_vocabulary.compose import is_compose_file
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.parameter_roles import implied_role
 

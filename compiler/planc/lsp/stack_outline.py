@@ -10,10 +10,6 @@ from planc.cache import Inputs
 from planc.syntax import nodes as n
 
 
-def is_compose_file(path: str) -> bool:
-    return path.lower().endswith((".yaml", ".yml"))
-
-
 def read_stack(root: str, user: str, node: n.UseStack) -> UsedStack:
     return load_used_stack(Path(root), user, node, Inputs(root).data, DiagnosticSink())
 

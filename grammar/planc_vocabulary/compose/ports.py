@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 from planc_vocabulary.compose.documents import Read
 from planc_vocabulary.compose.long_form import REMOTE
-from planc_vocabulary.compose.stack import StackService, plan_name
+from planc_vocabulary.compose.stack import Stack, StackService, plan_name
 
 MAX_PORTS = 32
 """The number of named ports. The others are available by number."""
@@ -29,7 +29,10 @@ WELL_KNOWN_IMAGES = {
     "eclipse-mosquitto": 1883, "etcd": 2379, "kafka": 9092, "memcached": 11211, "mongo": 27017,
     "nats": 4222, "rabbitmq": 5672,
 }  # fmt: skip
-_SERVER_COMMAND = re.compile(r"-.*|postgres|mysqld|mariadbd|mongod|(redis|valkey)-server")
+_SERVER_COMMAND = re.compile(
+    r"^(-|postgres\b|etcd\b)|\b(mysqld|mariadbd|mongod|nginx|memcached|\w+-server|gunicorn|uvicorn|"
+    r"serve|server|runserver)\b"
+)
 _CHOOSES_PORT = re.compile(r"port|listen|^-p$|conf|\.cnf|^/etc/", re.IGNORECASE)
 _INSTRUCTION = re.compile(r"^[ \t]*(FROM|EXPOSE)[ \t]+([^\n#]*)", re.IGNORECASE | re.MULTILINE)
 
@@ -61,26 +64,33 @@ def named_ports(service: StackService, read: Read) -> dict[str, int]:
     return names
 
 
-def server_ports(service: StackService) -> list[int]:
-    """Return ports of which a service certainly opens one.
+def server_ports(stack: Stack, service: StackService) -> tuple[tuple[int, ...], bool]:
+    """Return the ports of which a service opens one, and whether that is certain."""
+    settings, ports = service.settings, tuple(stack.port_names[service.name].values())
+    command = [*settings.get("entrypoint", ()), *settings.get("command", ())]
+    if any(port.get("protocol", "tcp") == "tcp" for port in settings.get("ports", ())):
+        return ports, True
+    if "build" not in settings and ports == (port_of_image(service),):
+        if command and not _SERVER_COMMAND.search(" ".join(command)):
+            return (), False
+        targets = (mount["target"] for mount in settings.get("volumes", ()))
+        words = (*command, *settings["environment"], *targets)
+        if not settings.get("configs") and not any(map(_CHOOSES_PORT.search, words)):
+            return ports, True
+        given = (int(each) for each in re.findall(r"port[ =](\d{1,5})\b", " ".join(command)))
+        return (*(each for each in given if 0 < each < 65536), *ports), False
+    # A worker often shares the image and the `expose` of a server, and has another command.
+    others = [each for each in stack.services.values() if each is not service]
+    is_shared = any(_program(each) == _program(service) for each in others)
+    is_called = any(service.name in each.dependencies for each in others)
+    names_port = any(str(port) in word for port in ports for word in command)
+    is_server = _SERVER_COMMAND.search(" ".join(command) or "-")
+    return (ports if is_server or is_called or names_port or not is_shared else ()), False
 
-    Workers and jobs often share the image and the `expose` of a server, with another command.
-    """
-    settings = service.settings
-    command = settings.get("entrypoint") or settings.get("command") or ["-"]
-    is_server = "entrypoint" not in settings and bool(_SERVER_COMMAND.fullmatch(command[0]))
-    if (declared := declared_ports(service)) and (is_server or settings.get("ports")):
-        return list(declared)[:MAX_PORTS]
-    port = None if "build" in settings else port_of_image(service)
-    is_configured = bool(settings.get("configs")) or any(
-        _CHOOSES_PORT.search(each)
-        for each in (
-            *command,
-            *settings["environment"],
-            *(mount["target"] for mount in settings.get("volumes", ())),
-        )
-    )
-    return [port] if port and is_server and not is_configured else []
+
+def _program(service: StackService) -> object:
+    build = service.settings.get("build")
+    return (dockerfile_of(service), build.get("target")) if build else service.settings.get("image")
 
 
 def port_of_image(service: StackService) -> int | None:

@@ -31,6 +31,8 @@ class AnyPortOpen:
     """A probe that passes when one of several ports accepts connections."""
 
     ports: tuple[int, ...]
+    optional: bool = False
+    """True if a node that opens none of them in time counts as ready without a probe."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -114,6 +116,7 @@ class Python(AsyncExpr):
 Request = (
     Http
     | TcpOpen
+    | AnyPortOpen
     | LogLine
     | Command
     | Redis

@@ -44,6 +44,16 @@ class DeclarationBinder(StatementBinder):
                 self.names.uses.append(node)
                 if alias:
                     self.name(alias, Alias(alias.id), True)
+            case n.UseStack(alias=alias):
+                if alias:
+                    self.name(alias, Alias(alias.id), True)
+            case n.Extend(target=target, like=like, body=body):
+                for each in filter(None, (target, like)):
+                    self.declared(each)
+                owner = n.Name(
+                    target.span, target.id if isinstance(target, n.Name) else target.name
+                )
+                self.of_service(n.Service(node.span, owner, body))
             case n.Let(name=n.Name() as named, value=value):
                 self.name(named, Declared(named.id), True)
                 self.visit_all(value)

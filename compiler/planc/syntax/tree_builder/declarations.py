@@ -17,6 +17,7 @@ from planc.vocabulary.keywords import (
     START_CONDITIONS,
 )
 from planc.vocabulary.plugins import plugin_names
+from planc_vocabulary.compose import is_compose_file
 from planc_vocabulary.protocols import GROUP
 from planc_vocabulary.tls_file_names import CLIENT_CERTIFICATES, VERSIONS
 
@@ -45,11 +46,8 @@ class Declarations(Statements):
 
     def use(self, span: Span, children: Children) -> n.Use | n.UseStack:
         path, files, profiles, without, alias = children
-        if path.parts and str(path.parts[-1]).lower().endswith((".yaml", ".yml")):
+        if files or profiles or without or is_compose_file("".join(map(str, path.parts[-1:]))):
             return n.UseStack(span, path, files or (), profiles or (), without or (), alias)
-        for options in filter(None, (files, profiles, without)):
-            message = "only a Compose file takes `with`, `profiles` and `without`"
-            self.report("PLC0906", options[0].span, message, help="remove the option")
         return n.Use(span, path, alias)
 
     def texts(self, span: Span, children: Children) -> tuple[n.Text, ...]:

@@ -6,7 +6,7 @@ import asyncio
 import contextlib
 import re
 import shlex
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from planc_runtime.checkers.log_exception_parser import LoggedException, exceptions_in
 from planc_runtime.clients.error_hints import suggest_fix
@@ -43,6 +43,7 @@ PAUSE = 0.02
 """Seconds between two probes of one node."""
 _MIN_EXEC_PAUSE, _MAX_EXEC_PAUSE = 0.125, 1.0
 """Seconds between two commands that probe a container."""
+_FIRST_PORT_SECONDS = 5.0
 _MAX_TRACEBACK_LINES = 400
 """The maximum number of log lines that a traceback may span."""
 
@@ -67,6 +68,13 @@ class Readiness:
     context: EvalContext
     user_code: UserCode
     commands: NodeCommands
+    _not_listening: set[str] = field(default_factory=set)
+    """The nodes that opened none of their optional ports."""
+
+    def _probe_of(self, node: ClusterNode) -> Ready | None:
+        if node.machine in self._not_listening:
+            return node.service.ready
+        return node.service.ready or _default_probe(node)
 
     async def wait_ready(self, node: ClusterNode) -> None:
         """Probe a node until it is ready.
@@ -74,9 +82,9 @@ class Readiness:
         Raises CannotRun, with the last response and the end of the log, if the node exits or times
         out.
         """
-        ready = node.service.ready or _default_probe(node)
+        ready = self._probe_of(node)
         if ready is None:
-            if isinstance(node.node, HasImageReadiness):
+            if isinstance(node.node, HasImageReadiness) and node.machine not in self._not_listening:
                 await node.node.wait_until_listening()
             return
         within = number(ready.within, self.context.scope())
@@ -96,6 +104,9 @@ class Readiness:
                 if raised := self._fatal_exception(node):
                     raise CannotRun(f"{ended}: {raised}", help=f"its log is {node.save_log()}")
                 raise CannotRun(ended, help=log_tail(node))
+            if isinstance(ready.probe, AnyPortOpen) and ready.probe.optional:
+                self._not_listening.add(node.machine)
+                return
             message = self._wrong_address(node, ready.probe) or waiting.last
             fix = suggest_fix(message)
             raise CannotRun(
@@ -113,7 +124,7 @@ class Readiness:
         """Return whether a node is running and passes its probe now, or is a completed job."""
         if node.service.job is not None:
             return node.completed
-        ready = node.service.ready or _default_probe(node)
+        ready = self._probe_of(node)
         if node.running and ready is not None:
             try:
                 async with asyncio.timeout(number(ready.within, self.context.scope())):
@@ -298,6 +309,11 @@ async def _probe_tcp(node: ClusterNode, request: TcpOpen) -> None:
 async def _probe_any_port(node: ClusterNode, ports: tuple[int, ...]) -> None:
     for port in ports:
         if await _connects(node.host, port):
+            # A debugger's port opens before the server's, which is usually the first one.
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(_FIRST_PORT_SECONDS):
+                    while port != ports[0] and not await _connects(node.host, ports[0]):  # noqa: ASYNC110
+                        await asyncio.sleep(PAUSE)
             return
     raise NotReady(
         f"no connection to port {' or '.join(map(str, ports))} of {node.host}; if it opens none, "

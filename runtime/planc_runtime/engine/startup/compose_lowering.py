@@ -28,6 +28,7 @@ _SAME_NAME = (
 _LIMITS = {"cpus": "cpus", "memory": "mem_limit", "pids": "pids_limit"}
 _GRACE_SECONDS = 10.0
 _LISTEN_SECONDS = 120.0
+_OPTIONAL_LISTEN_SECONDS = 30.0
 
 
 def lower_service(declared: Service, stack: Stack, source: StackService) -> Service:
@@ -41,7 +42,7 @@ def lower_service(declared: Service, stack: Stack, source: StackService) -> Serv
         env={**settings["environment"], **declared.env},
         ports=ports,
         ready=declared.ready or (None if declared.job else _healthcheck(settings)),
-        default_ready=_port_probe(source),
+        default_ready=_port_probe(stack, source),
         stop=declared.stop if declared.stop.declared else Stop(kill_after=grace),
         restart=declared.restart if declared.restart != RestartPolicy() else _restart(settings),
     )
@@ -219,9 +220,10 @@ def _healthcheck(settings: Mapping[str, Any]) -> Ready | None:
     return Ready(Command(shlex.join(argv)), within=within)
 
 
-def _port_probe(source: StackService) -> Ready | None:
-    ports = server_ports(source)
-    return Ready(AnyPortOpen(tuple(ports)), within=_LISTEN_SECONDS) if ports else None
+def _port_probe(stack: Stack, source: StackService) -> Ready | None:
+    ports, is_certain = server_ports(stack, source)
+    within = _LISTEN_SECONDS if is_certain else _OPTIONAL_LISTEN_SECONDS
+    return Ready(AnyPortOpen(ports, optional=not is_certain), within=within) if ports else None
 
 
 def _restart(settings: Mapping[str, Any]) -> RestartPolicy:
