@@ -215,7 +215,8 @@ _OTHER_PAGES = (
     "[measures and windows](measures.md)",
     "[functions and fields](functions.md)",
     "[operations and their parameters](../how-to/name-operations.md)",
-    "[HTTP](http.md), [Python](python.md)",
+    "[HTTP](http.md), [sessions and flows](sessions.md), [streams](streams.md)",
+    "[Python](python.md)",
 )
 """Reference pages about names that the grammar does not define."""
 

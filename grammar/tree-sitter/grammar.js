@@ -287,6 +287,7 @@ module.exports = grammar({
       $.setting_connect,
       $.setting_isolation,
       $.setting_lease,
+      $.setting_cookies,
       $.client_token,
       $.client_tls,
     ),
@@ -317,6 +318,8 @@ module.exports = grammar({
 
     setting_lease: $ => seq('lease', 'for', $._expr),
 
+    setting_cookies: $ => 'cookies',
+
     client_token: $ => seq('auth', 'call', $.plain, '(', optional($.arguments), ')'),
 
     client_tls: $ => seq('tls', optional($.number), optional(seq('as', $.text)), optional($.name)),
@@ -330,6 +333,7 @@ module.exports = grammar({
       $.redis_command,
       $.tcp_line,
       $.grpc_call,
+      $.flow,
       alias($._exec_request_action, $.exec_request),
       $.sql_query,
       $.sql_transaction,
@@ -366,12 +370,28 @@ module.exports = grammar({
 
     option_until: $ => seq('until', $._expr),
 
+    flow: $ => seq('flow', '{', items($, $._flow_step), '}'),
+
+    _flow_step: $ => choice(
+      $.flow_call,
+      $.flow_expect,
+      $.flow_wait,
+    ),
+
+    flow_call: $ => seq(optional(seq('let', $.name, '=')), 'call', $.name, '(', optional($.arguments), ')', optional(seq('until', $._expr, optional(seq('every', $._expr)), 'within', $._expr))),
+
+    flow_expect: $ => seq('expect', $._expr),
+
+    flow_wait: $ => seq('wait', $._expr),
+
     named: $ => seq($.name, $._expr),
 
     _operation_option: $ => choice(
       $.option_returns,
       $.option_fails,
       $.option_unknown,
+      $.option_only,
+      $.option_resume,
     ),
 
     option_returns: $ => seq('returns', $._expr),
@@ -379,6 +399,10 @@ module.exports = grammar({
     option_fails: $ => seq('fails', 'when', $._expr),
 
     option_unknown: $ => seq('unknown', 'when', $._expr),
+
+    option_only: $ => seq('only', 'when', $._expr),
+
+    option_resume: $ => seq('resume', $._expr, optional(seq('from', $._expr))),
 
     outcomes: $ => list($.outcome),
 
@@ -407,6 +431,7 @@ module.exports = grammar({
       $.steps,
       $.setting_operations,
       $.setting_timeout,
+      $.subscribers,
     ),
 
     setting_client: $ => seq('client', $.plain),
@@ -438,6 +463,8 @@ module.exports = grammar({
     steps: $ => seq('steps', $._expr, optional(seq('of', list($.mix_part)))),
 
     setting_operations: $ => seq('operations', $._expr),
+
+    subscribers: $ => seq('subscribers', $._expr, 'of', $.plain, optional(seq('on', $.plain)), optional(seq('reconnect', 'every', $._expr))),
 
     mix_part: $ => seq($.name, $._expr),
 
@@ -698,10 +725,16 @@ module.exports = grammar({
       $.option_header,
       $.option_json,
       $.option_body,
+      $.option_form,
+      $.option_multipart,
       $.option_timeout,
     ),
 
     option_body: $ => seq('body', $.text),
+
+    option_form: $ => seq('form', $._expr),
+
+    option_multipart: $ => seq('multipart', $._expr),
 
     option_timeout: $ => seq('timeout', $._expr),
 
@@ -976,6 +1009,9 @@ module.exports = grammar({
       $.measured_staleness_percentile,
       $.measured_staleness_mean,
       $.measured_staleness_max,
+      $.measured_delivery_latency_percentile,
+      $.measured_delivery_latency_mean,
+      $.measured_delivery_latency_max,
       $.measured_throughput,
       $.measured_throughput_in_bytes,
       $.measured_goodput,
@@ -1007,6 +1043,12 @@ module.exports = grammar({
     measured_staleness_mean: $ => seq('mean', 'staleness'),
 
     measured_staleness_max: $ => seq('max', 'staleness'),
+
+    measured_delivery_latency_percentile: $ => seq($.percentile, 'delivery', 'latency'),
+
+    measured_delivery_latency_mean: $ => seq('mean', 'delivery', 'latency'),
+
+    measured_delivery_latency_max: $ => seq('max', 'delivery', 'latency'),
 
     measured_throughput: $ => 'throughput',
 
@@ -1238,6 +1280,7 @@ module.exports = grammar({
       'absent',
       'lease',
       'ok',
+      'cookies',
     ),
 
     dotted: $ => seq(choice($.name, 'send'), repeat(seq('.', $.name))),

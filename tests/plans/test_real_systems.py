@@ -45,6 +45,7 @@ HEALTHY = [
     pytest.param("mariadb/durability.plan", "survive_a_crash", marks=NIGHTLY),
     ("anomalies/postgres.plan", "repeatable"),
     ("sqlite/sqlite.plan", "anomalies"),
+    pytest.param("portal/portal.plan", "sockets_resume", marks=NIGHTLY),
     ("mesh/tasks.plan", "accepted_processed"),
     pytest.param("haproxy/agents.plan", "no_capacity_left", marks=NIGHTLY),
     ("haproxy/health.plan", "fails_its_health_check"),
@@ -70,11 +71,19 @@ ON_SIM = [
     ("peers/peers.plan", "links_that_flap", None, "passed"),
     # This uses the mesh's Python implementation of Redis.
     ("mesh/tasks.plan", "accepted_processed", None, "passed"),
+    ("portal/portal.plan", "sockets_resume", "repeated_on_resume", "failed"),
+    pytest.param(
+        "portal/portal.plan", "event_streams", "ignored_event_id", "failed", marks=NIGHTLY
+    ),
+    pytest.param(
+        "portal/portal.plan", "own_upload", "shared_upload_buffer", "failed", marks=NIGHTLY
+    ),
     ("pbft/liars.plan", "two_equivocating_replicas", None, "passed"),
     ("pbft/views.plan", "old_primary", "starts_afresh", "failed"),
 ]
 IN_CONTAINERS = [
     ("haproxy/balancing.plan", "round_robin"),
+    pytest.param("portal/portal.plan", "event_streams", marks=NIGHTLY),
     pytest.param("redis/durability.plan", "full_disk_refuses", marks=NIGHTLY),
 ]
 
