@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from tests.support.docker import require_engine
+from tests.support.docker import require_engine, server_image
 
 from planc.cli.main import main
 from planc.cli.run_options import run_parser
@@ -102,7 +102,7 @@ def outcome(result: ScenarioSummary | str) -> tuple[str, str]:
 
 def compare(row: Row, first: Any, second: Any, backend: str) -> str:
     (one, why_one), (two, why_two) = outcome(first), outcome(second)
-    if backend == "sim" and row.slots.get("on") in ("real", "root"):
+    if backend == "sim" and row.slots.get("on") in ("real", "root", "docker"):
         # The simulator has to refuse what it cannot do. It must not ignore the clause.
         return (
             "" if one in ("skipped", "inconclusive") else f"the simulator ignores it: {one}, {two}"
@@ -139,6 +139,10 @@ def test_every_clause_matters_on_real_backends(group: str, backend: str, tmp_pat
     if backend == "docker":
         require_engine()
     excluded = ("sim",) if os.geteuid() == 0 else ("sim", "root")
+    if backend != "docker":
+        excluded += ("docker",)
+    elif group == "images":
+        server_image()
     chosen = [
         row
         for row in ROWS

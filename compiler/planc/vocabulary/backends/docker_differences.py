@@ -43,8 +43,8 @@ DIFFERENCES = {
     "disk": Difference(
         "a full disk, a power cut and damaged files",
         "affect the data directory",
-        "also affect the volumes of an image, but not its other files, a tmpfs, an external volume "
-        "or the overlay of a large bind mount",
+        "also affect the volumes of an image, but not its other files, a tmpfs or an external "
+        "volume",
         "keep the service's data in a volume",
         "these faults, if a service has an image",
     ),

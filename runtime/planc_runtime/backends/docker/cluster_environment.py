@@ -115,7 +115,7 @@ class DockerWorld:
         for name in ("data", "logs"):
             make_folder(self._settings.directory / name)
         scratch = Scratch(self._run_labels)
-        copies = BindCopies(self._engine, scratch, self._run_labels)
+        copies = BindCopies(self._engine, scratch, self._run_labels, self._settings.faults)
         self._volumes = Volumes(self._engine, scratch, copies)
         image = await self._engine.request(ensure_image, self._engine)
         await self._engine.request(remove_orphans, self._engine)

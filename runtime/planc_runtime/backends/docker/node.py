@@ -90,8 +90,6 @@ class DockerNode:
         self._holders = holders
         self._fault_calls = fault_calls
         self._shares_data = False
-        self._declares_ports = bool(placement.ports)
-        """The ports that an image exposes are added to the placement later."""
         self._starting = asyncio.Lock()
         self._policy = StopPolicy()
         self._incarnation: Incarnation | None = None
@@ -222,7 +220,7 @@ class DockerNode:
         image, launch = self._image, self._launch
         if image is None or launch is None:
             return
-        if self._declares_ports or (image.tcp_ports and runs_own_server(launch, image)):
+        if image.tcp_ports and runs_own_server(launch, image):
             for _ in range(round(_LISTEN_TIMEOUT / _EXIT_CHECK_INTERVAL)):
                 running = self.incarnation
                 if not running or running.ports.known:

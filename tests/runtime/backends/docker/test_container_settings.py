@@ -135,7 +135,7 @@ def test_volumes_are_private_shared_and_durable(run: Run, tmp_path: Path) -> Non
 
 
 @pytest.mark.nightly
-@pytest.mark.parametrize("name", ["overlaid", "copied,because of the comma"])
+@pytest.mark.parametrize("name", ["overlaid", "copied,because of the comma", "flip_bits"])
 def test_a_large_tree_is_shared_and_untouched(run: Run, tmp_path: Path, name: str) -> None:
     tree = tmp_path / name
     (tree / "inner").mkdir(parents=True)
@@ -156,7 +156,7 @@ def test_a_large_tree_is_shared_and_untouched(run: Run, tmp_path: Path, name: st
         assert writer.container is not None
         assert ("/tree" not in writer.container.spec.volumes) == (name == "overlaid")
 
-    run(main)
+    run(main, faults={name} & {"flip_bits"})
     assert _snapshot(tree) == before
 
 

@@ -1,7 +1,8 @@
 """Private substitutes for the host paths that containers may write to.
 
 A small tree is copied. A large one gets an overlay, whose upper layer takes the writes, and is
-copied only where the kernel refuses that. All nodes of a world share the substitute of a path, so
+copied only for disk faults or where the kernel refuses that.
+ All nodes of a world share the substitute of a path, so
 one service sees what another writes, even through a mount of a parent or a subdirectory.
 """
 
@@ -27,6 +28,8 @@ from planc_runtime.interfaces.container import Mount
 
 MAX_COPIED_FILES = 2000
 MAX_COPIED_BYTES = 128 << 20
+_DISK_FAULTS = frozenset({"fill_disk", "lose_unsynced", "flip_bits", "truncate", "delete"})
+"""These act on the files of this host, where an overlay is not mounted."""
 _KERNEL_TREES = ("/proc", "/sys", "/dev")
 """These cannot be copied, so they are mounted read-only."""
 
@@ -41,10 +44,13 @@ class Resolved:
 
 
 class BindCopies:
-    def __init__(self, engine: EngineClient, scratch: Scratch, run_labels: Labels) -> None:
+    def __init__(
+        self, engine: EngineClient, scratch: Scratch, run_labels: Labels, faults: frozenset[str]
+    ) -> None:
         self._engine = engine
         self._scratch = scratch
         self._run_labels = run_labels
+        self._may_overlay = not faults & _DISK_FAULTS
         self._substitutes: dict[Path, Resolved] = {}
         self._lock = asyncio.Lock()
         self.outputs: Collection[Path] = ()
@@ -115,7 +121,7 @@ class BindCopies:
         if source == Path(source.anchor):
             raise OSError("it is the whole file system")
         skipped = [str(path) for path in (*self.outputs, self._scratch.root)]
-        if _is_large(source, skipped) and (overlay := self._overlay(source)):
+        if self._may_overlay and _is_large(source, skipped) and (overlay := self._overlay(source)):
             return overlay
         copy = self._scratch.new_path(source.name)
         try:

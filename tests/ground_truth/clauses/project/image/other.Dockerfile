@@ -1,0 +1,2 @@
+FROM planc-test/server:1
+ENV FLAVOR=other
