@@ -25,7 +25,7 @@ cluster c {
   nodes 1 of app
 }
 
-scenario "it keeps its settings" for each attempt in [1, 2] {
+scenario "it keeps its settings" for attempt in [1, 2] {
   expect exec "test -e /tmp/healthy" on n1
   stop n1
   expect log(n1) contains "built CODE 999 /data"
@@ -81,7 +81,7 @@ def test_workers_share_one_build_and_an_edit_rebuilds(tmp_path: Path) -> None:
     (tmp_path / "Dockerfile").write_text(DOCKERFILE.format(base=server_image()))
 
     def builds() -> int:
-        command = [sys.executable, "-m", "planc", "run", "--jobs", "2"]
+        command = [sys.executable, "-m", "planc", "run", "-n", "2"]
         done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
         assert done.returncode == 0, done.stdout + done.stderr
         assert "2 passed" in done.stdout

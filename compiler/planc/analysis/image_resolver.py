@@ -33,12 +33,9 @@ def image(
             f"{body.what} has both `image` and `build`",
             help="keep only one: planc names the images that it builds",
         )
-    errors = body.problems.total
-    folder, file, target = (
-        directory(resolver, context),
-        *map(body.setting, ("dockerfile", "target")),
-    )
-    dockerfile = file and resolver.plain(file, "the Dockerfile")
+    errors, file, target = body.problems.total, body.setting("dockerfile"), body.setting("target")
+    dockerfile = None if file is None else resolver.plain(file, "the Dockerfile")
+    folder = directory(resolver, context, dockerfile or "Dockerfile")
     if body.problems.total == errors:
         _require_dockerfile(body, file or context, folder, dockerfile or "Dockerfile")
     return m.Image(
@@ -82,7 +79,6 @@ def _require_dockerfile(body: SettingsBlock, node: n.Expr, folder: str, name: st
     if modules is None or node.span.path not in modules.project.files:
         return
     paths = [os.path.normpath(os.path.join(folder, each)) for each in (name, name.lower())]
-    modules.project.files[node.span.path].tried.update(p for p in paths if p[0] not in "./")
     if not any(os.path.isfile(modules.project.root / path) for path in paths):
         body.problems.report(
             "missing-file",

@@ -80,19 +80,29 @@ def find_source(resolver: ExpressionResolver, text: str, span: Span) -> str | No
     return found.path
 
 
-def directory(resolver: ExpressionResolver, node: n.Expr) -> str:
-    """Return the path of a build context in the project, relative to the project root."""
+def directory(resolver: ExpressionResolver, node: n.Expr, dockerfile: str = "Dockerfile") -> str:
+    """Return the path of a build context in the project, relative to the project root.
+
+    A directory with the Dockerfile is preferred, because `.` exists in both places.
+    """
     text = resolver.plain(node, "the directory")
     if resolver.modules is None or node.span.path not in resolver.modules.project.files:
         return text
     project = resolver.modules.project
     root = project.root.resolve()
+    found = []
     for base in (posixpath.dirname(node.span.path), ""):
         path = posixpath.normpath(posixpath.join(base, text))
         if text and "\0" not in text and (root / path).resolve().is_relative_to(root):
-            project.files[node.span.path].tried.add(f"{path}/Dockerfile")
+            file = posixpath.normpath(posixpath.join(path, dockerfile))
+            if "\0" not in file and not file.startswith(("/", "../")):
+                project.files[node.span.path].tried.add(file)
             if os.path.isdir(root / path):
-                return path
+                found.append(path)
+                if os.path.isfile(root / file):
+                    break
+    if found:
+        return found[-1]
     resolver.problems.report(
         "missing-file",
         node.span,

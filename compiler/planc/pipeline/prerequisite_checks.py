@@ -108,6 +108,11 @@ class Prerequisites:
         if stacks and self.backend != "docker":
             message = f"`{self.backend}` cannot run a Compose stack"
             yield stacks[0].span, message, "run it `--on docker`"
+        for part in parts if self.backend in ("sim", "local") else ():
+            if isinstance(part, m.Service) and not part.compose and _has_only_image(part):
+                message = f"`{self.backend}` cannot run the image of the service `{part.name}`"
+                fix = "run it `--on docker`, or give the service a `command` or `python` too"
+                yield (part.image or part).span, message, fix
 
     def _unsupported_on_sim(self, parts: list[m.Part]) -> Iterator[Problem]:
         for part in parts:
@@ -136,7 +141,9 @@ class Prerequisites:
             yield scenario.title.span, message, LOCAL_NODES.fix
 
     def _has_image(self, service: m.Service) -> bool:
-        if service.compose is not None:
+        if service.compose is not None or _has_only_image(service):
+            return True
+        if service.image is not None and self.backend == "docker":
             return True
         images = self._options.get("images")
         own = images.get(service.name) if isinstance(images, dict) else None
@@ -258,6 +265,10 @@ class Prerequisites:
                 )
                 if found := self._python(reference, path, methods):
                     yield part.span, found.message, found.help
+
+
+def _has_only_image(service: m.Service) -> bool:
+    return service.command is None and service.python is None
 
 
 def _reference(part: m.Part) -> str | None:

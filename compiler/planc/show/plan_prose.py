@@ -82,6 +82,9 @@ class _PlanDescriber(StatementDescriber):
             noun = "node" if count == "1" else "nodes"
             service = self.plan.declaration(each.service.key)
             lifecycle = _lifecycle(service) if isinstance(service, m.Service) else ""
+            if isinstance(service, m.Service) and (image := service.image):
+                source = self.text(image.name) if image.name else f"built from `{image.context}`"
+                lifecycle = f" in the image {source}{lifecycle}"
             members.append(f"{count} {spare}{noun} of `{each.service.name}`{lifecycle}{where}")
         description = f"The cluster `{cluster.name}` has {join_words(members)}"
         if cluster.links is not None:
