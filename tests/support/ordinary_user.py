@@ -48,6 +48,7 @@ class OrdinaryUser:
             timeout=900,
         )
 
-    def foreign_files(self) -> list[Path]:
-        """Return the files in the user's home that belong to someone else."""
-        return [path for path in self.home.rglob("*") if path.lstat().st_uid != _ID]
+    def foreign_directories(self) -> list[Path]:
+        """Return the directories in the user's home whose files it could not delete."""
+        folders = (path for path in self.home.rglob("*") if path.is_dir())
+        return [path for path in folders if path.lstat().st_uid != _ID]

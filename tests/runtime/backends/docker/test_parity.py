@@ -205,7 +205,7 @@ def test_faults_need_only_access_to_the_engine() -> None:
     with OrdinaryUser() as user:
         ended = user.run(RUN, faults_project(user.home / "project"))
         assert verdicts(ended) == EXPECTED, ended.stdout + ended.stderr
-        assert user.foreign_files() == []
+        assert user.foreign_directories() == []
 
 
 @pytest.mark.nightly
