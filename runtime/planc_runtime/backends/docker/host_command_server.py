@@ -70,7 +70,8 @@ def _supervise(connection: socket.socket, enter_host: Callable[[str], None]) -> 
     children, statuses = libc.ChildSignals(), dict[int, int]()
     libc.reap(statuses.__setitem__)
     while program not in statuses:
-        if connection in select.select([connection, children], [], [])[0]:
+        ready, _, _ = select.select([connection.fileno(), children.fileno()], [], [])
+        if connection.fileno() in ready:
             process_tree_signals.kill_everything(statuses.__setitem__, program)
             return
         children.drain()

@@ -64,6 +64,7 @@ class FileAccess:
 def serve_file_task(descriptor: int) -> None:
     """Run one function for `FileAccess`."""
     with socket.socket(fileno=descriptor) as connection, connection.makefile("rwb") as stream:
+        response: tuple[Any, Exception | None]
         try:
             function, arguments = pickle.load(stream)
             response = function(*arguments), None
