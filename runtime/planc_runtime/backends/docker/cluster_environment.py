@@ -360,6 +360,7 @@ class DockerWorld:
             if self._network is not None:
                 await self._holders.close()
                 self._remove_journals()
+                await self._collect_coverage()
             await self._reaper.finish()
         finally:
             # Without this, a second Ctrl-C would leave the containers running until this process
@@ -371,6 +372,12 @@ class DockerWorld:
             self._engine.close()
             (self._settings.directory / host_command_server.SOCKET).unlink(missing_ok=True)
             node_coverage.remove_partial_data(self._settings.directory)
+
+    async def _collect_coverage(self) -> None:
+        if self._settings.coverage and self._nodes:
+            containers = filter(None, (node.container for node in self._nodes.values()))
+            ids = {(each.spec.name, each.spec.image): each.id for each in containers}
+            await self._engine.request(self._instrumentation.coverage.collect, ids)
 
     def _remove_journals(self) -> None:
         with contextlib.suppress(CannotRun, OSError):

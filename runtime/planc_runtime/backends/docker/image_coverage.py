@@ -31,7 +31,6 @@ class _Measured:
     """The directory that one image of one node writes its data to."""
     roots: tuple[Path, ...]
     """The directories of this host from which the image's code may come."""
-    is_built: bool
 
 
 class ImageCoverage:
@@ -42,7 +41,6 @@ class ImageCoverage:
         self._directory = directory.absolute()
         self._folder = self._directory / "coverage"
         self._measured: dict[tuple[str, str], _Measured] = {}
-        self.remarks: list[str] = []
 
     def prepare(self, spec: ContainerSpec, launch: Launch, env: Mapping[str, str]) -> ContainerSpec:
         """Return the settings of a container that is measured. `env` is its whole environment."""
@@ -75,7 +73,7 @@ class ImageCoverage:
         binds = [m.source for m in container.mounts if m.kind == "bind"] if container else []
         sources = (build and build.context, *binds, *launch.path, launch.info.data)
         roots = tuple(Path(source) for source in sources if source and os.path.isabs(source))
-        measured = self._measured[spec.name, spec.image] = _Measured(folder, roots, bool(build))
+        measured = self._measured[spec.name, spec.image] = _Measured(folder, roots)
         return measured
 
     def collect(self, containers: Mapping[tuple[str, str], str]) -> None:
@@ -91,8 +89,6 @@ class ImageCoverage:
                 with contextlib.suppress(OSError, sqlite3.Error):
                     self._publish(file, containers[key], measured.roots, sources)
             shutil.rmtree(measured.folder, ignore_errors=True)
-            if measured.is_built and not any(sources.values()):
-                self.remarks.append(f"no Python code of the project was measured on {key[0]}")
 
     def _publish(
         self, file: Path, container: str, roots: tuple[Path, ...], sources: dict[str, str | None]

@@ -160,6 +160,8 @@ class DockerNode:
         holder = await self._holders.of(self._placement.name, launch.container)
         spec = await self._specs.make(launch, self._placement, holder)
         self._launch, self._image = launch, await self._specs.images.of(launch)
+        if self._image is not None:
+            spec = await self._instrumentation.measure(spec, launch)
         spec = await self._instrumentation.prepare(spec, self._placement, self.host_rules.states())
         if self.container is None or self.container.spec != spec:
             if self.container is not None:
