@@ -1,4 +1,4 @@
 [
-  (plan_header) (service) (cluster) (client) (workload) (mock) (machine)
+  (plan_header) (service) (extend) (cluster) (client) (workload) (mock) (machine)
   (scenario) (block) (cases) (record) (list) (text)
 ] @fold

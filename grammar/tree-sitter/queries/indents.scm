@@ -1,5 +1,5 @@
 [
-  (plan_header) (service) (cluster) (client) (workload) (mock) (machine)
+  (plan_header) (service) (extend) (cluster) (client) (workload) (mock) (machine)
   (scenario) (block) (record) (list) (arguments)
 ] @indent.begin
 

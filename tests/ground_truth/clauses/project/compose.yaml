@@ -1,0 +1,4 @@
+services:
+  api: {image: api}
+  proxy: {image: proxy}
+  shell: {image: shell, profiles: [debug]}
