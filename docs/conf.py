@@ -59,7 +59,7 @@ _PARTS = {
     "How to": ["how-to/*", "hunt", "mutation", "controls", "ci/*"],
     "Look up": ["reference/README", "reference/properties", "reference/measures",
                 "reference/cross-service", "reference/lifecycle",
-                "reference/evidence", "reference/http",
+                "reference/evidence", "reference/http", "reference/grpc",
                 "reference/functions", "reference/python", "reference/python-api",
                 "command-line", "gates",
                 "reference/run-files", "reference/backends", "reference/lint", "reference/limits",

@@ -22,7 +22,7 @@ native = planc.client(  # :13
     over="grpc",
     port="client",
     operations=[
-        planc.operation(
+        planc.operation(  # :14
             "read",
             ["k"],
             planc.request(
@@ -34,7 +34,7 @@ native = planc.client(  # :13
             ),
             returns=planc.or_none(planc.var("message")["kvs"][0]["value"]),
         ),
-        planc.operation(
+        planc.operation(  # :15
             "write",
             ["k", "v"],
             planc.request(
@@ -46,7 +46,7 @@ native = planc.client(  # :13
             ),
             returns=planc.var("message")["header"]["revision"],
         ),
-        planc.operation(
+        planc.operation(  # :16
             "cas",
             ["k", "old", "new"],
             planc.request(
@@ -96,7 +96,7 @@ member = planc.client(  # :24
     over="grpc",
     port="client",
     operations=[
-        planc.operation(
+        planc.operation(  # :25
             "local",
             ["k"],
             planc.request(
@@ -108,7 +108,7 @@ member = planc.client(  # :24
             ),
             returns=planc.or_none(planc.var("message")["kvs"][0]["value"]),
         ),
-        planc.operation(
+        planc.operation(  # :26
             "past",
             ["k", "revision"],
             planc.request(
@@ -122,7 +122,7 @@ member = planc.client(  # :24
             ),
             returns=planc.var("message")["kvs"][0]["value"],
         ),
-        planc.operation(
+        planc.operation(  # :27
             "since",
             ["k", "revision"],
             planc.request(
@@ -144,10 +144,33 @@ member = planc.client(  # :24
             ),
             returns=planc.var("message")["events"]["kv"]["value"],
         ),
+        planc.operation(  # :28
+            "follow",
+            ["k"],
+            planc.request(
+                "grpc",
+                "Watch.Watch",
+                planc.record(
+                    {
+                        "create_request": planc.record(
+                            {
+                                "key": planc.var("k"),
+                                "start_revision": planc.var("resume"),
+                            },
+                        ),
+                    },
+                ),
+                {},
+                "CrkECh1wbGFucy9ldGNkL3N5c3RlbXMvZXRjZC5wcm90bxIMZXRjZHNlcnZlcnBiIjcKBkhlYWRlchIbCgltZW1iZXJfaWQYAiABKARSCG1lbWJlcklkEhAKCHJldmlzaW9uGAMgASgDIkkKCEtleVZhbHVlEgsKA2tleRgBIAEoDBIhCgxtb2RfcmV2aXNpb24YAyABKANSC21vZFJldmlzaW9uEg0KBXZhbHVlGAUgASgMIpYBCgxXYXRjaFJlcXVlc3QSSAoOY3JlYXRlX3JlcXVlc3QYASABKAsyIS5ldGNkc2VydmVycGIuV2F0Y2hSZXF1ZXN0LkNyZWF0ZVINY3JlYXRlUmVxdWVzdBo8CgZDcmVhdGUSCwoDa2V5GAEgASgMEiUKDnN0YXJ0X3JldmlzaW9uGAMgASgDUg1zdGFydFJldmlzaW9uIpUBCg1XYXRjaFJlc3BvbnNlEiQKBmhlYWRlchgBIAEoCzIULmV0Y2RzZXJ2ZXJwYi5IZWFkZXISMQoGZXZlbnRzGAsgAygLMiEuZXRjZHNlcnZlcnBiLldhdGNoUmVzcG9uc2UuRXZlbnQaKwoFRXZlbnQSIgoCa3YYAiABKAsyFi5ldGNkc2VydmVycGIuS2V5VmFsdWUyTQoFV2F0Y2gSRAoFV2F0Y2gSGi5ldGNkc2VydmVycGIuV2F0Y2hSZXF1ZXN0GhsuZXRjZHNlcnZlcnBiLldhdGNoUmVzcG9uc2UoATABYgZwcm90bzM=",
+            ),
+            returns=planc.var("message")["events"]["kv"]["value"],
+            resume=planc.var("message")["events"][-1]["kv"]["mod_revision"] + 1,
+            resume_from=1,
+        ),
     ],
 )
 
-registers = planc.workload(  # :30
+registers = planc.workload(  # :31
     "registers",
     on=store,
     client=native,
@@ -157,8 +180,18 @@ registers = planc.workload(  # :30
     keys=planc.keys(10, "uniform"),
 )
 
+watched = planc.workload(  # :39
+    "watched",
+    on=store,
+    client=native,
+    rate=20.0,
+    mix={"write": 1.0},
+    keys=planc.keys(2, "uniform"),
+    subscribers=[planc.subscribers(3, member, "follow")],
+)
 
-@planc.scenario(  # :38
+
+@planc.scenario(  # :47
     PLAN,
     "the native API and the JSON gateway show the same data",
     clusters=[store],
@@ -169,22 +202,22 @@ registers = planc.workload(  # :30
 async def test_the_native_api_and_the_json_gateway_show_the_same_data(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :43
-    await s.wait_until(  # :44
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :52
+    await s.wait_until(  # :53
         planc.succeeds(
             planc.do_call(native, "write", "colour", "red", on=planc.node(store, "n1")),
         ),
         within=10.0,
     )
-    first = await s.call(etcd.kv, "read", "colour", on=planc.node(store, "n2"))  # :45
-    await s.call(etcd.kv, "write", "colour", "grün", on=planc.node(store, "n2"))  # :46
-    revision = await s.call(  # :47
+    first = await s.call(etcd.kv, "read", "colour", on=planc.node(store, "n2"))  # :54
+    await s.call(etcd.kv, "write", "colour", "grün", on=planc.node(store, "n2"))  # :55
+    revision = await s.call(  # :56
         etcd.operator,
         "revision",
         on=planc.node(store, "n2"),
     )
-    await s.expect(first == "red")  # :49
-    await s.expect(  # :50
+    await s.expect(first == "red")  # :58
+    await s.expect(  # :59
         planc.answers(
             planc.do_call(
                 member,
@@ -196,7 +229,7 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
             planc.var("message")["kvs"][0]["value"] == "grün",
         ),
     )
-    await s.expect(  # :51
+    await s.expect(  # :60
         planc.answers(
             planc.do_call(
                 member,
@@ -208,7 +241,7 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
             planc.var("message")["events"]["kv"]["value"] == ["grün"],
         ),
     )
-    await s.expect(  # :52
+    await s.expect(  # :61
         planc.answers(
             planc.do_call(
                 member,
@@ -222,7 +255,7 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
     )
 
 
-@planc.scenario(  # :55
+@planc.scenario(  # :64
     PLAN,
     "a member without its peer port still serves clients, but only its old data",
     clusters=[store],
@@ -234,14 +267,14 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
 async def test_a_member_without_its_peer_port_still_serves_clients_but(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :60
+    await s.wait_until(  # :69
         planc.succeeds(
             planc.do_call(native, "write", "colour", "red", on=planc.node(store, "n1")),
         ),
         within=20.0,
     )
-    await s.do(planc.on_port("peer", planc.isolate(planc.node(store, "n1"))))  # :61
-    await s.wait_until(  # :62
+    await s.do(planc.on_port("peer", planc.isolate(planc.node(store, "n1"))))  # :70
+    await s.wait_until(  # :71
         planc.succeeds(
             planc.do_call(
                 native,
@@ -253,14 +286,14 @@ async def test_a_member_without_its_peer_port_still_serves_clients_but(
         ),
         within=20.0,
     )
-    await s.expect(  # :64
+    await s.expect(  # :73
         planc.answers(
             planc.do_call(member, "local", "colour", on=planc.node(store, "n1")),
             planc.var("message")["kvs"][0]["value"] == "red",
         ),
     )
-    await s.do(planc.heal())  # :65
-    await s.eventually(  # :66
+    await s.do(planc.heal())  # :74
+    await s.eventually(  # :75
         planc.answers(
             planc.do_call(member, "local", "colour", on=planc.node(store, "n1")),
             planc.var("message")["kvs"][0]["value"] == "green",
@@ -269,7 +302,7 @@ async def test_a_member_without_its_peer_port_still_serves_clients_but(
     )
 
 
-@planc.scenario(  # :69
+@planc.scenario(  # :78
     PLAN,
     "the leader loses its peer port under load",
     clusters=[store],
@@ -280,9 +313,9 @@ async def test_a_member_without_its_peer_port_still_serves_clients_but(
     needs=["isolate", "on_port", "slow"],
 )
 async def test_the_leader_loses_its_peer_port_under_load(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :75
-    async with s.run(registers, seconds=9.0) as run:  # :76
-        run.at(  # :77
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :84
+    async with s.run(registers, seconds=9.0) as run:  # :85
+        run.at(  # :86
             1.0,
             planc.on_port(
                 "peer",
@@ -293,9 +326,34 @@ async def test_the_leader_loses_its_peer_port_under_load(s: planc.Scenario) -> N
                 ),
             ),
         )
-        run.at(  # :78
+        run.at(  # :87
             3.0,
             planc.on_port("peer", planc.isolate(planc.leader(store), seconds=3.0)),
         )
-    await s.expect(planc.history().is_("linearizable"))  # :81
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :82
+    await s.expect(planc.history().is_("linearizable"))  # :90
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :91
+
+
+@planc.scenario(  # :94
+    PLAN,
+    "watches deliver every write in order while members fail",
+    clusters=[store],
+    catches=["loners"],
+    timeout=120.0,
+    only_on=["local", "docker"],
+    needs=["crash", "isolate", "on_port"],
+)
+async def test_watches_deliver_every_write_in_order_while_members_fail(
+    s: planc.Scenario,
+) -> None:
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :99
+    async with s.run(watched, seconds=9.0) as run:  # :100
+        run.at(1.0, planc.crash(planc.leader(store), seconds=2.0))  # :101
+        run.at(  # :102
+            5.0,
+            planc.on_port(
+                "peer",
+                planc.isolate(planc.any_of(1, planc.followers(store)), seconds=2.0),
+            ),
+        )
+    await s.expect(planc.history().is_("watch-complete"))  # :105

@@ -26,8 +26,18 @@ registers = planc.workload(  # :11
     keys=planc.keys(4, "uniform"),
 )
 
+followed = planc.workload(  # :19
+    "followed",
+    on=store,
+    client=store_2.kv,
+    rate=20.0,
+    mix={"write": 1.0},
+    keys=planc.keys(2, "uniform"),
+    subscribers=[planc.subscribers(1, store_2.feed, "follow", reconnect=1.0)],
+)
 
-@planc.scenario(  # :19
+
+@planc.scenario(  # :27
     PLAN,
     "conditional puts are atomic, and a crash loses no write",
     clusters=[store],
@@ -37,28 +47,47 @@ registers = planc.workload(  # :11
 async def test_conditional_puts_are_atomic_and_a_crash_loses_no_write(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(registers, seconds=4.0) as run:  # :22
-        run.at(  # :23
+    async with s.run(registers, seconds=4.0) as run:  # :30
+        run.at(  # :31
             2.0,
             planc.crash(planc.node(store, "n1"), seconds=planc.quantity("500ms")),
         )
-    await s.expect(planc.history().is_("linearizable"))  # :26
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :27
+    await s.expect(planc.history().is_("linearizable"))  # :34
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :35
 
 
-@planc.scenario(  # :30
+@planc.scenario(  # :38
     PLAN,
     "a watch replays the changes of its key",
     clusters=[store],
     catches=["no_replay"],
 )
 async def test_a_watch_replays_the_changes_of_its_key(s: planc.Scenario) -> None:
-    await s.call(store_2.kv, "write", "colour", "red")  # :33
-    await s.call(store_2.kv, "write", "size", "large")  # :34
-    await s.call(store_2.kv, "write", "colour", "green")  # :35
-    await s.expect(  # :37
+    await s.call(store_2.kv, "write", "colour", "red")  # :41
+    await s.call(store_2.kv, "write", "size", "large")  # :42
+    await s.call(store_2.kv, "write", "colour", "green")  # :43
+    await s.expect(  # :45
         planc.answers(
             planc.do_call(store_2.feed, "changes", "colour", "green"),
             planc.var("messages")["value"] == ["red", "green"],
         ),
     )
+
+
+@planc.scenario(  # :48
+    PLAN,
+    "subscribers resume after a crash and a lost connection",
+    clusters=[store],
+    catches=["no_replay"],
+    needs=["crash", "cut"],
+)
+async def test_subscribers_resume_after_a_crash_and_a_lost_connection(
+    s: planc.Scenario,
+) -> None:
+    async with s.run(followed, seconds=4.0) as run:  # :51
+        run.at(  # :52
+            1.0,
+            planc.crash(planc.node(store, "n1"), seconds=planc.quantity("500ms")),
+        )
+        run.at(3.0, planc.cut(planc.node(store, "n1")))  # :53
+    await s.expect(planc.history().is_("watch-complete"))  # :56

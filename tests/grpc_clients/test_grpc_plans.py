@@ -92,6 +92,22 @@ def test_a_mistake_gets_its_line_and_a_fix(
     assert part in found
 
 
+def test_a_subscriber_needs_a_stream(project: Path) -> None:
+    edit(project / "plans/x.plan", "  read(k)", "  write(k, v) grpc Orders.Get\n  read(k)")
+    workload = "workload w on c {\n  client orders\n  subscribers 1 of read\n}\nscenario"
+    edit(project / "plans/x.plan", "scenario", workload)
+
+    [found] = findings(project)
+    assert "`read` is not a stream" in found
+
+
+def test_the_formatter_keeps_a_method_together(project: Path) -> None:
+    edit(project / "plans/x.plan", "Orders.Get { id: k }", "shop.Orders / Get(k)")
+
+    assert main(["fmt"]) == 0
+    assert "grpc shop.Orders/Get (k) returns" in (project / "plans/x.plan").read_text()
+
+
 def test_a_changed_import_invalidates_the_cache(project: Path) -> None:
     types = project / "api/common/types.proto"
     types.write_bytes(b"\xef\xbb\xbf" + TYPES.replace("\n", "\r\n").encode())
@@ -142,16 +158,16 @@ def test_only_the_used_messages_are_part_of_the_plan(
     main(["diff", "--against", "HEAD"])
     assert "an operation of `orders` (read)" in capsys.readouterr().out
     main(["run", "--changed-since", "HEAD"])
-    assert "reads" in capsys.readouterr().out
+    assert "1 of 1 scenarios can be affected" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize(
     ("plant", "verdicts"),
     [
-        (None, ["passed", "passed"]),
-        ("racy_compare", ["failed", "passed"]),
-        pytest.param("no_journal", ["failed", "passed"], marks=pytest.mark.nightly),
-        pytest.param("no_replay", ["passed", "failed"], marks=pytest.mark.nightly),
+        (None, ["passed", "passed", "passed"]),
+        ("racy_compare", ["failed", "passed", "passed"]),
+        pytest.param("no_journal", ["failed", "passed", "failed"], marks=pytest.mark.nightly),
+        pytest.param("no_replay", ["passed", "failed", "failed"], marks=pytest.mark.nightly),
     ],
 )
 def test_the_suite_on_sim(project: Path, plant: str | None, verdicts: list[str]) -> None:
@@ -160,7 +176,7 @@ def test_the_suite_on_sim(project: Path, plant: str | None, verdicts: list[str])
 
     results = ran(project, (SUITE / "store.plan").read_text(), plant=plant)
 
-    assert [each.verdict for each in results][:2] == verdicts
+    assert [each.verdict for each in results] == verdicts
 
 
 ON_GO = """plan "x"
@@ -207,3 +223,58 @@ def test_a_go_service(project: Path, go_program: list[str]) -> None:
     assert mistaken.verdict == "error"
     assert "small.plan:13" in str(mistaken)
     assert "did you mean `text`?" in str(mistaken)
+
+
+WITH_TOKENS = """plan "x"
+use "etcd.plan"
+cluster c { nodes 1 of etcd }
+client admin over grpc "auth.proto" on port client {
+  add(name)   grpc Auth.UserAdd { name: name, password: "secret" }
+  grant(name) grpc Auth.UserGrantRole { user: name, role: "root" }
+  enable()    grpc Auth.AuthEnable
+  login(name) grpc Auth.Authenticate { name: name, password: "secret" } returns message.token
+  write(k, v) grpc KV.Put { key: k, value: v }
+  timeout     30s
+}
+client root over grpc "etcd.proto" on port client {
+  write(k, v) grpc KV.Put { key: k, value: v }
+  auth        call admin.login("root")
+  header      token "{token}"
+  timeout     30s
+}
+scenario "a token is obtained by a gRPC call" {
+  call admin.add("root")
+  call admin.grant("root")
+  call admin.enable()
+  expect call admin.write("a", 1) has code == "INVALID_ARGUMENT"
+  expect call root.write("a", 1) has code == "OK"
+  restart n1
+  eventually within 30s  call root.write("a", 2) has code == "OK"
+}
+"""
+AUTH = """syntax = "proto3";
+package etcdserverpb;
+import "etcd.proto";
+service Auth {
+  rpc UserAdd(Login) returns (Nothing);
+  rpc UserGrantRole(Grant) returns (Nothing);
+  rpc AuthEnable(Nothing) returns (Nothing);
+  rpc Authenticate(Login) returns (Token);
+}
+message Nothing {}
+message Login { string name = 1; string password = 2; }
+message Grant { string user = 1; string role = 2; }
+message Token { string token = 2; }
+"""
+
+
+@pytest.mark.system
+@pytest.mark.nightly
+def test_tokens_of_etcd(project: Path) -> None:
+    for name in ("etcd.plan", "etcd.proto"):
+        shutil.copy(SUITE.parent / "etcd/systems" / name, project)
+    (project / "auth.proto").write_text(AUTH)
+
+    [result] = ran(project, WITH_TOKENS, on="local")
+
+    assert result.verdict == "passed", result.because

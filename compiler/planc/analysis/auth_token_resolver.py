@@ -23,12 +23,15 @@ def client_token(
     resolved = calls.client_call(node.call, scope)
     login_client = calls.resolver.names.model(resolved.client.key) if resolved else None
     login_protocol = login_client.over if isinstance(login_client, m.Client) else over
-    if over not in HTTP_PROTOCOLS or login_protocol != "http":
+    # The login goes to the port of the client that needs the token.
+    required = "http" if over in HTTP_PROTOCOLS else "grpc" if over == "grpc" else None
+    if login_protocol != required:
         calls.problems.report(
             "no-token",
             node.span,
-            "tokens are obtained and sent only over http, not over "
-            f"{login_protocol if over in HTTP_PROTOCOLS else over}",
+            f"a client over {over} obtains its token over {required}, not over {login_protocol}"
+            if required
+            else f"tokens are sent only over http and grpc, not over {over}",
             help="a client over Python can log in from its own class",
         )
         return None

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.analysis.call_resolver import CallResolver
+from planc.analysis.protocols import grpc
 from planc.analysis.scope import Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.syntax import nodes as n
@@ -43,7 +44,7 @@ def _line(
         calls.check_client_port(client, resolver.names.services(target), line.span)
     name, operation = line.operation.id, client.operation(line.operation.id)
     if operation is not None and not _can_stream(client, operation):
-        help = "subscribe to an operation of a client over sse, or to a `LISTEN` over websocket"
+        help = "subscribe to an operation over sse, a `LISTEN` over websocket, or a gRPC stream"
         body.problems.report(
             "bad-subscription", line.operation.span, f"`{name}` is not a stream", help=help
         )
@@ -62,6 +63,8 @@ def _line(
 def _can_stream(client: m.Client, operation: m.Operation) -> bool:
     if client.over == "websocket":
         return is_listening(operation)
+    if client.over == "grpc" and isinstance(operation.action, m.ProtocolRequest):
+        return grpc.may_stream(operation.action)
     return get_protocol(client.over).streams and not isinstance(operation.action, m.Flow)
 
 

@@ -179,7 +179,14 @@ class Declarations:
         if node.over in ("python", "exec"):
             args.append(constant("folder", node.folder))
         args += constants({"python": node.python, "port": node.port})
-        args += self.list_argument("operations", [self.operation(each) for each in node.operations])
+        # Errors that only gRPC reflection reveals are reported at the line of their operation.
+        operations = tuple(
+            Argument(self.operation(each), comment=self.marks.comment(each))
+            if node.over == "grpc"
+            else Argument(self.operation(each))
+            for each in node.operations
+        )
+        args += [keyword("operations", List(operations))] if operations else []
         args += [keyword("fail_on", strings(node.fail_on))] if node.fail_on else []
         args += [keyword("unknown_on", strings(node.unknown_on))] if node.unknown_on else []
         for option, statuses in (("ok_on", node.ok_on), ("absent_on", node.absent_on)):

@@ -32,11 +32,21 @@ def _needs_space(tokens: Sequence[Token], index: int) -> bool:
         return token.kind == "MINUS"
     if token.kind in _NO_SPACE_BEFORE or before.kind in _NO_SPACE_AFTER:
         return False
+    if _in_grpc_method(tokens, index - 1):
+        return "SLASH" not in (before.kind, token.kind)
     if token.kind == "LPAR":
         return before.kind not in _CALLEES or _follows_time_clause(tokens, index)
     if token.kind == "LSQB":
         return before.kind not in ("NAME", "RPAR", "RSQB")
     return not (token.kind == "RBRACE" and before.kind in ("LBRACE", "_RECORD"))
+
+
+def _in_grpc_method(tokens: Sequence[Token], index: int) -> bool:
+    """Return whether a token belongs to the name in `grpc package.Service/Method`."""
+    index -= tokens[index].kind == "SLASH"
+    while index > 1 and tokens[index].kind == "NAME" and tokens[index - 1].kind in ("DOT", "SLASH"):
+        index -= 2
+    return index > 0 and tokens[index].kind == "NAME" and tokens[index - 1].kind == "GRPC"
 
 
 def _is_unary(tokens: Sequence[Token], index: int) -> bool:

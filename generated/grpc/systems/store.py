@@ -35,7 +35,7 @@ kv = planc.client(  # :14
     over="grpc",
     port="rpc",
     operations=[
-        planc.operation(
+        planc.operation(  # :15
             "read",
             ["k"],
             planc.request(
@@ -47,7 +47,7 @@ kv = planc.client(  # :14
             ),
             returns=planc.var("message")["value"],
         ),
-        planc.operation(
+        planc.operation(  # :16
             "write",
             ["k", "v"],
             planc.request(
@@ -58,7 +58,7 @@ kv = planc.client(  # :14
                 "CssCCh5wbGFucy9ncnBjL3N5c3RlbXMvc3RvcmUucHJvdG8SDWV4YW1wbGUuc3RvcmUaH2dvb2dsZS9wcm90b2J1Zi90aW1lc3RhbXAucHJvdG8iYgoFRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgMEhAKCHJldmlzaW9uGAMgASgDEisKB3dyaXR0ZW4YBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIkwKClB1dFJlcXVlc3QSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgMEhUKCGV4cGVjdGVkGAMgASgMSACIAQFCCwoJX2V4cGVjdGVkMj8KBVN0b3JlEjYKA1B1dBIZLmV4YW1wbGUuc3RvcmUuUHV0UmVxdWVzdBoULmV4YW1wbGUuc3RvcmUuRW50cnliBnByb3RvMw==",
             ),
         ),
-        planc.operation(
+        planc.operation(  # :17
             "cas",
             ["k", "old", "new"],
             planc.request(
@@ -84,7 +84,7 @@ feed = planc.client(  # :21
     over="grpc",
     port="rpc",
     operations=[
-        planc.operation(
+        planc.operation(  # :22
             "changes",
             ["k", "last"],
             planc.request(
@@ -96,6 +96,20 @@ feed = planc.client(  # :21
                 until=planc.var("message")["value"] == planc.var("last"),
             ),
             returns=planc.var("messages")["value"],
+        ),
+        planc.operation(  # :23
+            "follow",
+            ["k"],
+            planc.request(
+                "grpc",
+                "Store.Watch",
+                planc.record({"key": planc.var("k"), "after": planc.var("resume")}),
+                {},
+                "Cq8CCh5wbGFucy9ncnBjL3N5c3RlbXMvc3RvcmUucHJvdG8SDWV4YW1wbGUuc3RvcmUaH2dvb2dsZS9wcm90b2J1Zi90aW1lc3RhbXAucHJvdG8iYgoFRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgMEhAKCHJldmlzaW9uGAMgASgDEisKB3dyaXR0ZW4YBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIioKDFdhdGNoUmVxdWVzdBILCgNrZXkYASABKAkSDQoFYWZ0ZXIYAiABKAMyRQoFU3RvcmUSPAoFV2F0Y2gSGy5leGFtcGxlLnN0b3JlLldhdGNoUmVxdWVzdBoULmV4YW1wbGUuc3RvcmUuRW50cnkwAWIGcHJvdG8z",
+            ),
+            returns=planc.var("message")["value"],
+            resume=planc.var("message")["revision"],
+            resume_from=0,
         ),
     ],
     timeout=2.0,

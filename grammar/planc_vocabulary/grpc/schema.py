@@ -149,7 +149,7 @@ def check_path(message: Descriptor, path: Sequence[str | None]) -> None:
 
 def _hint(word: str, known: Sequence[str], also: Sequence[str] = ()) -> str:
     by_lower_case = {each.lower(): each for each in (*known, *also)}
-    if close := difflib.get_close_matches(word.lower(), by_lower_case, 1, 0.7):
+    if close := difflib.get_close_matches(word.lower(), by_lower_case, 1, 0.6):
         return f"did you mean `{by_lower_case[close[0]]}`?"
     return f"available: {_listed(known, ', ') or 'none'}"
 

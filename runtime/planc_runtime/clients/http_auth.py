@@ -80,7 +80,7 @@ class TokenAuthTransport:
             if not await self._logged_out(refusal) or fresh:
                 raise
             return await self.ask(endpoint, operation, scope)
-        if reply.fields.get("status") != UNAUTHORIZED or fresh:
+        if reply.fields.get("status") not in (UNAUTHORIZED, "UNAUTHENTICATED") or fresh:
             return reply
         # A 401 after a 303 rejects only the follow-up GET. The operation itself took effect.
         applied = getattr(self._inner, "applied", False)

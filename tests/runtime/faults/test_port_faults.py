@@ -58,7 +58,7 @@ def test_only_the_port_is_affected(project: Path, fault: str, status: str) -> No
     assert result.faults[0].name == fault
 
 
-def test_a_fault_on_an_idle_port_proves_nothing(project: Path) -> None:
+def test_a_fault_on_an_idle_port_is_inconclusive(project: Path) -> None:
     text = PLAN.replace("FAULT", "isolate n1 on port udp").replace("shout() on", "ping() on")
 
     [result] = ran(project, text)

@@ -79,6 +79,12 @@ def embed(method: Descriptor, proto: ProtoFiles) -> str:
     return base64.b64encode(result.SerializeToString(deterministic=True)).decode()
 
 
+def is_streaming(embedded: str) -> bool:
+    """Return whether the method in a result of `embed` returns a stream."""
+    files = descriptor_pb2.FileDescriptorSet.FromString(base64.b64decode(embedded)).file
+    return any(each.server_streaming for f in files for s in f.service for each in s.method)
+
+
 def _reachable(roots: Iterable[Descriptor]) -> dict[str, Descriptor]:
     """Return the types that some messages use. A nested type brings its whole outer message."""
     found: dict[str, Descriptor] = {}

@@ -43,6 +43,16 @@ def parameter_positions(request: m.ProtocolRequest) -> ParameterPositions:
     return ParameterPositions(content=parameters_in(request.arguments))
 
 
+def may_stream(request: m.ProtocolRequest) -> bool:
+    """Return whether a method returns a stream. With reflection, only the run can tell."""
+    schema = request.arguments[-1]
+    if not isinstance(schema, m.Constant) or not schema.value:
+        return True
+    from planc.analysis.protobuf.embedding import is_streaming
+
+    return is_streaming(str(schema.value))
+
+
 def response_scope(scope: Scope) -> Scope:
     return with_words(scope, PROTOCOLS["grpc"].answer, PROTOCOLS["grpc"].text_fields)
 

@@ -81,6 +81,10 @@ class GrpcConnection(asyncio.Protocol):
         self._fast_path = FastPath(self._http2)
         self._transport: Any = None
         self._buffer = b""
+        self._acknowledgements = b""
+        """Responses to pings. Go servers send one with every response, to estimate the bandwidth.
+        The next request carries its acknowledgement, which saves a system call.
+        """
         self._call: Call | None = None
         self._unsent = memoryview(b"")
         self._half_close = False
@@ -90,12 +94,13 @@ class GrpcConnection(asyncio.Protocol):
     def start(
         self, headers: RequestHeaders, body: bytes, *, unary: bool = False, keep_open: bool = False
     ) -> Call:
-        """Send a request. With `keep_open`, the server is not told that the request has ended."""
+        """Send a request. With `keep_open`, the request stream stays open."""
         call = self._call = Call(self._http2.get_next_available_stream_id())
         self.usable = call.stream < _LAST_STREAM
         headers = self.origin + headers
         if unary and (frames := self._fast_path.request(call, headers, body)) is not None:
-            self._transport.write(frames)
+            self._transport.write(self._acknowledgements + frames)
+            self._acknowledgements = b""
             return call
         try:
             self._http2.send_headers(call.stream, unindexed(headers))
@@ -135,13 +140,13 @@ class GrpcConnection(asyncio.Protocol):
             chunk, self._unsent = bytes(self._unsent[:room]), self._unsent[room:]
             self._sending = bool(self._unsent)
             http2.send_data(stream, chunk, end_stream=self._half_close and not self._sending)
-        if (data := http2.data_to_send()) and self._transport is not None:
+        data, self._acknowledgements = self._acknowledgements + http2.data_to_send(), b""
+        if data and self._transport is not None:
             self._transport.write(data)
 
     def _on_frame(self, frame: bytes) -> None:
         if (response := self._fast_path.handle(frame)) is not None:
-            if response:
-                self._transport.write(response)
+            self._acknowledgements += response
         elif frame[3] == GOAWAY:
             self._on_goaway(frame[HEADER_SIZE:])
         else:
@@ -209,6 +214,8 @@ class GrpcConnection(asyncio.Protocol):
         except (H2Error, HPACKError) as error:
             self.connection_lost(BrokenResponse(f"invalid HTTP/2: {error}"))
         self._buffer = data[start:]
+        if self._acknowledgements and self._call is not None and not self._call.ended:
+            self._flush()
 
     def eof_received(self) -> None:
         self.connection_lost(None)

@@ -8,9 +8,10 @@ import math
 import re
 from collections.abc import Mapping
 from functools import lru_cache, partial
+from http import HTTPStatus
 from typing import Any
 
-from planc_runtime.clients.errors import NoResponse, NotSent, Unsendable
+from planc_runtime.clients.errors import NoResponse, NotSent, Rejected, Unsendable
 from planc_runtime.clients.grpc.call import (
     MAX_BUFFERED,
     BrokenResponse,
@@ -49,14 +50,12 @@ class GrpcTransport:
         self._connections: dict[str, GrpcConnection] = {}
         self._connect_timeout = max(CONNECT_TIMEOUT, spec.timeout / 2)
         self.sent = False
-        self.applied = False
-        """True if the server had responded with a message before the status of the last call."""
 
     async def prepare(self, endpoint: Endpoint) -> None:
         await self._connection(endpoint)
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
-        self.sent = self.applied = False
+        self.sent = False
         request, method = await self._request(endpoint, operation, scope)
         headers, bodies = self._encode(request, method, self._spec.timeout)
         connection = await self._connection(endpoint)
@@ -85,9 +84,8 @@ class GrpcTransport:
                     _check_complete(request, method, len(received))
         except NotProcessed as refusal:
             return Reply(Outcome.FAIL, error=refusal.word)
-        self.applied = bool(received)
         fields["metadata"] = _metadata(call)
-        return self._reply(operation, scope, fields, partial=self.applied or len(bodies) > 1)
+        return self._reply(operation, scope, fields, partial=bool(received) or len(bodies) > 1)
 
     async def subscribe(
         self, endpoint: Endpoint, operation: OperationSpec, scope: Scope
@@ -105,6 +103,8 @@ class GrpcTransport:
             call = connection.start(headers, body, keep_open=method.client_streaming)
             await asyncio.wait([call.changed()], timeout=min(SILENT_START, self._spec.timeout / 4))
             if call.ended and not call.messages:
+                if call.error is None and call.status[0] == "UNAUTHENTICATED":
+                    raise TokenRejected
                 raise call.error or StreamEnded(*call.status)
         except BaseException:
             connection.abort()
@@ -203,6 +203,14 @@ class GrpcTransport:
         self, path: str, metadata: Mapping[str, str], timeout: float | None
     ) -> RequestHeaders:
         return _request_headers(path, (*self._spec.headers.items(), *metadata.items()), timeout)
+
+
+class TokenRejected(Rejected):
+    """The server rejected the credentials of a subscription, so the client must log in again."""
+
+    def __init__(self) -> None:
+        super().__init__(HTTPStatus.UNAUTHORIZED)
+        self.word = "UNAUTHENTICATED"
 
 
 class StreamEnded(NoResponse):

@@ -51,7 +51,7 @@ def protocol_request_builder(
     def compiled(argument: Any) -> Callable[[spec.Scope], Any]:
         if isinstance(argument, Expr):
             return compile_expr(argument, scope.view)[0]
-        if isinstance(argument, str):
+        if isinstance(argument, str) or not argument:
             return lambda _: argument
         return lambda names: deep_value(argument, Scope(names, scope.view))
 
