@@ -187,7 +187,7 @@ class Documents:
             self.unset.setdefault(name, node.location)
 
         if not isinstance(raw.value, dict):
-            raise raw.expected("a Compose file", "start the file with `services:`")
+            raise raw.error("this is not a Compose file", "start the file with `services:`")
         self._size += _size(raw)
         written = Interpolator(lookup, self.provisional).tree(raw, on_unset)
         form = LongForm(folder, self.home, self.report)

@@ -26,6 +26,15 @@ def _port(node: Node) -> Hashable:
     return tuple(_field(node, *each) for each in fields)
 
 
+def _content(node: Node) -> Hashable:
+    """Return a node's value without its locations, and with the variables that it was made of."""
+    if isinstance(node.value, dict):
+        return frozenset((key, _content(item)) for key, item in node.value.items())
+    if isinstance(node.value, list):
+        return tuple(map(_content, node.value))
+    return node.value, node.source
+
+
 def _text(node: Node) -> Hashable:
     return str(node.value)
 
@@ -56,7 +65,9 @@ def merge(base: Node | None, override: Node, path: Path = ()) -> Node:
     if path[2:] in _REPLACED:
         return override
     if isinstance(base.value, list) and isinstance(override.value, list):
-        return replace(base, value=base.value + override.value, source=None)
+        known = set(map(_content, base.value))
+        added = [item for item in override.value if _content(item) not in known]
+        return replace(base, value=base.value + added, source=None)
     return base if override.value is None and path[2:-1] not in _VARIABLES else override
 
 
