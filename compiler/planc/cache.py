@@ -15,6 +15,8 @@ import os
 # hashlib provides the same function but loads OpenSSL, which would dominate the startup time.
 from _blake2 import blake2b
 
+from planc_vocabulary.bundled_libraries import locate
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -80,7 +82,7 @@ class Inputs:
     def _read(self, path: str) -> tuple[bytes, str] | None:
         if path not in self._found:
             try:
-                with open(os.path.join(self.root, path), "rb") as file:
+                with open(locate(self.root, path), "rb") as file:
                     data = file.read()
                 self._found[path] = data, content_hash(data)
             except (OSError, ValueError):
@@ -99,7 +101,7 @@ class Inputs:
 
     def place(self, path: str) -> str:
         """Return the absolute path with symbolic links resolved."""
-        return os.path.realpath(os.path.join(self.root, path))
+        return os.path.realpath(locate(self.root, path))
 
 
 class Entry:

@@ -14,9 +14,9 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-redis = planc.library("systems/redis.py")
+redis = planc.library("../_planc/redis.py")
 
-store = planc.cluster("store", planc.nodes(1, redis.journal))  # :10
+store = planc.cluster("store", planc.nodes(1, redis.redis))  # :10
 
 visits = planc.workload(  # :14
     "visits",
@@ -28,7 +28,11 @@ visits = planc.workload(  # :14
     keys=planc.keys(1, "uniform"),
 )
 
-lax = planc.cluster("lax", planc.nodes(1, redis.journal), set={"sync": "no"})  # :22
+lax = planc.cluster(  # :22
+    "lax",
+    planc.nodes(1, redis.redis),
+    set={"appendfsync": "no"},
+)
 
 lax_visits = planc.workload(  # :27
     "lax_visits",
@@ -42,8 +46,8 @@ lax_visits = planc.workload(  # :27
 
 relaxed = planc.cluster(  # :35
     "relaxed",
-    planc.nodes(1, redis.journal),
-    set={"sync": "everysec"},
+    planc.nodes(1, redis.redis),
+    set={"appendfsync": "everysec"},
 )
 
 relaxed_visits = planc.workload(  # :40
@@ -61,7 +65,7 @@ relaxed_visits = planc.workload(  # :40
     PLAN,
     "a journal that is synced before each response loses nothing",
     clusters=[store],
-    catches=["once_a_second"],
+    catches=["fsync_every_second"],
     timeout=40.0,
     only_on=["local", "docker"],
     needs=["lose_unsynced", "start"],
@@ -122,7 +126,7 @@ async def test_a_full_disk_refuses_writes_until_space_is_freed(
     "a server that syncs every write exits on a full disk and restarts without loss",
     clusters=[store],
     covers=["st-disk-full"],
-    catches=["once_a_second"],
+    catches=["fsync_every_second"],
     timeout=40.0,
     only_on=["local", "docker"],
     needs=["fill_disk", "start"],

@@ -14,15 +14,16 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-redis = planc.library("systems/redis.py")
+redis = planc.library("../_planc/redis.py")
 
 store = planc.cluster(  # :10
     "store",
     planc.nodes(3, redis.redis),
     planc.nodes(3, redis.sentinel, name="s"),
+    set={"appendonly": "no"},
 )
 
-sessions = planc.workload(  # :15
+sessions = planc.workload(  # :16
     "sessions",
     on=store,
     client=redis.kv,
@@ -33,12 +34,12 @@ sessions = planc.workload(  # :15
 )
 
 
-@planc.scenario(  # :23
+@planc.scenario(  # :24
     PLAN,
     "the primary is killed and a replica takes over",
     clusters=[store],
     covers=["ft-detect", "ft-auto-failover", "ft-heal"],
-    catches=["slow_to_believe"],
+    catches=["slow_detection"],
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["crash"],
@@ -46,47 +47,47 @@ sessions = planc.workload(  # :15
 async def test_the_primary_is_killed_and_a_replica_takes_over(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :29
+    await s.wait_until(  # :30
         planc.both(
             planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
         ),
         within=10.0,
     )
-    async with s.run(sessions, seconds=9.0) as run:  # :30
-        run.at(2.0, planc.crash(planc.node(store, "n1")))  # :31
-        run.at(  # :32
+    async with s.run(sessions, seconds=9.0) as run:  # :31
+        run.at(2.0, planc.crash(planc.node(store, "n1")))  # :32
+        run.at(  # :33
             2.0,
             planc.do_eventually(
-                planc.status_of(planc.node(store, "s1"))["primary_is"] != "well",
+                planc.status_of(planc.node(store, "s1"))["primary_state"] != "ok",
                 within=1.0,
             ),
         )
-        run.at(  # :33
+        run.at(  # :34
             3.0,
             planc.do_eventually(planc.count(planc.leaders(store)) == 1, within=5.0),
         )
-    await s.eventually(  # :37
+    await s.eventually(  # :38
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
             planc.count(planc.leaders(store)) == 1,
         ),
         within=20.0,
     )
-    await s.eventually(  # :38
+    await s.eventually(  # :39
         planc.all_(planc.status_of(planc.followers(store))["linked"]),
         within=5.0,
     )
-    await s.expect(planc.recovery() < 5.0)  # :39
-    await s.expect(planc.availability() >= planc.quantity("50%"))  # :40
+    await s.expect(planc.recovery() < 5.0)  # :40
+    await s.expect(planc.availability() >= planc.quantity("50%"))  # :41
 
 
-@planc.scenario(  # :43
+@planc.scenario(  # :44
     PLAN,
     "without a majority of sentinels no failover happens",
     clusters=[store],
     covers=["ft-quorum"],
-    catches=["each_for_itself"],
+    catches=["isolated_sentinels"],
     timeout=30.0,
     only_on=["local", "docker"],
     needs=["crash"],
@@ -94,16 +95,16 @@ async def test_the_primary_is_killed_and_a_replica_takes_over(
 async def test_without_a_majority_of_sentinels_no_failover_happens(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :49
+    await s.wait_until(  # :50
         planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
         within=10.0,
     )
-    await s.wait(planc.quantity("2500ms"))  # :50
-    await s.do(planc.crash(planc.node(store, "s2")))  # :51
-    await s.do(planc.crash(planc.node(store, "s3")))  # :52
-    await s.do(planc.crash(planc.node(store, "n1")))  # :53
-    await s.eventually(  # :54
-        planc.status_of(planc.node(store, "s1"))["primary_is"] != "well",
+    await s.wait(planc.quantity("2500ms"))  # :51
+    await s.do(planc.crash(planc.node(store, "s2")))  # :52
+    await s.do(planc.crash(planc.node(store, "s3")))  # :53
+    await s.do(planc.crash(planc.node(store, "n1")))  # :54
+    await s.eventually(  # :55
+        planc.status_of(planc.node(store, "s1"))["primary_state"] != "ok",
         within=2.0,
     )
-    await s.stays(planc.count(planc.leaders(store)) == 0, seconds=6.0)  # :55
+    await s.stays(planc.count(planc.leaders(store)) == 0, seconds=6.0)  # :56

@@ -14,15 +14,16 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-redis = planc.library("systems/redis.py")
+redis = planc.library("../_planc/redis.py")
 
 store = planc.cluster(  # :10
     "store",
     planc.nodes(3, redis.redis),
     planc.nodes(3, redis.sentinel, name="s"),
+    set={"appendonly": "no"},
 )
 
-visits = planc.workload(  # :15
+visits = planc.workload(  # :16
     "visits",
     on=store,
     client=redis.sets,
@@ -32,14 +33,14 @@ visits = planc.workload(  # :15
     keys=planc.keys(1, "uniform"),
 )
 
-careful = planc.cluster(  # :23
+careful = planc.cluster(  # :24
     "careful",
     planc.nodes(3, redis.redis),
     planc.nodes(3, redis.sentinel, name="s"),
-    set={"min_replicas": 1},
+    set={"appendonly": "no", "min_replicas": 1},
 )
 
-careful_visits = planc.workload(  # :29
+careful_visits = planc.workload(  # :31
     "careful_visits",
     on=careful,
     client=redis.sets,
@@ -50,12 +51,12 @@ careful_visits = planc.workload(  # :29
 )
 
 
-@planc.scenario(  # :37
+@planc.scenario(  # :39
     PLAN,
     "with the defaults, it keeps acknowledging writes throughout the partition",
     clusters=[store],
     covers=["ft-split-brain"],
-    catches=["slow_to_believe"],
+    catches=["slow_detection"],
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["partition"],
@@ -64,38 +65,38 @@ careful_visits = planc.workload(  # :29
 async def test_with_the_defaults_it_keeps_acknowledging_writes_throughout(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :43
+    await s.wait_until(  # :45
         planc.both(
             planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
         ),
         within=10.0,
     )
-    async with s.run(visits, seconds=8.0) as run:  # :44
-        run.at(  # :45
+    async with s.run(visits, seconds=8.0) as run:  # :46
+        run.at(  # :47
             1.0,
             planc.partition(planc.node(store, "n1"), planc.others(), seconds=6.0),
         )
-    await s.eventually(  # :48
+    await s.eventually(  # :50
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(store))["linked"]),
         ),
         within=20.0,
     )
-    kept = await s.call(redis.sets, "read", "visits-0", on=planc.leader(store))  # :49
-    lost = await s.python("losses:lost", planc.history(), kept)  # :50
-    await s.expect(lost["count"] >= 50)  # :51
-    await s.expect(lost["seconds"] >= 4)  # :52
-    await s.expect(planc.some_acknowledged_write_is_lost())  # :53
+    kept = await s.call(redis.sets, "read", "visits-0", on=planc.leader(store))  # :51
+    lost = await s.python("losses:lost", planc.history(), kept)  # :52
+    await s.expect(lost["count"] >= 50)  # :53
+    await s.expect(lost["seconds"] >= 4)  # :54
+    await s.expect(planc.some_acknowledged_write_is_lost())  # :55
 
 
-@planc.scenario(  # :56
+@planc.scenario(  # :58
     PLAN,
     "a primary that requires a replica loses no more than the allowed lag",
     clusters=[careful],
     covers=["ft-split-brain"],
-    catches=["careless"],
+    catches=["no_min_replicas"],
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["partition"],
@@ -104,30 +105,30 @@ async def test_with_the_defaults_it_keeps_acknowledging_writes_throughout(
 async def test_a_primary_that_requires_a_replica_loses_no_more_than_the(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :62
+    await s.wait_until(  # :64
         planc.both(
             planc.status_of(planc.node(careful, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(careful, "s1"))["replicas"] == 2,
         ),
         within=10.0,
     )
-    async with s.run(careful_visits, seconds=8.0) as run:  # :63
-        run.at(  # :64
+    async with s.run(careful_visits, seconds=8.0) as run:  # :65
+        run.at(  # :66
             1.0,
             planc.partition(planc.node(careful, "n1"), planc.others(), seconds=6.0),
         )
-    await s.eventually(  # :67
+    await s.eventually(  # :69
         planc.both(
             planc.status_of(planc.node(careful, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(careful))["linked"]),
         ),
         within=20.0,
     )
-    kept = await s.call(  # :68
+    kept = await s.call(  # :70
         redis.sets,
         "read",
         "careful_visits-0",
         on=planc.leader(careful),
     )
-    lost = await s.python("losses:lost", planc.history(), kept)  # :69
-    await s.expect(lost["seconds"] < 3.5)  # :71
+    lost = await s.python("losses:lost", planc.history(), kept)  # :71
+    await s.expect(lost["seconds"] < 3.5)  # :73

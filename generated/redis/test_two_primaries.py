@@ -14,15 +14,16 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-redis = planc.library("systems/redis.py")
+redis = planc.library("../_planc/redis.py")
 
 store = planc.cluster(  # :10
     "store",
     planc.nodes(3, redis.redis),
     planc.nodes(3, redis.sentinel, name="s"),
+    set={"appendonly": "no"},
 )
 
-visits = planc.workload(  # :15
+visits = planc.workload(  # :16
     "visits",
     on=store,
     client=redis.sets,
@@ -32,14 +33,14 @@ visits = planc.workload(  # :15
     keys=planc.keys(1, "uniform"),
 )
 
-careful = planc.cluster(  # :23
+careful = planc.cluster(  # :24
     "careful",
     planc.nodes(3, redis.redis),
     planc.nodes(3, redis.sentinel, name="s"),
-    set={"min_replicas": 1},
+    set={"appendonly": "no", "min_replicas": 1},
 )
 
-careful_visits = planc.workload(  # :29
+careful_visits = planc.workload(  # :31
     "careful_visits",
     on=careful,
     client=redis.sets,
@@ -50,12 +51,12 @@ careful_visits = planc.workload(  # :29
 )
 
 
-@planc.scenario(  # :37
+@planc.scenario(  # :39
     PLAN,
     "with the defaults, acknowledged writes are lost",
     clusters=[store],
     covers=["ft-split-brain"],
-    catches=["slow_to_believe"],
+    catches=["slow_detection"],
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["pause"],
@@ -63,32 +64,32 @@ careful_visits = planc.workload(  # :29
 async def test_with_the_defaults_acknowledged_writes_are_lost(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :43
+    await s.wait_until(  # :45
         planc.both(
             planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
         ),
         within=10.0,
     )
-    async with s.run(visits, seconds=8.0) as run:  # :44
-        run.at(1.0, planc.pause(planc.node(store, "n1"), seconds=4.0))  # :45
-    await s.eventually(  # :48
+    async with s.run(visits, seconds=8.0) as run:  # :46
+        run.at(1.0, planc.pause(planc.node(store, "n1"), seconds=4.0))  # :47
+    await s.eventually(  # :50
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(store))["linked"]),
         ),
         within=20.0,
     )
-    await s.expect(planc.count(planc.leaders(store)) == 1)  # :49
-    await s.expect(planc.some_acknowledged_write_is_lost())  # :50
+    await s.expect(planc.count(planc.leaders(store)) == 1)  # :51
+    await s.expect(planc.some_acknowledged_write_is_lost())  # :52
 
 
-@planc.scenario(  # :53
+@planc.scenario(  # :55
     PLAN,
     "a primary that requires a replica keeps its acknowledged writes",
     clusters=[careful],
     covers=["ft-split-brain", "ft-heal"],
-    catches=["careless"],
+    catches=["no_min_replicas"],
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["pause", "resume"],
@@ -96,44 +97,44 @@ async def test_with_the_defaults_acknowledged_writes_are_lost(
 async def test_a_primary_that_requires_a_replica_keeps_its_acknowledged(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :59
+    await s.wait_until(  # :61
         planc.both(
             planc.status_of(planc.node(careful, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(careful, "s1"))["replicas"] == 2,
         ),
         within=10.0,
     )
-    async with s.run(careful_visits, seconds=1.0):  # :60
+    async with s.run(careful_visits, seconds=1.0):  # :62
         pass
-    await s.wait_until(  # :61
+    await s.wait_until(  # :63
         planc.min_(
             planc.status_of(planc.followers(careful))["offset"],
         )
         == planc.status_of(planc.node(careful, "n1"))["offset"],
         within=5.0,
     )
-    await s.do(planc.pause(planc.node(careful, "n1")))  # :62
-    await s.wait_until(  # :63
+    await s.do(planc.pause(planc.node(careful, "n1")))  # :64
+    await s.wait_until(  # :65
         planc.status_of(
             planc.node(careful, "s1"),
         )["primary"]
         != planc.node(careful, "n1")["ip"],
         within=20.0,
     )
-    await s.do(planc.resume(planc.node(careful, "n1")))  # :64
-    await s.wait_until(  # :67
+    await s.do(planc.resume(planc.node(careful, "n1")))  # :66
+    await s.wait_until(  # :69
         planc.status_of(planc.node(careful, "n1"))["replicas"] == 0,
         within=5.0,
     )
-    await s.expect(planc.count(planc.leaders(careful)) == 2)  # :68
-    async with s.run(careful_visits, seconds=3.0):  # :69
+    await s.expect(planc.count(planc.leaders(careful)) == 2)  # :70
+    async with s.run(careful_visits, seconds=3.0):  # :71
         pass
-    await s.eventually(  # :71
+    await s.eventually(  # :73
         planc.both(
             planc.status_of(planc.node(careful, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(careful))["linked"]),
         ),
         within=20.0,
     )
-    await s.expect(planc.count(planc.leaders(careful)) == 1)  # :72
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :73
+    await s.expect(planc.count(planc.leaders(careful)) == 1)  # :74
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :75

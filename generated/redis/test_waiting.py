@@ -14,28 +14,36 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-redis = planc.library("systems/redis.py")
+redis = planc.library("../_planc/redis.py")
 
 store = planc.cluster(  # :10
     "store",
     planc.nodes(3, redis.redis),
     planc.nodes(3, redis.sentinel, name="s"),
+    set={"appendonly": "no"},
 )
 
-counted = planc.workload(  # :15
+strict = planc.cluster(  # :17
+    "strict",
+    planc.nodes(3, redis.redis),
+    planc.nodes(3, redis.sentinel, name="s"),
+    set={"appendonly": "no", "wait_replicas": 2},
+)
+
+counted = planc.workload(  # :24
     "counted",
     on=store,
-    client=redis.counted_sets,
+    client=redis.replicated_sets,
     clients=6,
     think=planc.quantity("20ms"),
     mix={"add": 1.0},
     keys=planc.keys(1, "uniform"),
 )
 
-handed_over = planc.workload(  # :23
+handed_over = planc.workload(  # :32
     "handed_over",
-    on=store,
-    client=redis.twice_counted_sets,
+    on=strict,
+    client=redis.replicated_sets,
     clients=6,
     think=planc.quantity("20ms"),
     mix={"add": 1.0},
@@ -43,7 +51,7 @@ handed_over = planc.workload(  # :23
 )
 
 
-@planc.scenario(  # :31
+@planc.scenario(  # :40
     PLAN,
     "writes that a replica confirmed are not lost",
     clusters=[store],
@@ -51,86 +59,90 @@ handed_over = planc.workload(  # :23
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["partition"],
-    user_code=[redis.counted_sets, "losses:lost"],
+    user_code=["losses:lost", redis.replicated_sets],
 )
 async def test_writes_that_a_replica_confirmed_are_not_lost(s: planc.Scenario) -> None:
-    await s.wait_until(  # :36
+    await s.wait_until(  # :45
         planc.both(
             planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
         ),
         within=10.0,
     )
-    async with s.run(counted, seconds=8.0) as run:  # :37
-        run.at(  # :38
+    async with s.run(counted, seconds=8.0) as run:  # :46
+        run.at(  # :47
             1.0,
             planc.partition(planc.node(store, "n1"), planc.others(), seconds=6.0),
         )
-    await s.eventually(  # :41
+    await s.eventually(  # :50
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(store))["linked"]),
         ),
         within=20.0,
     )
-    kept = await s.call(  # :42
-        redis.counted_sets,
+    kept = await s.call(  # :51
+        redis.replicated_sets,
         "read",
         "counted-0",
         on=planc.leader(store),
     )
-    lost = await s.python("losses:lost", planc.history(), kept)  # :43
-    await s.expect(lost["of"] >= 50)  # :44
-    await s.expect(lost["count"] == 0)  # :45
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :46
+    lost = await s.python("losses:lost", planc.history(), kept)  # :52
+    await s.expect(lost["of"] >= 50)  # :53
+    await s.expect(lost["count"] == 0)  # :54
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :55
 
 
-@planc.scenario(  # :49
+@planc.scenario(  # :58
     PLAN,
     "a manual failover loses no write",
-    clusters=[store],
+    clusters=[strict],
     covers=["ft-manual-failover"],
-    catches=["unpromotable"],
+    catches=["no_promotion"],
     timeout=40.0,
     only_on=["local", "docker"],
-    user_code=["losses:lost", redis.twice_counted_sets],
+    user_code=["losses:lost", redis.replicated_sets],
 )
 async def test_a_manual_failover_loses_no_write(s: planc.Scenario) -> None:
-    await s.wait_until(  # :55
+    await s.wait_until(  # :64
         planc.both(
-            planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
-            planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
+            planc.status_of(planc.node(strict, "s1"))["sentinels"] == 3,
+            planc.status_of(planc.node(strict, "s1"))["replicas"] == 2,
         ),
         within=10.0,
     )
-    async with s.run(handed_over, seconds=8.0) as run:  # :56
-        run.at(  # :57
+    async with s.run(handed_over, seconds=8.0) as run:  # :65
+        run.at(  # :66
             2.0,
-            planc.do_call(redis.operator, "failover", on=planc.node(store, "s1")),
+            planc.do_call(
+                redis.sentinel_admin,
+                "failover",
+                on=planc.node(strict, "s1"),
+            ),
         )
-    await s.eventually(  # :60
+    await s.eventually(  # :69
         planc.both(
-            planc.status_of(planc.node(store, "n1"))["role"] == "replica",
-            planc.count(planc.leaders(store)) == 1,
+            planc.status_of(planc.node(strict, "n1"))["role"] == "replica",
+            planc.count(planc.leaders(strict)) == 1,
         ),
         within=10.0,
     )
-    await s.expect(  # :61
+    await s.expect(  # :70
         planc.status_of(
-            planc.node(store, "s1"),
+            planc.node(strict, "s1"),
         )["primary"]
-        != planc.node(store, "n1")["ip"],
+        != planc.node(strict, "n1")["ip"],
     )
-    await s.eventually(  # :62
-        planc.all_(planc.status_of(planc.followers(store))["linked"]),
+    await s.eventually(  # :71
+        planc.all_(planc.status_of(planc.followers(strict))["linked"]),
         within=5.0,
     )
-    kept = await s.call(  # :63
-        redis.twice_counted_sets,
+    kept = await s.call(  # :72
+        redis.replicated_sets,
         "read",
         "handed_over-0",
-        on=planc.leader(store),
+        on=planc.leader(strict),
     )
-    lost = await s.python("losses:lost", planc.history(), kept)  # :64
-    await s.expect(lost["of"] >= 50)  # :65
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :66
+    lost = await s.python("losses:lost", planc.history(), kept)  # :73
+    await s.expect(lost["of"] >= 50)  # :74
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :75

@@ -14,15 +14,15 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-redis = planc.library("../redis/systems/redis.py")
+redis = planc.library("../_planc/redis.py")
 
 relaxed = planc.cluster(  # :12
     "relaxed",
-    planc.nodes(1, redis.journal),
-    set={"sync": "everysec"},
+    planc.nodes(1, redis.redis),
+    set={"appendfsync": "everysec"},
 )
 
-strict = planc.cluster("strict", planc.nodes(1, redis.journal))  # :17
+strict = planc.cluster("strict", planc.nodes(1, redis.redis))  # :17
 
 relaxed_visits = planc.workload(  # :21
     "relaxed_visits",

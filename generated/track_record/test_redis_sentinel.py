@@ -14,15 +14,16 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-redis = planc.library("../redis/systems/redis.py")
+redis = planc.library("../_planc/redis.py")
 
 store = planc.cluster(  # :10
     "store",
     planc.nodes(3, redis.redis),
     planc.nodes(3, redis.sentinel, name="s"),
+    set={"appendonly": "no"},
 )
 
-visits = planc.workload(  # :15
+visits = planc.workload(  # :16
     "visits",
     on=store,
     client=redis.sets,
@@ -32,10 +33,10 @@ visits = planc.workload(  # :15
     keys=planc.keys(1, "uniform"),
 )
 
-counted = planc.workload(  # :23
+counted = planc.workload(  # :24
     "counted",
     on=store,
-    client=redis.counted_sets,
+    client=redis.replicated_sets,
     clients=6,
     think=planc.quantity("50ms"),
     mix={"add": 1.0},
@@ -43,7 +44,7 @@ counted = planc.workload(  # :23
 )
 
 
-@planc.scenario(  # :31
+@planc.scenario(  # :32
     PLAN,
     "a primary that was paused past down-after-milliseconds loses acknowledged writes",
     clusters=[store],
@@ -55,26 +56,26 @@ counted = planc.workload(  # :23
 async def test_a_primary_that_was_paused_past_down_after_milliseconds(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :36
+    await s.wait_until(  # :37
         planc.both(
             planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
         ),
         within=10.0,
     )
-    async with s.run(visits, seconds=8.0) as run:  # :37
-        run.at(1.0, planc.pause(planc.node(store, "n1"), seconds=4.0))  # :38
-    await s.eventually(  # :41
+    async with s.run(visits, seconds=8.0) as run:  # :38
+        run.at(1.0, planc.pause(planc.node(store, "n1"), seconds=4.0))  # :39
+    await s.eventually(  # :42
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(store))["linked"]),
         ),
         within=20.0,
     )
-    await s.expect(planc.some_acknowledged_write_is_lost())  # :42
+    await s.expect(planc.some_acknowledged_write_is_lost())  # :43
 
 
-@planc.scenario(  # :45
+@planc.scenario(  # :46
     PLAN,
     "control: no write that WAIT confirmed on a replica is lost",
     clusters=[store],
@@ -82,25 +83,25 @@ async def test_a_primary_that_was_paused_past_down_after_milliseconds(
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["pause"],
-    user_code=[redis.counted_sets],
+    user_code=[redis.replicated_sets],
 )
 async def test_control_no_write_that_wait_confirmed_on_a_replica_is_lost(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :50
+    await s.wait_until(  # :51
         planc.both(
             planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
         ),
         within=10.0,
     )
-    async with s.run(counted, seconds=8.0) as run:  # :51
-        run.at(1.0, planc.pause(planc.node(store, "n1"), seconds=4.0))  # :52
-    await s.eventually(  # :55
+    async with s.run(counted, seconds=8.0) as run:  # :52
+        run.at(1.0, planc.pause(planc.node(store, "n1"), seconds=4.0))  # :53
+    await s.eventually(  # :56
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(store))["linked"]),
         ),
         within=20.0,
     )
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :56
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :57

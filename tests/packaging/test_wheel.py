@@ -20,6 +20,7 @@ PACKAGES = (
     "compiler/planc",
     "grammar/planc_grammar",
     "grammar/planc_vocabulary",
+    "runtime/planc_libraries",
     "runtime/planc_runtime",
 )
 

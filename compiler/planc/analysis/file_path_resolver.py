@@ -9,10 +9,11 @@ from __future__ import annotations
 import os
 import posixpath
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from planc.diagnostics import nearest
+from planc_vocabulary import bundled_libraries
 
 _DRIVE = re.compile(r"[A-Za-z]:|\\\\|~")
 
@@ -37,6 +38,26 @@ class PathError:
     tried: tuple[str, ...] = ()
 
 
+def resolve_library(root: Path, user: str, text: str) -> ResolvedPath | PathError:
+    """Resolve the path after `use`. A file of the project takes precedence over a bundled one."""
+    found = resolve(root, user, text)
+    if isinstance(found, ResolvedPath) or found.problem != "missing-library":
+        return found
+    if path := bundled_libraries.path_of(text):
+        return ResolvedPath(path, found.tried)
+    names = bundled_libraries.names()
+    name = posixpath.basename(text).removesuffix(".plan").lower()
+    if text.startswith(bundled_libraries.PREFIX):
+        close = nearest(name, names)
+        help = f"did you mean `planc/{close}`? " if close else ""
+        help += f"the bundled libraries are {', '.join(f'`planc/{each}`' for each in names)}"
+        message = f"there is no bundled library or file `{text}`"
+        return PathError(found.problem, message, help, found.tried)
+    if text in names:
+        return replace(found, help=f"did you mean the bundled library `planc/{text}`?")
+    return found
+
+
 def resolve(root: Path, user: str, text: str) -> ResolvedPath | PathError:
     """Resolve the path `text` relative to the file `user`, and then relative to `root`."""
     if posixpath.isabs(text) or _DRIVE.match(text):
@@ -47,6 +68,11 @@ def resolve(root: Path, user: str, text: str) -> ResolvedPath | PathError:
         )
     if not text or "\0" in text or text.endswith("/"):
         return PathError("missing-library", "this is not a file path")
+    if bundled_libraries.is_bundled(user):
+        # A project cannot replace a part of a bundled library.
+        if bundled_libraries.is_bundled(path := bundled_libraries.FOLDER + text):
+            return ResolvedPath(path)
+        return PathError("missing-library", f"there is no bundled file `{text}`")
     tried: list[str] = []
     for base in dict.fromkeys((posixpath.dirname(user), "")):
         candidate = posixpath.normpath(posixpath.join(base, text))

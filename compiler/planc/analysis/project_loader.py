@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from planc.analysis.diagnostic_sink import DiagnosticSink
-from planc.analysis.file_path_resolver import PathError, ResolvedPath, resolve
+from planc.analysis.file_path_resolver import PathError, ResolvedPath, resolve_library
 from planc.analysis.stack_loader import ReadData, UsedStack, load_used_stack
 from planc.cache import Inputs
 from planc.diagnostics import Diagnostic
@@ -118,7 +118,7 @@ class Project:
                 PathError("interpolation-not-allowed", "a path cannot contain interpolations"),
             )
             return
-        found = resolve(self.root, file.path, text)
+        found = resolve_library(self.root, file.path, text)
         file.tried.update(found.tried)
         if isinstance(found, PathError):
             self._reject(file, node, found)

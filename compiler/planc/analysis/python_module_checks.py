@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from planc.diagnostics import Severity, nearest
 from planc.source.span import Span
+from planc_vocabulary import bundled_libraries
 from planc_vocabulary.program_lookup import find_module
 
 if TYPE_CHECKING:
@@ -30,6 +31,8 @@ class PythonModules:
         """Warn about a missing module. It may still be installed on the host that runs the plan."""
         if span.path not in self.project.files:
             return  # The span is in an editor buffer that has no file.
+        if bundled_libraries.is_bundled(span.path):
+            return  # A missing driver is reported for the scenarios that use its client.
         module = reference.partition(":")[0]
         path = module.replace(".", "/")
         plan_folder = posixpath.dirname(span.path)

@@ -15,6 +15,7 @@ from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.stack_loader import UsedStack
 from planc.source.span import Span
 from planc.syntax import nodes as n
+from planc_vocabulary import bundled_libraries
 
 Declared = (
     n.Let
@@ -194,8 +195,12 @@ class FileSymbols:
 
     @cached_property
     def clusters(self) -> list[Symbol]:
-        """The clusters that are visible without an alias."""
-        return [symbol for symbol in self.visible() if symbol.kind == "cluster"]
+        """The clusters that are visible without an alias.
+
+        Those of bundled libraries count only if the project declares or extends no cluster.
+        """
+        found = [symbol for symbol in self.visible() if symbol.kind == "cluster"]
+        return [each for each in found if not bundled_libraries.is_bundled(each.file.path)] or found
 
     def of_kind(self, kind: str) -> list[str]:
         """Return the names of all symbols of one kind, qualified with an alias where needed."""

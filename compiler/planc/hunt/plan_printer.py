@@ -12,6 +12,7 @@ from planc.hunt.syntax_node_helpers import CALLS, GENERATED, declared_name, dura
 from planc.hunt.syntax_printer import SyntaxPrinter
 from planc.hunt.trial import Trial
 from planc.syntax import nodes as n
+from planc_vocabulary import bundled_libraries
 
 FINDING_TITLE_PREFIX = "Found by a hunt: "
 """Identifies saved findings, including those of earlier versions."""
@@ -60,7 +61,8 @@ class _PlanPrinter:
         yield from (f'plan "{FINDING_TITLE_PREFIX}{title}"{header}', "")
         for use in base.uses:
             if use.is_required or use.names & used:
-                yield f'use "{use.path}"{use.options}' + (f" as {use.alias}" if use.alias else "")
+                path = bundled_libraries.written(use.path)
+                yield f'use "{path}"{use.options}' + (f" as {use.alias}" if use.alias else "")
         yield ""
         for declaration in declarations:
             yield from (*self._step(declaration), "")

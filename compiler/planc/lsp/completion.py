@@ -29,6 +29,7 @@ from planc.lsp.positions import PositionMap
 from planc.lsp.project_index import Project
 from planc.syntax.expected_tokens import keywords
 from planc.vocabulary import FUNCTIONS, MEASURES, UNITS
+from planc_vocabulary import bundled_libraries
 
 Kind = lsp.CompletionItemKind
 KINDS = {
@@ -261,3 +262,6 @@ def _paths(context: CompletionContext) -> Iterator[Candidate]:
             relative = os.path.relpath(path, folder or ".").replace(os.sep, "/")
             shown = path if relative.startswith("../") else relative
             yield Candidate(shown, Kind.File, detail="library", rank=1, filter=shown)
+    for name in bundled_libraries.names():
+        shown = bundled_libraries.PREFIX + name
+        yield Candidate(shown, Kind.Module, detail="bundled library", rank=2, filter=shown)

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from planc.analysis import Analyzer
 from planc.analysis import Project as Analysed
-from planc.analysis.file_path_resolver import ResolvedPath, resolve
+from planc.analysis.file_path_resolver import ResolvedPath, resolve_library
 from planc.config import CONFIGS, Config, ConfigError, load_config
 from planc.config.coverage_catalogue_reader import read_catalogue
 from planc.diagnostics import Diagnostic
@@ -33,6 +33,7 @@ from planc.pipeline.plan_discovery import find_plans
 from planc.source import SourceFile, load
 from planc.source.load import from_text
 from planc.syntax import nodes as n
+from planc_vocabulary import bundled_libraries
 from planc_vocabulary.compose import is_compose_file
 
 
@@ -106,7 +107,7 @@ class Project:
 
     def _stamp(self, path: str) -> object:
         try:
-            info = os.stat(os.path.join(self.root, path))
+            info = os.stat(bundled_libraries.locate(self.root, path))
         except (OSError, ValueError):
             return None
         return info.st_mtime_ns, info.st_size, info.st_ino
@@ -174,7 +175,7 @@ class Project:
     def target_of(self, document: Document, node: n.Use | n.UseStack) -> str | None:
         """Return the path that a `use` resolves to."""
         text = "".join(part for part in node.path.parts if isinstance(part, str))
-        found = resolve(Path(self.root), document.path, text)
+        found = resolve_library(Path(self.root), document.path, text)
         return found.path if isinstance(found, ResolvedPath) else None
 
     def users(self, path: str) -> list[Document]:

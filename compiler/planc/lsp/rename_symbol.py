@@ -13,6 +13,7 @@ from planc.lsp.document import Document
 from planc.lsp.navigation import symbol_at
 from planc.lsp.project_index import Project, ResolvedSymbol, Site
 from planc.syntax import nodes as n
+from planc_vocabulary import bundled_libraries
 from planc_vocabulary.compose import is_compose_file
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.parameter_roles import implied_role
@@ -51,6 +52,9 @@ def prepare(project: Project, path: str, offset: int) -> Site:
         raise RenameError(reason)
     if is_compose_file(resolved.path):
         raise RenameError(f"`{resolved.name}` is a service of `{resolved.path}`: rename it there")
+    if bundled_libraries.is_bundled(resolved.path):
+        library = bundled_libraries.written(resolved.path)
+        raise RenameError(f"`{resolved.name}` belongs to the bundled library `{library}`")
     if project.defined_at(resolved) is None:
         raise RenameError(f"`{resolved.name}` is not declared")
     if resolved.kind == "operation":

@@ -19,6 +19,7 @@ from planc.lsp.diagnostics_worker import CheckResult, Request
 from planc.lsp.diagnostics_worker_client import CheckFailed, DiagnosticsClient
 from planc.lsp.positions import Encoding, PositionMap
 from planc.lsp.project_index import Project
+from planc_vocabulary import bundled_libraries
 
 Publish = Callable[[lsp.PublishDiagnosticsParams], None]
 DELAY = 0.15
@@ -68,7 +69,7 @@ class Session:
         for uri, buffer in self.buffers.items():
             if buffer.project is project and buffer.path == path:
                 return uri
-        return from_fs_path(os.path.join(project.root, path)) or ""
+        return from_fs_path(bundled_libraries.locate(project.root, path)) or ""
 
     def positions(self, project: Project, path: str) -> PositionMap:
         return PositionMap(project.document(path).source, self.encoding)

@@ -22,7 +22,7 @@ _CONFIG = """\
 plans: {plans}
 generated: {generated}
 reports: {reports}
-backend: docker
+backend: {backend}
 
 # Runs ignore the conftest.py files and the pytest settings of the project's other tests.
 pytest: isolated
@@ -45,8 +45,8 @@ class StackProject:
     """The files that the errors refer to."""
 
 
-def stack_project(root: Path, compose_file: str) -> StackProject:
-    """Return the files to write. Raises UsageError if an existing planc.yaml is invalid."""
+def project_settings(root: Path, backend: str) -> tuple[Config, dict[str, str]]:
+    """Return a project's settings, and the files that it lacks. Raises UsageError."""
     files: dict[str, str] = {}
     if any(os.path.lexists(root / name) for name in CONFIGS):
         try:
@@ -55,11 +55,16 @@ def stack_project(root: Path, compose_file: str) -> StackProject:
             raise UsageError(str(error)) from error
     else:
         folders = {name: _unused_folder(root, name) for name in FOLDERS}
-        config = Config(folders["plans"], folders["generated"], folders["reports"], "docker")
-        files[CONFIG] = _CONFIG.format(**folders)
+        config = Config(folders["plans"], folders["generated"], folders["reports"], backend)
+        files[CONFIG] = _CONFIG.format(**folders, backend=backend)
     if not os.path.lexists(root / ".gitignore"):
         files[".gitignore"] = f".planc/\n__pycache__/\n{config.reports}/\n"
+    return config, files
 
+
+def stack_project(root: Path, compose_file: str) -> StackProject:
+    """Return the files to write. Raises UsageError if an existing planc.yaml is invalid."""
+    config, files = project_settings(root, "docker")
     project = StackProject(config, f"{config.plans}/{_PLAN}")
     # The fixes for a refused service are edits of the plan or of planc.yaml, so both are written.
     stack = load_stack(str(root), [compose_file], allowed=KINDS)

@@ -11,6 +11,7 @@ import unicodedata
 from pathlib import Path
 
 from planc.source.file import Problem, SourceFile
+from planc_vocabulary import bundled_libraries
 
 MAX_BYTES = 2 * 1024 * 1024
 """Plans are written and reviewed by people. A larger file is probably generated data."""
@@ -34,6 +35,8 @@ _HIDDEN = re.compile(
 def load(path: Path, root: Path) -> SourceFile:
     """Read a file. Its display path is relative to `root` if the file is under it."""
     shown = shown_path(path, root)
+    if bundled_libraries.is_bundled(shown):
+        path = Path(bundled_libraries.locate(root, shown))
     try:
         if path.is_dir():
             return _with_problem(shown, "PLC0001", f"`{shown}` is a directory, not a plan file")

@@ -37,6 +37,10 @@ class Endpoint:
     """The node's data directory."""
     tls: TlsConfig | None = None
     """The TLS settings, or None if the port does not use TLS."""
+    env: Mapping[str, str] = field(default_factory=dict, compare=False, repr=False)
+    """The environment variables that the plan or the Compose file gives the node."""
+    params: Mapping[str, Any] = field(default_factory=dict, compare=False, repr=False)
+    """The values of the service's parameters."""
 
     @property
     def scheme(self) -> str:

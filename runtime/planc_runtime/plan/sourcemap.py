@@ -22,6 +22,7 @@ from functools import lru_cache
 from pathlib import Path
 
 from planc_runtime.plan.location import SourceLocation
+from planc_vocabulary import bundled_libraries
 
 _COMMENT = re.compile(r"#\s*(?P<file>\S.*\.plan)?:(?P<line>\d+)\s*(# fmt: skip\s*)?$")
 _OPENING = (tokenize.LPAR, tokenize.LSQB, tokenize.LBRACE)
@@ -107,7 +108,9 @@ def _line(location: SourceLocation, plan: str, comment: tuple[str, int]) -> Plan
     file, number = comment
     if not file:
         source = module_map(location.file).source or plan
-        file = posixpath.relpath(source, posixpath.dirname(plan) or ".")
+        file = source
+        if not bundled_libraries.is_bundled(source):
+            file = posixpath.relpath(source, posixpath.dirname(plan) or ".")
     return PlanLine(file, number, plan_text(Path(location.file), plan, file, number))
 
 
@@ -213,6 +216,8 @@ def plan_text(module: Path, plan: str, file: str, number: int) -> str:
 def find_plan(module: Path, plan: str, file: str) -> Path | None:
     """Return the file that a comment names, which is relative to the plan or to the project."""
     root = project_root(module, plan)
+    if bundled_libraries.is_bundled(file):
+        return Path(bundled_libraries.locate(root, file))
     folders = (root / Path(plan).parent, root, root / Path(plan).parent.parent)
     return next((f / file for f in folders if (f / file).is_file()), None)
 

@@ -12,6 +12,7 @@ from importlib.resources.abc import Traversable
 from pathlib import Path
 
 from planc.cli.arguments import Parser
+from planc.config import CONFIG
 from planc.errors import UsageError
 from planc.exit_status import CANNOT_RUN, CLEAN
 
@@ -21,7 +22,7 @@ def main(arguments: Sequence[str]) -> int:
         "init",
         "Create a small working project: a plan, a service, a library and planc.yaml. "
         "Next to a Compose file, write a plan for its stack instead.",
-        examples=["planc init demo", "planc init"],
+        examples=["planc init demo", "planc init", "planc init --system postgres"],
     )
     parser.add_argument(
         "folder",
@@ -30,11 +31,19 @@ def main(arguments: Sequence[str]) -> int:
         metavar="DIR",
         help="the folder of the project (default: the working directory)",
     )
-    parser.add_argument(
+    kind = parser.add_mutually_exclusive_group()
+    kind.add_argument(
         "--example", action="store_true", help="write the example even next to a Compose file"
+    )
+    kind.add_argument(
+        "--system",
+        metavar="NAME",
+        help="write a plan for a server with a bundled library, such as postgres or redis",
     )
     given = parser.read(arguments)
     folder = Path(given.folder)
+    if given.system is not None:
+        return _init_system(folder, given.system)
     if not given.example and (compose_file := _compose_file(folder)):
         return _init_stack(folder, compose_file)
     files = {name: data for name, data in starter_files() if not _is_preserved(folder / name)}
@@ -49,6 +58,22 @@ def main(arguments: Sequence[str]) -> int:
             "planc mutate --controls": "shows that each expectation can fail",
         },
     )
+    return CLEAN
+
+
+def _init_system(folder: Path, system: str) -> int:
+    from planc.scaffold.system_project import BACKEND, missing_prerequisites, system_project
+
+    root = Path(os.path.abspath(folder))
+    config, path, texts = system_project(root, system)
+    files = {name: text.encode() for name, text in texts.items()}
+    _write(folder, files, "run it with `planc run`, or rename it to get a new one")
+    if ".gitignore" not in files and CONFIG in files:
+        print(f"note: add .planc/ and {config.reports}/ to .gitignore")
+    for remedy in missing_prerequisites(root, config, path):
+        print(f"before the first run: {remedy}")
+    run = "planc run" if config.backend == BACKEND else f"planc run {path} --on {BACKEND}"
+    _next_steps(folder, {run: "runs the plan on real servers"})
     return CLEAN
 
 

@@ -136,10 +136,13 @@ class ClientFactory:
             port = port_number(node.placement.ports, client.port)
             leads = partial(_leads, node) if "leader" in node.service.roles else None
             data = str(node.placement.data)
+            env, params = (node.launch.env, node.launch.info.params) if node.launch else ({}, {})
             secured = client.tls is not None or uses_tls(node, client.port)
             tls_config = self.certificates.for_client(client, name) if secured else None
             found.append(
-                clients.Endpoint(node.name, node.host, port, node.ip6, leads, data, tls_config)
+                clients.Endpoint(
+                    node.name, node.host, port, node.ip6, leads, data, tls_config, env, params
+                )
             )
         if not found:
             raise CannotRun(f"no node has the port {client.port!r} of client {client.name!r}")

@@ -6,6 +6,7 @@ from pathlib import Path
 
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.entities import Service
+from planc_vocabulary import bundled_libraries
 
 
 def copies_of(service: Service, root: Path) -> dict[str, str]:
@@ -13,7 +14,8 @@ def copies_of(service: Service, root: Path) -> dict[str, str]:
     contents = {}
     for name, path in service.copies.items():
         try:
-            contents[name] = (root / path).read_bytes().decode("utf-8", "surrogateescape")
+            source = Path(bundled_libraries.locate(root, path))
+            contents[name] = source.read_bytes().decode("utf-8", "surrogateescape")
         except OSError as error:
             raise CannotRun(
                 f"the file {name!r} of {service.name} cannot be copied from {path}: "

@@ -1,0 +1,50 @@
+"""Lookup of the libraries that are installed with planc, such as `use "planc/redis"`.
+
+In diagnostics, caches and generated modules, their files have the path `@planc/FILE`, which is the
+same on every host. Every command imports this module, so it imports almost nothing itself.
+"""
+
+from __future__ import annotations
+
+import os
+
+PREFIX = "planc/"
+"""The start of a bundled library's name after `use`."""
+FOLDER = "@planc/"
+_SUFFIX = ".plan"
+
+
+def directory() -> str:
+    """Return the directory in which the libraries are installed."""
+    import planc_libraries
+
+    return planc_libraries.__path__[0]
+
+
+def names() -> list[str]:
+    """Return the sorted names of the libraries, such as `redis`."""
+    files = os.listdir(directory())
+    return sorted(each.removesuffix(_SUFFIX) for each in files if each.endswith(_SUFFIX))
+
+
+def path_of(written: str) -> str | None:
+    """Return the path of the library that `use` names, or None if there is no such library."""
+    name = written.removeprefix(PREFIX).removesuffix(_SUFFIX)
+    return f"{FOLDER}{name}{_SUFFIX}" if written.startswith(PREFIX) and name in names() else None
+
+
+def written(path: str) -> str:
+    """Return the text with which `use` names the library at a path."""
+    return PREFIX + path.removeprefix(FOLDER).removesuffix(_SUFFIX) if is_bundled(path) else path
+
+
+def is_bundled(path: str) -> bool:
+    """Return whether a path names a file of a bundled library and not one of the project."""
+    return path.startswith(FOLDER) and path.removeprefix(FOLDER) in os.listdir(directory())
+
+
+def locate(root: str | os.PathLike[str], path: str) -> str:
+    """Return the location of a file of the project at `root`, or of a bundled file."""
+    if is_bundled(path):
+        return os.path.join(directory(), path.removeprefix(FOLDER))
+    return os.path.join(root, path)

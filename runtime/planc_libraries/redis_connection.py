@@ -1,0 +1,60 @@
+"""Minimal Redis connection for the library's probes and clients. It never resends a command."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from typing import Any
+
+from planc_runtime.clients.redis_protocol import ReplyParser, encode_command
+
+
+class ErrorReply(ConnectionError):
+    """The server responded with an error."""
+
+
+class Connection:
+    def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        self._reader, self._writer = reader, writer
+        self._parser = ReplyParser()
+
+    @classmethod
+    async def open(cls, address: str, port: int) -> Connection:
+        return cls(*await asyncio.open_connection(address, port))
+
+    @property
+    def is_closed(self) -> bool:
+        return self._reader.at_eof() or self._writer.is_closing()
+
+    async def command(self, *words: object) -> Any:
+        """Return the reply to a command. Raises ErrorReply or another ConnectionError."""
+        self._writer.write(encode_command(words))
+        while data := await self._reader.read(1 << 16):
+            if (reply := self._parser.feed(data)) is not None:
+                if reply.error is not None:
+                    raise ErrorReply(reply.error)
+                return reply.value
+        raise ConnectionResetError("the server closed the connection")
+
+    async def fields(self, *words: object) -> dict[str, str]:
+        """Return the `name:value` lines of a reply, such as that of INFO."""
+        lines = str(await self.command(*words)).splitlines()
+        return {name: value for name, _, value in (line.partition(":") for line in lines)}
+
+    def close(self) -> None:
+        self._writer.close()
+
+
+@asynccontextmanager
+async def probe(node: Any, port: str = "redis") -> AsyncIterator[Connection]:
+    """Connect to a node for at most a second. Raises ConnectionError."""
+    try:
+        async with asyncio.timeout(1.0):
+            connection = await Connection.open(node.placement.address, node.placement.ports[port])
+            try:
+                yield connection
+            finally:
+                connection.close()
+    except TimeoutError as error:
+        raise ConnectionError(f"{node.name} does not respond") from error
