@@ -37,8 +37,9 @@ def flow_verdict(
             f"false in {len(wrong):,} of {plural(len(flows), f'`{name}` flow')}; "
             f"in the first, {(first.error or '').removeprefix(prefix)}"
         )
-        proof = [first, *_requests_of(first, operations)]
-        return violated(wanted, measured, proof, culprits={first.index}, mark="wrong")
+        # The diagram has one lane for each client, in which a flow would cover its requests.
+        proof = _requests_of(first, operations) or [first]
+        return violated(wanted, measured, proof, culprits={proof[-1].index}, mark="wrong")
     if completed := sum(o.succeeded for o in flows):
         return passed(wanted, f"true in {plural(completed, f'completed `{name}` flow')}")
     reason = f"the first ended with {flows[0].error}" if flows else "run the load for longer"
