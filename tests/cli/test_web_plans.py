@@ -144,3 +144,35 @@ def test_a_project_file_is_uploaded_as_it_is(tmp_path: Path) -> None:
     text = flow_plan(body).replace("cluster", 'mock sink { POST "/" -> 200 }\ncluster')
     summary = run_plan(tmp_path, text).summary
     assert summary.verdict.value == "passed", summary.because
+
+
+OTHER_PROTOCOLS = {
+    "python": """client other over python "counting:Counter" {
+  next()
+  twice() flow { let a = call next() \n let b = call next() } returns [a, b]
+}""",
+    "sql": """client other over sql "sqlite3" {
+  connect database "{node.data}/a.db"
+  plus(n) query "select {n} + 1 as n" returns rows[0].n
+  twice() flow { let a = call plus(0) \n let b = call plus(a) } returns [a, b]
+}""",
+}
+COUNTER = """import itertools
+class Counter:
+    def __init__(self, endpoint): self.numbers = itertools.count(1)
+    async def next(self): return next(self.numbers)
+"""
+REAL = (pytest.mark.system, pytest.mark.nightly)
+
+
+@pytest.mark.parametrize(
+    ("over", "backend"),
+    [("python", "sim"), *(pytest.param(each, "local", marks=REAL) for each in OTHER_PROTOCOLS)],
+)
+def test_flows_work_over_other_protocols(over: str, backend: str, tmp_path: Path) -> None:
+    run_plan(tmp_path, flow_plan("expect n1.running"))
+    (tmp_path / "plans/counting.py").write_text(COUNTER)
+    text = flow_plan("expect call other.twice() on n1 has value == [1, 2]")
+    text = text.replace("cluster", f"{OTHER_PROTOCOLS[over]}\ncluster")
+    summary = run_plan(tmp_path, text, backend=backend).summary
+    assert summary.verdict.value == "passed", summary.because

@@ -256,7 +256,7 @@ class Prerequisites:
             reference = _reference(part)
             if reference is not None and isinstance(part, m.Item):
                 own = isinstance(part, m.Client) and part.over == "python"
-                methods = tuple(op.name for op in part.operations) if own else ()  # type: ignore[attr-defined]
+                methods = tuple(op.name for op in part.operations if not op.calls) if own else ()  # type: ignore[attr-defined]
                 first = (self.root / part.span.path).parent
                 path = (
                     tuple(dict.fromkeys((first, *folders)))

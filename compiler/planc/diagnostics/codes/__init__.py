@@ -12,7 +12,7 @@ text.
     PLC06xx backends   missing backend capabilities
     PLC07xx compile    writing and comparing generated modules
     PLC08xx diff       changes reported by `planc diff`
-    PLC09xx compose    Compose files and `extend`
+    PLC09xx compose    Compose files and `extend`; from PLC0960, flows, forms and streams
 
 Each entry is a table keyed by its code. It has a `name` (a permanent slug), a `title` (one line)
 and `explain` (Markdown with the meaning, an example and the fix).

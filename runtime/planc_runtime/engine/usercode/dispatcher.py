@@ -32,6 +32,7 @@ from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.backend import HOST, CanExec, HostCommand, RunsUserCodeInProcess
 from planc_runtime.plan.entities import Service
+from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.library_loader import folders_of
 from planc_runtime.plan.scenario_requirements import requirements_of
 
@@ -78,7 +79,8 @@ class UserCode:
         for client in requirements.clients:
             assert client.python is not None
             search_path = self.folders(client.folder)
-            operations = None if client.over == "sql" else list(client.operations)
+            methods = [k for k, op in client.operations.items() if not isinstance(op.action, Flow)]
+            operations = None if client.over == "sql" else methods
             try:
                 await self._find(client.python, search_path, TESTER, operations)
             except CannotRun as missing:
@@ -158,7 +160,8 @@ class UserCode:
                 reason = "its network is simulated, and a SQL driver opens real connections"
                 raise NotSupported(self._topology.world.name, "run SQL", help=reason)
             self._prepare_in_process()
-            return replace(spec, python=load_client(reference, folders, spec.operations))
+            methods = [name for name, each in spec.operations.items() if each.flow is None]
+            return replace(spec, python=load_client(reference, folders, methods))
         worker = partial(self._worker, host, part)
         if spec.over != "sql":
             return replace(

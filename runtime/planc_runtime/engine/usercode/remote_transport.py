@@ -71,6 +71,7 @@ class RemoteTransport:
         signatures = {
             name: operation_spec.parameters
             for name, operation_spec in self._spec.operations.items()
+            if operation_spec.flow is None
         }
         where = (HOST.get(), self._reference, self._folders)
         await worker.ask("client", self._number, self._spec.name, *where, signatures)
