@@ -113,6 +113,10 @@ class Prerequisites:
                 message = f"`{self.backend}` cannot run the image of the service `{part.name}`"
                 fix = "run it `--on docker`, or give the service a `command` or `python` too"
                 yield (part.image or part).span, message, fix
+        for part in parts if self.backend != "docker" else ():
+            if isinstance(part, m.Version) and (part.image or part.build or part.args):
+                message = f"`{self.backend}` cannot upgrade to an image"
+                yield part.span, message, "run it `--on docker`"
 
     def _unsupported_on_sim(self, parts: list[m.Part]) -> Iterator[Problem]:
         for part in parts:
