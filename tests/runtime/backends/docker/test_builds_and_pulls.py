@@ -238,6 +238,7 @@ def _registry(engine: EngineClient) -> Iterator[str]:
     try:
         deadline = time.monotonic() + 60
         while "listening on " not in (log := server.logs().decode()):
+            assert "level=fatal" not in log, f"is the engine's loopback interface up?\n{log}"
             assert time.monotonic() < deadline, log
             time.sleep(0.05)
         yield log.partition("listening on ")[2].partition('"')[0]

@@ -15,6 +15,7 @@ from planc_runtime.backends.docker.storage import bind_copies
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.container import Container, Mount, Ulimit
 from planc_runtime.interfaces.images import ProjectRun
+from planc_runtime.linux.netns.network import TESTER
 from support.docker import Run, Stage, line_in, script, server_image
 
 pytestmark = pytest.mark.system
@@ -187,6 +188,25 @@ def test_a_command_for_local_still_finds_its_files_in_an_image(run: Run) -> None
         assert node.files.read("out").decode() == f"{os.getuid()} /data setting\n"
 
     run(main, DockerConfig(images={"s": server_image()}))
+
+
+@pytest.mark.nightly
+def test_a_terminal_a_cpu_limit_and_the_host_gateway(run: Run) -> None:
+    container = replace(
+        _as_root("test -t 1 && echo terminal; getent hosts gateway | cut -d' ' -f1"),
+        tty=True,
+        stdin_open=True,
+        cpus=0.5,
+        extra_hosts=(("gateway", "host-gateway"),),
+    )
+
+    async def main(stage: Stage) -> None:
+        (node,) = await stage.containers(n1=container)
+        assert await stage.output(node) == ["terminal", stage.world.network.address(TESTER)]
+        await stage.output(node, entrypoint=script("true"))
+        assert await node.update_cpu_quota() == 50_000, "healing a fault restores the limit"
+
+    run(main)
 
 
 @pytest.mark.nightly
