@@ -48,7 +48,7 @@ while :; do sleep 0.1; done
 
 
 @pytest.mark.parametrize("backend", ["sim", pytest.param("local", marks=pytest.mark.system)])
-def test_a_backend_without_containers_names_the_way_out(
+def test_a_backend_without_containers_names_the_fix(
     project: Path, planc: Planc, backend: str
 ) -> None:
     (project / "Dockerfile").write_text("FROM scratch\n")

@@ -25,7 +25,7 @@ def image(
         for line in filter(None, map(body.setting_line, _BUILD_OPTIONS)):
             message = f"`{line.word}` is an option of a build, but {body.what} has no `build`"
             body.missing("bad-image", line.span, message, 'add `build "DIRECTORY"`')
-        return name and m.Image(span=name.span, name=_name(body, name, scope))
+        return m.Image(span=name.span, name=_name(body, name, scope)) if name else None
     if name is not None:
         body.problems.report(
             "bad-image",
@@ -42,7 +42,7 @@ def image(
         span=context.span,
         context=folder,
         dockerfile=dockerfile,
-        target=target and resolver.text(target, scope, "`target`"),
+        target=resolver.text(target, scope, "`target`") if target else None,
         args=args,
     )
 

@@ -271,8 +271,14 @@ def compare_services(differ: Differ, old: m.Service, new: m.Service) -> None:
     name = f"`{new.name}`"
     for field in ("command", "python", "cwd", "setup", "user", "status", "metrics", "stop"):
         compare_attribute(differ, "service", f"`{field}` of {name}", old, new, field)
-    for field in ("image", "entrypoint"):
-        compare_attribute(differ, "service", f"`{field}` of {name}", old, new, field)
+    compare_attribute(differ, "service", f"`entrypoint` of {name}", old, new, "entrypoint")
+    before, after = old.image, new.image
+    if before and after and before.context is not None and before.context == after.context:
+        for field in ("dockerfile", "target"):
+            compare_attribute(differ, "service", f"`{field}` of {name}", before, after, field)
+        compare_mapping(differ, "service", f"`arg` of {name}", before, after, "args")
+    else:
+        compare_attribute(differ, "service", f"`image` of {name}", old, new, "image")
     for field in ("env", "files", "copies", "modes", "ports", "params"):
         compare_mapping(
             differ, "service", f"`{field.removesuffix('s')}` of {name}", old, new, field

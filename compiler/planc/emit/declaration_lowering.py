@@ -101,7 +101,7 @@ class Declarations:
             options = constants({"dockerfile": image.dockerfile})
             options += self.exprs.options(target=image.target) + self.pairs("args", image.args)
             args.append(keyword("build", planc("image_build", context, *options)))
-        args += self.exprs.options(image=image and image.name, entrypoint=node.entrypoint)
+        args += self.exprs.options(image=image.name if image else None, entrypoint=node.entrypoint)
         return planc("container", *args)
 
     def compose(self, node: m.Compose) -> Call:

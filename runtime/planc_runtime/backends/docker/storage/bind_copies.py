@@ -86,7 +86,7 @@ class BindCopies:
     def _substitute(self, source: Path) -> Resolved | None:
         root = self._root_of(source)
         if root is None or root == source:
-            return root and self._substitutes[root]
+            return None if root is None else self._substitutes[root]
         copy = self._substitutes[root].private
         assert copy is not None
         inner = copy / source.relative_to(root)
