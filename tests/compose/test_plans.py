@@ -23,7 +23,7 @@ services:
     image: postgres:15
     env_file: db.env
     container_name: the-db
-    healthcheck: {test: pg_isready -q, interval: 1s, timeout: 2s, retries: 5}
+    healthcheck: {test: pg_isready -q, interval: 1s, timeout: 2s, retries: 15}
     volumes: ['data:/data', './init:/init:ro']
     secrets: [key]
     tmpfs: ['/run:size=1m,mode=755,exec']
@@ -83,7 +83,7 @@ def test_one_service_starts_the_stack_with_its_settings(tmp_path: Path) -> None:
     assert sorted(clusters) == ["db", "migrate", "shop_api"]
     db, migrate, api = (service_of(clusters[name]) for name in sorted(clusters))
     assert db.env == {"POSTGRES_PASSWORD": "file-secret"}
-    assert (db.ready.probe.text, db.ready.within) == ("/bin/sh -c 'pg_isready -q'", 15)
+    assert (db.ready.probe.text, db.ready.within) == ("/bin/sh -c 'pg_isready -q'", 45)
     assert db.container.mounts == (
         Mount("volume", "/data", "shop_data"),
         Mount("bind", "/init", str(tmp_path / "init"), read_only=True),

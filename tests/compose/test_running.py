@@ -122,7 +122,7 @@ def test_a_chosen_backend_skips_a_stack_with_a_warning(planc: Planc) -> None:
 
 @pytest.mark.system
 @pytest.mark.nightly
-def test_a_late_server_is_awaited_and_a_silent_worker_counts_as_ready(
+def test_a_late_server_a_silent_worker_and_a_stuck_check_become_ready(
     planc: Planc, tmp_path: Path
 ) -> None:
     require_engine()
@@ -134,12 +134,16 @@ services:
     command: sh -c "sleep 5; exec redis-server --protected-mode no"
     expose: [6379]
   silent: {image: planc-test-compose, command: sleep 6001, expose: [6001], depends_on: [late]}
+  stuck:
+    image: planc-test-compose
+    command: sleep 600
+    healthcheck: {test: "test -e /tmp/ran || { touch /tmp/ran; sleep 600; }", timeout: 1s}
 """
     plan = """plan "Late"
 use "compose.yaml"
 extend late { replicas 2 }
 client kv over redis { ping() command ["PING"] returns reply }
-scenario "both are ready" {
+scenario "all are ready" {
   let answer = call kv.ping() on late2
   expect answer == "PONG"
   expect ready(silent)

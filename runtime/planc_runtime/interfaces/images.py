@@ -34,6 +34,8 @@ class Healthcheck:
     argv: tuple[str, ...]
     within: float
     """Seconds after which the engine would declare a starting container unhealthy."""
+    timeout: float = 30.0
+    """Seconds after which the engine would abandon one run."""
 
 
 @runtime_checkable

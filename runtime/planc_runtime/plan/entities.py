@@ -60,6 +60,8 @@ class Ready:
     probe: Request
     has: Any = None
     within: Any = 10.0
+    timeout: float | None = None
+    """Seconds after which one run of a health check is abandoned."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)

@@ -43,6 +43,8 @@ PAUSE = 0.02
 """Seconds between two probes of one node."""
 _MIN_EXEC_PAUSE, _MAX_EXEC_PAUSE = 0.125, 1.0
 """Seconds between two commands that probe a container."""
+_EXEC_SECONDS = 5.0
+"""The allowance for starting a health check on a busy host."""
 _FIRST_PORT_SECONDS = 5.0
 _MAX_TRACEBACK_LINES = 400
 """The maximum number of log lines that a traceback may span."""
@@ -210,7 +212,7 @@ class Readiness:
             case LogLine():
                 _probe_log(node, render_template(ready.probe.pattern, scope))
             case Command():
-                await self._probe_command(node, ready.probe)
+                await self._probe_command(node, ready.probe, ready.timeout)
             case Python():
                 await self._python_probe(node, ready.probe.reference)
             case _:
@@ -224,9 +226,14 @@ class Readiness:
         if not output:
             raise NotReady(f"{reference} returned {quoted(output)}")
 
-    async def _probe_command(self, node: ClusterNode, request: Command) -> None:
+    async def _probe_command(
+        self, node: ClusterNode, request: Command, seconds: float | None
+    ) -> None:
         try:
-            ended = await self.commands.run_command(node, request)
+            async with asyncio.timeout(seconds and seconds + _EXEC_SECONDS):
+                ended = await self.commands.run_command(node, request)
+        except TimeoutError:
+            raise NotReady("its health check did not end within its `timeout`") from None
         except StepFailed as error:
             raise CannotRun(error.message) from None
         if ended["exit"]:
@@ -242,7 +249,7 @@ def _default_probe(node: ClusterNode) -> Ready | None:
     declared port.
     """
     if isinstance(node.node, HasImageReadiness) and (check := node.node.healthcheck()):
-        return Ready(Command(shlex.join(check.argv)), within=check.within)
+        return Ready(Command(shlex.join(check.argv)), within=check.within, timeout=check.timeout)
     if node.service.compose is not None:
         return node.service.default_ready
     ports = list(node.service.ports)

@@ -27,6 +27,7 @@ _SAME_NAME = (
 )  # fmt: skip
 _LIMITS = {"cpus": "cpus", "memory": "mem_limit", "pids": "pids_limit"}
 _GRACE_SECONDS = 10.0
+_MIN_HEALTH_SECONDS = 30.0
 _LISTEN_SECONDS = 120.0
 _OPTIONAL_LISTEN_SECONDS = 30.0
 
@@ -215,9 +216,12 @@ def _healthcheck(settings: Mapping[str, Any]) -> Ready | None:
     if form == "NONE" or health.get("disable"):
         return None
     argv = words if form == "CMD" else ["/bin/sh", "-c", *words]
-    attempt = (health.get("interval") or 30.0) + (health.get("timeout") or 30.0)
+    timeout = health.get("timeout") or 30.0
+    attempt = (health.get("interval") or 30.0) + timeout
     within = health.get("start_period", 0.0) + (health.get("retries") or 3) * attempt
-    return Ready(Command(shlex.join(argv)), within=within)
+    return Ready(
+        Command(shlex.join(argv)), within=max(within, _MIN_HEALTH_SECONDS), timeout=timeout
+    )
 
 
 def _port_probe(stack: Stack, source: StackService) -> Ready | None:

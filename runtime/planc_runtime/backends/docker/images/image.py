@@ -44,7 +44,9 @@ class Image:
         )
         attempts = check.get("Retries") or _DEFAULT_RETRIES
         within = check.get("StartPeriod", 0) / _NANOSECONDS + attempts * (interval + timeout)
-        return Healthcheck((*shell, *words) if form == "CMD-SHELL" else tuple(words), within)
+        return Healthcheck(
+            (*shell, *words) if form == "CMD-SHELL" else tuple(words), within, timeout
+        )
 
 
 def inspect(api: Any, name: str) -> Image | None:
