@@ -157,7 +157,7 @@ def test_both_reject_a_project(name: str, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    "seed", [*range(8), *(pytest.param(e, marks=pytest.mark.nightly) for e in range(8, 200))]
+    "seed", [*range(4), *(pytest.param(e, marks=pytest.mark.nightly) for e in range(4, 200))]
 )
 def test_both_read_a_generated_project_alike(seed: int, tmp_path: Path) -> None:
     write_files(tmp_path, ProjectGenerator(seed).files())

@@ -52,7 +52,12 @@ CHANGES = {
 }
 
 
-@pytest.mark.parametrize("name", CHANGES)
+NIGHTLY = ("new file", "mount", "variable", "override")
+
+
+@pytest.mark.parametrize(
+    "name", [pytest.param(e, marks=[pytest.mark.nightly] * (e in NIGHTLY)) for e in CHANGES]
+)
 def test_a_change_is_noticed(
     name: str, tmp_path: Path, planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:

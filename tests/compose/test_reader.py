@@ -153,7 +153,9 @@ services:
     }
 
 
-@pytest.mark.parametrize("seed", range(25))
+@pytest.mark.parametrize(
+    "seed", [pytest.param(e, marks=[pytest.mark.nightly] * (e >= 8)) for e in range(100)]
+)
 def test_a_damaged_project_is_rejected_or_can_be_lowered(seed: int, tmp_path: Path) -> None:
     random, files = Random(seed), ProjectGenerator(seed).files()
     words = ("null", "[]", "{}", "[[a]]", "{a: {b: c}}", "1", "true", "''", "[null]", "{a: }", "$X")

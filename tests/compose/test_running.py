@@ -87,6 +87,7 @@ def test_a_stack_runs_on_docker_and_its_secrets_reach_no_report(planc: Planc) ->
 
 
 @pytest.mark.process
+@pytest.mark.nightly
 def test_a_stack_that_cannot_run_is_not_a_pass(
     planc: Planc, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
