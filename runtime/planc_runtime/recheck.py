@@ -34,6 +34,7 @@ from planc_runtime.history.importers.unsupported_workloads import (
 )
 from planc_runtime.history.loader import is_of_another_tool, read_histories
 from planc_runtime.history.normalize import normalize_history
+from planc_runtime.history.operation_kinds import is_stream_event
 from planc_runtime.interfaces.text_conversion import head_lines
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.format_versions import UnsupportedVersion
@@ -167,6 +168,8 @@ def _jepsen_defaults(history: History) -> dict[str, dict[str, Any]]:
 
 def default_property(history: History) -> str:
     """Return the default property for a history, based on its operations."""
+    if any(map(is_stream_event, history)):
+        return "at-least-once"
     normalized = normalize_history(history)
     verbs = {operation.f for operation in normalized}
     if verbs == {"txn"}:

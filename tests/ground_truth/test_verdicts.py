@@ -15,11 +15,18 @@ from .model import Cell
 pytestmark = pytest.mark.process
 
 SEED, SHAPES = 0, 2
+NIGHTLY = {"stream-edge-cases"}
 MOST_INCONCLUSIVE = 1 / 3
 """The largest share of broken expectations that may be inconclusive instead of failed."""
 
 
-@pytest.mark.parametrize("family", FAMILIES.values(), ids=FAMILIES)
+@pytest.mark.parametrize(
+    "family",
+    [
+        pytest.param(family, id=name, marks=[pytest.mark.nightly] if name in NIGHTLY else [])
+        for name, family in FAMILIES.items()
+    ],
+)
 def test_no_verdict_contradicts_the_truth(family, tmp_path):
     found = {
         behaviour: [

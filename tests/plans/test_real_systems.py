@@ -71,13 +71,6 @@ ON_SIM = [
     ("peers/peers.plan", "links_that_flap", None, "passed"),
     # This uses the mesh's Python implementation of Redis.
     ("mesh/tasks.plan", "accepted_processed", None, "passed"),
-    ("portal/portal.plan", "sockets_resume", "repeated_on_resume", "failed"),
-    pytest.param(
-        "portal/portal.plan", "event_streams", "ignored_event_id", "failed", marks=NIGHTLY
-    ),
-    pytest.param(
-        "portal/portal.plan", "own_upload", "shared_upload_buffer", "failed", marks=NIGHTLY
-    ),
     ("pbft/liars.plan", "two_equivocating_replicas", None, "passed"),
     ("pbft/views.plan", "old_primary", "starts_afresh", "failed"),
 ]

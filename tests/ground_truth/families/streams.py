@@ -1,5 +1,7 @@
 """Subscribers of streams, and flows."""
 
+from dataclasses import replace
+
 from ..model import Behaviour, Family
 from .plans import plan
 
@@ -22,21 +24,29 @@ STREAMS = Family(
     },
     behaviours={
         "healthy": Behaviour(),
-        "replays_old_messages": Behaviour(),
-        "registers_late": Behaviour(),
         "skips_for_one": Behaviour(breaks="loss once complete delay"),
-        "stalls": Behaviour(breaks="loss once complete delay"),
-        "ignores_position": Behaviour(breaks="loss once complete delay"),
         "repeats_on_resume": Behaviour(breaks="once sequence complete"),
-        "delivers_refused": Behaviour(breaks="once sequence complete"),
         "reverses": Behaviour(breaks="order sequence complete"),
-        "lags": Behaviour(breaks="delay"),
-        "refuses_a_subscriber": Behaviour(breaks="loss once order sequence complete delay"),
     },
     shapes={
         "keys": (1, 2),
         "fault": ("crash", "pause"),
         "reconnect": ("", "reconnect every 1500ms"),
+    },
+)
+
+MORE_STREAMS = replace(
+    STREAMS,
+    name="stream-edge-cases",
+    behaviours={
+        "replays_old_messages": Behaviour(),
+        "registers_late": Behaviour(),
+        "stalls": Behaviour(breaks="loss once complete delay"),
+        "ignores_position": Behaviour(breaks="loss once complete delay"),
+        "delivers_refused": Behaviour(breaks="once sequence complete"),
+        "lags": Behaviour(breaks="delay"),
+        # A subscriber that never connects makes every verdict inconclusive.
+        "refuses_a_subscriber": Behaviour(breaks="loss once order sequence complete delay"),
     },
 )
 
@@ -66,4 +76,4 @@ FLOWS = Family(
     shapes={"keys": (1, 2), "pace": ("think 50ms", "rate 30/s")},
 )
 
-FAMILIES = (STREAMS, FLOWS)
+FAMILIES = (STREAMS, MORE_STREAMS, FLOWS)

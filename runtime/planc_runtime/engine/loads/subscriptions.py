@@ -134,7 +134,8 @@ class SubscriptionRunner:
         client, scope = group.client, self.context.scope()
         spec = self.client_factory.client_spec(client)
         operation = spec.operations[group.operation]
-        endpoints = self.client_factory.endpoints_of(client, (group.on or workload.on).name)
+        cluster = workload.on if group.on is None else group.on
+        endpoints = self.client_factory.endpoints_of(client, cluster.name)
         # A parameter selects the stream unless it names the subscriber.
         declared = client.operations[group.operation].meaning.roles
         roles = tuple(each if each in ("client", "other") else "key" for each in declared)
