@@ -13,7 +13,7 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-mariadb = planc.library("../mariadb/systems/mariadb.py")
+mariadb = planc.library("../_planc/mariadb.py")
 anomalies = planc.library("systems/anomalies.py")
 
 dirty_reads = planc.let(  # :9
@@ -77,7 +77,12 @@ db = planc.cluster("db", planc.nodes(1, mariadb.mariadb))  # :19
     planc.text(planc.var("level")),
     clusters=[db],
     timeout=90.0,
-    user_code=[mariadb.sessions],
+    user_code=[
+        mariadb.counters,
+        "planc_libraries.mariadb_replication:form",
+        mariadb.registers,
+        mariadb.sessions,
+    ],
 )
 @planc.cases(  # :23
     ["level", "happens"],

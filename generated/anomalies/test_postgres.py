@@ -12,7 +12,7 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-postgres = planc.library("../postgres/systems/postgres.py")
+postgres = planc.library("../_planc/postgres.py")
 anomalies = planc.library("systems/anomalies.py")
 
 snapshots = planc.let(  # :8

@@ -14,11 +14,15 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-etcd = planc.library("systems/etcd.py")
+etcd = planc.library("../_planc/etcd.py")
 
-store = planc.cluster("store", planc.nodes(3, etcd.etcd))  # :10
+store = planc.cluster(  # :10
+    "store",
+    planc.nodes(3, etcd.etcd),
+    set={"heartbeat_ms": 50, "election_ms": 300},
+)
 
-registers = planc.workload(  # :14
+registers = planc.workload(  # :16
     "registers",
     on=store,
     client=etcd.kv,
@@ -29,52 +33,52 @@ registers = planc.workload(  # :14
 )
 
 
-@planc.scenario(  # :22
+@planc.scenario(  # :24
     PLAN,
     "the leader is killed",
     clusters=[store],
     covers=["con-failover", "con-linear"],
-    catches=["sleepy_followers", "loners"],
+    catches=["slow_election", "separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
     needs=["crash"],
 )
 async def test_the_leader_is_killed(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :28
-    async with s.run(registers, seconds=8.0) as run:  # :29
-        run.at(2.0, planc.crash(planc.leader(store), seconds=3.0))  # :30
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :33
-    await s.expect(planc.history().is_("linearizable"))  # :34
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :35
-    await s.expect(planc.recovery() < 4.0)  # :36
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :30
+    async with s.run(registers, seconds=8.0) as run:  # :31
+        run.at(2.0, planc.crash(planc.leader(store), seconds=3.0))  # :32
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :35
+    await s.expect(planc.history().is_("linearizable"))  # :36
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :37
+    await s.expect(planc.recovery() < 4.0)  # :38
 
 
-@planc.scenario(  # :39
+@planc.scenario(  # :41
     PLAN,
     "members are restarted one after the other",
     clusters=[store],
     covers=["con-lifecycle", "con-minority-loss"],
-    catches=["loners"],
+    catches=["separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
     needs=["restart"],
 )
 async def test_members_are_restarted_one_after_the_other(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :45
-    async with s.run(registers, seconds=10.0) as run:  # :46
-        run.at(1.0, planc.restart(planc.each(store), every=3.0))  # :47
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :50
-    await s.expect(planc.history().is_("linearizable"))  # :51
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :52
-    await s.expect(planc.availability() >= planc.quantity("60%"))  # :53
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :47
+    async with s.run(registers, seconds=10.0) as run:  # :48
+        run.at(1.0, planc.restart(planc.each(store), every=3.0))  # :49
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :52
+    await s.expect(planc.history().is_("linearizable"))  # :53
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :54
+    await s.expect(planc.availability() >= planc.quantity("60%"))  # :55
 
 
-@planc.scenario(  # :56
+@planc.scenario(  # :58
     PLAN,
     "the leader is paused past the election timeout",
     clusters=[store],
     covers=["con-pause"],
-    catches=["loners"],
+    catches=["separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
     needs=["pause"],
@@ -82,16 +86,16 @@ async def test_members_are_restarted_one_after_the_other(s: planc.Scenario) -> N
 async def test_the_leader_is_paused_past_the_election_timeout(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :62
-    term = s.let(  # :63
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :64
+    term = s.let(  # :65
         "term",
         planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]),
     )
-    async with s.run(registers, seconds=8.0) as run:  # :64
-        run.at(2.0, planc.pause(planc.leader(store), seconds=2.0))  # :65
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :68
-    await s.expect(  # :69
+    async with s.run(registers, seconds=8.0) as run:  # :66
+        run.at(2.0, planc.pause(planc.leader(store), seconds=2.0))  # :67
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :70
+    await s.expect(  # :71
         planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]) != term,
     )
-    await s.expect(planc.history().is_("linearizable"))  # :70
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :71
+    await s.expect(planc.history().is_("linearizable"))  # :72
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :73

@@ -14,11 +14,15 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-etcd = planc.library("systems/etcd.py")
+etcd = planc.library("../_planc/etcd.py")
 
-store = planc.cluster("store", planc.nodes(3, etcd.etcd))  # :10
+store = planc.cluster(  # :10
+    "store",
+    planc.nodes(3, etcd.etcd),
+    set={"heartbeat_ms": 50, "election_ms": 300},
+)
 
-registers = planc.workload(  # :14
+registers = planc.workload(  # :16
     "registers",
     on=store,
     client=etcd.kv,
@@ -29,20 +33,20 @@ registers = planc.workload(  # :14
 )
 
 
-@planc.scenario(  # :22
+@planc.scenario(  # :24
     PLAN,
     "every link has 20 ms of latency",
     clusters=[store],
     covers=["con-linear"],
-    catches=["loners"],
+    catches=["separate_clusters"],
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["slow"],
 )
 async def test_every_link_has_20_ms_of_latency(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :28
-    async with s.run(registers, seconds=10.0) as run:  # :29
-        run.at(  # :30
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :30
+    async with s.run(registers, seconds=10.0) as run:  # :31
+        run.at(  # :32
             1.0,
             planc.slow(
                 planc.links_of(planc.all_of(store)),
@@ -50,26 +54,26 @@ async def test_every_link_has_20_ms_of_latency(s: planc.Scenario) -> None:
                 seconds=8.0,
             ),
         )
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :33
-    await s.expect(planc.history().is_("linearizable"))  # :34
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :35
-    await s.expect(planc.availability() >= planc.quantity("90%"))  # :36
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :35
+    await s.expect(planc.history().is_("linearizable"))  # :36
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :37
+    await s.expect(planc.availability() >= planc.quantity("90%"))  # :38
 
 
-@planc.scenario(  # :39
+@planc.scenario(  # :41
     PLAN,
     "one packet in twenty is lost",
     clusters=[store],
     covers=["con-linear"],
-    catches=["loners"],
+    catches=["separate_clusters"],
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["drop"],
 )
 async def test_one_packet_in_twenty_is_lost(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :45
-    async with s.run(registers, seconds=10.0) as run:  # :46
-        run.at(  # :47
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :47
+    async with s.run(registers, seconds=10.0) as run:  # :48
+        run.at(  # :49
             1.0,
             planc.drop(
                 planc.links_of(planc.all_of(store)),
@@ -77,7 +81,7 @@ async def test_one_packet_in_twenty_is_lost(s: planc.Scenario) -> None:
                 seconds=8.0,
             ),
         )
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :50
-    await s.expect(planc.history().is_("linearizable"))  # :51
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :52
-    await s.expect(planc.availability() >= planc.quantity("60%"))  # :53
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :52
+    await s.expect(planc.history().is_("linearizable"))  # :53
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :54
+    await s.expect(planc.availability() >= planc.quantity("60%"))  # :55

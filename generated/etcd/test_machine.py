@@ -14,11 +14,15 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-etcd = planc.library("systems/etcd.py")
+etcd = planc.library("../_planc/etcd.py")
 
-store = planc.cluster("store", planc.nodes(3, etcd.etcd))  # :10
+store = planc.cluster(  # :10
+    "store",
+    planc.nodes(3, etcd.etcd),
+    set={"heartbeat_ms": 50, "election_ms": 300},
+)
 
-registers = planc.workload(  # :14
+registers = planc.workload(  # :16
     "registers",
     on=store,
     client=etcd.kv,
@@ -29,42 +33,42 @@ registers = planc.workload(  # :14
 )
 
 
-@planc.scenario(  # :22
+@planc.scenario(  # :24
     PLAN,
     "the leader's clock is an hour ahead",
     clusters=[store],
     covers=["con-clock", "con-linear"],
-    catches=["loners"],
+    catches=["separate_clusters"],
     timeout=30.0,
     only_on=["local", "docker"],
     needs=["skew"],
 )
 async def test_the_leader_s_clock_is_an_hour_ahead(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :28
-    async with s.run(registers, seconds=7.0) as run:  # :29
-        run.at(  # :30
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :30
+    async with s.run(registers, seconds=7.0) as run:  # :31
+        run.at(  # :32
             2.0,
             planc.skew(planc.leader(store), planc.quantity("1h"), seconds=3.0),
         )
-    await s.expect(planc.history().is_("linearizable"))  # :33
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :34
-    await s.expect(planc.availability() >= planc.quantity("90%"))  # :35
+    await s.expect(planc.history().is_("linearizable"))  # :35
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :36
+    await s.expect(planc.availability() >= planc.quantity("90%"))  # :37
 
 
-@planc.scenario(  # :38
+@planc.scenario(  # :40
     PLAN,
     "every disk takes 100 ms longer to sync",
     clusters=[store],
-    catches=["loners"],
+    catches=["separate_clusters"],
     timeout=30.0,
     only_on=["local", "docker"],
     needs=["slow_disk"],
 )
 async def test_every_disk_takes_100_ms_longer_to_sync(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :43
-    async with s.run(registers, seconds=8.0) as run:  # :44
-        run.at(2.0, planc.slow_disk(store, planc.quantity("100ms"), seconds=3.0))  # :45
-    await s.expect(  # :48
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :45
+    async with s.run(registers, seconds=8.0) as run:  # :46
+        run.at(2.0, planc.slow_disk(store, planc.quantity("100ms"), seconds=3.0))  # :47
+    await s.expect(  # :50
         planc.latency(
             "p50",
             of="write",
@@ -72,7 +76,7 @@ async def test_every_disk_takes_100_ms_longer_to_sync(s: planc.Scenario) -> None
         )
         >= planc.quantity("100ms"),
     )
-    await s.expect(  # :49
+    await s.expect(  # :51
         planc.latency(
             "p50",
             of="write",
@@ -80,16 +84,16 @@ async def test_every_disk_takes_100_ms_longer_to_sync(s: planc.Scenario) -> None
         )
         < planc.quantity("100ms"),
     )
-    await s.expect(planc.history().is_("linearizable"))  # :50
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :51
+    await s.expect(planc.history().is_("linearizable"))  # :52
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :53
 
 
-@planc.scenario(  # :54
+@planc.scenario(  # :56
     PLAN,
     "a member that cannot sync stops, and the others continue",
     clusters=[store],
     covers=["con-failover", "con-minority-loss"],
-    catches=["loners"],
+    catches=["separate_clusters"],
     timeout=30.0,
     only_on=["local", "docker"],
     needs=["fail_fsync", "start"],
@@ -97,22 +101,22 @@ async def test_every_disk_takes_100_ms_longer_to_sync(s: planc.Scenario) -> None
 async def test_a_member_that_cannot_sync_stops_and_the_others_continue(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :60
-    bad = s.let("bad", planc.leader(store))  # :61
-    async with s.run(registers, seconds=9.0) as run:  # :62
-        run.at(2.0, planc.fail_fsync(bad, seconds=2.0))  # :63
-        run.at(5.0, planc.start(bad))  # :64
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :67
-    await s.expect(planc.history().is_("linearizable"))  # :68
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :69
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :62
+    bad = s.let("bad", planc.leader(store))  # :63
+    async with s.run(registers, seconds=9.0) as run:  # :64
+        run.at(2.0, planc.fail_fsync(bad, seconds=2.0))  # :65
+        run.at(5.0, planc.start(bad))  # :66
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :69
+    await s.expect(planc.history().is_("linearizable"))  # :70
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :71
 
 
-@planc.scenario(  # :72
+@planc.scenario(  # :74
     PLAN,
     "a leader without free file descriptors still serves existing connections",
     clusters=[store],
     covers=["ft-exhaustion"],
-    catches=["loners"],
+    catches=["separate_clusters"],
     timeout=30.0,
     only_on=["local", "docker"],
     needs=["exhaust_files"],
@@ -120,9 +124,9 @@ async def test_a_member_that_cannot_sync_stops_and_the_others_continue(
 async def test_a_leader_without_free_file_descriptors_still_serves(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :78
-    async with s.run(registers, seconds=6.0) as run:  # :79
-        run.at(2.0, planc.exhaust_files(planc.leader(store), seconds=2.0))  # :80
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :83
-    await s.expect(planc.history().is_("linearizable"))  # :84
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :85
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :80
+    async with s.run(registers, seconds=6.0) as run:  # :81
+        run.at(2.0, planc.exhaust_files(planc.leader(store), seconds=2.0))  # :82
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :85
+    await s.expect(planc.history().is_("linearizable"))  # :86
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :87

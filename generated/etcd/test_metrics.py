@@ -14,11 +14,15 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-etcd = planc.library("systems/etcd.py")
+etcd = planc.library("../_planc/etcd.py")
 
-store = planc.cluster("store", planc.nodes(3, etcd.etcd))  # :9
+store = planc.cluster(  # :9
+    "store",
+    planc.nodes(3, etcd.etcd),
+    set={"heartbeat_ms": 50, "election_ms": 300},
+)
 
-registers = planc.workload(  # :13
+registers = planc.workload(  # :15
     "registers",
     on=store,
     client=etcd.kv,
@@ -29,22 +33,22 @@ registers = planc.workload(  # :13
 )
 
 
-@planc.scenario(  # :21
+@planc.scenario(  # :23
     PLAN,
     "metrics keep increasing, and no member crashes",
     clusters=[store],
     covers=["con-failover"],
-    catches=["sleepy_followers"],
+    catches=["slow_election"],
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["crash", "of_metric"],
 )
 async def test_metrics_keep_increasing_and_no_member_crashes(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :27
-    async with s.run(registers, seconds=8.0) as run:  # :28
-        run.at(2.0, planc.crash(planc.leader(store), seconds=2.0))  # :29
-    await s.expect(planc.availability_over_time() >= planc.quantity("40%"))  # :32
-    await s.expect(  # :33
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :29
+    async with s.run(registers, seconds=8.0) as run:  # :30
+        run.at(2.0, planc.crash(planc.leader(store), seconds=2.0))  # :31
+    await s.expect(planc.availability_over_time() >= planc.quantity("40%"))  # :34
+    await s.expect(  # :35
         planc.of_metric(
             "rate",
             "etcd_server_proposals_applied_total",
@@ -53,7 +57,7 @@ async def test_metrics_keep_increasing_and_no_member_crashes(s: planc.Scenario) 
         )
         > 1.0,
     )
-    await s.expect(  # :34
+    await s.expect(  # :36
         planc.of_metric(
             "increase",
             "etcd_server_proposals_committed_total",
@@ -61,7 +65,7 @@ async def test_metrics_keep_increasing_and_no_member_crashes(s: planc.Scenario) 
         )
         > 10,
     )
-    await s.expect(  # :35
+    await s.expect(  # :37
         planc.of_metric(
             "increase",
             "etcd_server_leader_changes_seen_total",
@@ -69,7 +73,7 @@ async def test_metrics_keep_increasing_and_no_member_crashes(s: planc.Scenario) 
         )
         <= 20,
     )
-    await s.expect(  # :36
+    await s.expect(  # :38
         planc.of_metric(
             "increase",
             "grpc_server_handled_total",
@@ -78,10 +82,10 @@ async def test_metrics_keep_increasing_and_no_member_crashes(s: planc.Scenario) 
         )
         == 0,
     )
-    await s.expect(planc.of_metric("max", "process_open_fds", store) < 200)  # :37
-    await s.expect(  # :38
+    await s.expect(planc.of_metric("max", "process_open_fds", store) < 200)  # :39
+    await s.expect(  # :40
         planc.no_log_line_matches("^panic:|^fatal error:|WARNING: DATA RACE"),
     )
-    await s.expect(  # :39
+    await s.expect(  # :41
         planc.no_log_line_matches('"level":"(fatal|panic)"', ignoring_case=True),
     )

@@ -13,16 +13,20 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-etcd = planc.library("systems/etcd.py")
+etcd = planc.library("../_planc/etcd.py")
 
-store = planc.cluster("store", planc.nodes(3, etcd.etcd))  # :9
+store = planc.cluster(  # :9
+    "store",
+    planc.nodes(3, etcd.etcd),
+    set={"heartbeat_ms": 50, "election_ms": 300},
+)
 
-native = planc.client(  # :13
+native = planc.client(  # :15
     "native",
     over="grpc",
     port="client",
     operations=[
-        planc.operation(  # :14
+        planc.operation(  # :16
             "read",
             ["k"],
             planc.request(
@@ -34,7 +38,7 @@ native = planc.client(  # :13
             ),
             returns=planc.or_none(planc.var("message")["kvs"][0]["value"]),
         ),
-        planc.operation(  # :15
+        planc.operation(  # :17
             "write",
             ["k", "v"],
             planc.request(
@@ -46,7 +50,7 @@ native = planc.client(  # :13
             ),
             returns=planc.var("message")["header"]["revision"],
         ),
-        planc.operation(  # :16
+        planc.operation(  # :18
             "cas",
             ["k", "old", "new"],
             planc.request(
@@ -91,12 +95,12 @@ native = planc.client(  # :13
     route="any",
 )
 
-member = planc.client(  # :24
+member = planc.client(  # :26
     "member",
     over="grpc",
     port="client",
     operations=[
-        planc.operation(  # :25
+        planc.operation(  # :27
             "local",
             ["k"],
             planc.request(
@@ -108,7 +112,7 @@ member = planc.client(  # :24
             ),
             returns=planc.or_none(planc.var("message")["kvs"][0]["value"]),
         ),
-        planc.operation(  # :26
+        planc.operation(  # :28
             "past",
             ["k", "revision"],
             planc.request(
@@ -122,7 +126,7 @@ member = planc.client(  # :24
             ),
             returns=planc.var("message")["kvs"][0]["value"],
         ),
-        planc.operation(  # :27
+        planc.operation(  # :29
             "since",
             ["k", "revision"],
             planc.request(
@@ -144,7 +148,7 @@ member = planc.client(  # :24
             ),
             returns=planc.var("message")["events"]["kv"]["value"],
         ),
-        planc.operation(  # :28
+        planc.operation(  # :30
             "follow",
             ["k"],
             planc.request(
@@ -170,7 +174,7 @@ member = planc.client(  # :24
     ],
 )
 
-registers = planc.workload(  # :31
+registers = planc.workload(  # :33
     "registers",
     on=store,
     client=native,
@@ -180,7 +184,7 @@ registers = planc.workload(  # :31
     keys=planc.keys(10, "uniform"),
 )
 
-watched = planc.workload(  # :39
+watched = planc.workload(  # :41
     "watched",
     on=store,
     client=native,
@@ -191,33 +195,29 @@ watched = planc.workload(  # :39
 )
 
 
-@planc.scenario(  # :47
+@planc.scenario(  # :49
     PLAN,
     "the native API and the JSON gateway show the same data",
     clusters=[store],
-    catches=["loners"],
+    catches=["separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
 )
 async def test_the_native_api_and_the_json_gateway_show_the_same_data(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :52
-    await s.wait_until(  # :53
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :54
+    await s.wait_until(  # :55
         planc.succeeds(
             planc.do_call(native, "write", "colour", "red", on=planc.node(store, "n1")),
         ),
         within=10.0,
     )
-    first = await s.call(etcd.kv, "read", "colour", on=planc.node(store, "n2"))  # :54
-    await s.call(etcd.kv, "write", "colour", "grün", on=planc.node(store, "n2"))  # :55
-    revision = await s.call(  # :56
-        etcd.operator,
-        "revision",
-        on=planc.node(store, "n2"),
-    )
-    await s.expect(first == "red")  # :58
-    await s.expect(  # :59
+    first = await s.call(etcd.kv, "read", "colour", on=planc.node(store, "n2"))  # :56
+    await s.call(etcd.kv, "write", "colour", "grün", on=planc.node(store, "n2"))  # :57
+    revision = await s.call(etcd.admin, "revision", on=planc.node(store, "n2"))  # :58
+    await s.expect(first == "red")  # :60
+    await s.expect(  # :61
         planc.answers(
             planc.do_call(
                 member,
@@ -229,7 +229,7 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
             planc.var("message")["kvs"][0]["value"] == "grün",
         ),
     )
-    await s.expect(  # :60
+    await s.expect(  # :62
         planc.answers(
             planc.do_call(
                 member,
@@ -241,7 +241,7 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
             planc.var("message")["events"]["kv"]["value"] == ["grün"],
         ),
     )
-    await s.expect(  # :61
+    await s.expect(  # :63
         planc.answers(
             planc.do_call(
                 member,
@@ -255,11 +255,11 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
     )
 
 
-@planc.scenario(  # :64
+@planc.scenario(  # :66
     PLAN,
     "a member without its peer port still serves clients, but only its old data",
     clusters=[store],
-    catches=["loners"],
+    catches=["separate_clusters"],
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["isolate", "on_port"],
@@ -267,14 +267,14 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
 async def test_a_member_without_its_peer_port_still_serves_clients_but(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :69
+    await s.wait_until(  # :71
         planc.succeeds(
             planc.do_call(native, "write", "colour", "red", on=planc.node(store, "n1")),
         ),
         within=20.0,
     )
-    await s.do(planc.on_port("peer", planc.isolate(planc.node(store, "n1"))))  # :70
-    await s.wait_until(  # :71
+    await s.do(planc.on_port("peer", planc.isolate(planc.node(store, "n1"))))  # :72
+    await s.wait_until(  # :73
         planc.succeeds(
             planc.do_call(
                 native,
@@ -286,14 +286,14 @@ async def test_a_member_without_its_peer_port_still_serves_clients_but(
         ),
         within=20.0,
     )
-    await s.expect(  # :73
+    await s.expect(  # :75
         planc.answers(
             planc.do_call(member, "local", "colour", on=planc.node(store, "n1")),
             planc.var("message")["kvs"][0]["value"] == "red",
         ),
     )
-    await s.do(planc.heal())  # :74
-    await s.eventually(  # :75
+    await s.do(planc.heal())  # :76
+    await s.eventually(  # :77
         planc.answers(
             planc.do_call(member, "local", "colour", on=planc.node(store, "n1")),
             planc.var("message")["kvs"][0]["value"] == "green",
@@ -302,20 +302,20 @@ async def test_a_member_without_its_peer_port_still_serves_clients_but(
     )
 
 
-@planc.scenario(  # :78
+@planc.scenario(  # :80
     PLAN,
     "the leader loses its peer port under load",
     clusters=[store],
     covers=["con-linear"],
-    catches=["loners"],
+    catches=["separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
     needs=["isolate", "on_port", "slow"],
 )
 async def test_the_leader_loses_its_peer_port_under_load(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :84
-    async with s.run(registers, seconds=9.0) as run:  # :85
-        run.at(  # :86
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :86
+    async with s.run(registers, seconds=9.0) as run:  # :87
+        run.at(  # :88
             1.0,
             planc.on_port(
                 "peer",
@@ -326,19 +326,19 @@ async def test_the_leader_loses_its_peer_port_under_load(s: planc.Scenario) -> N
                 ),
             ),
         )
-        run.at(  # :87
+        run.at(  # :89
             3.0,
             planc.on_port("peer", planc.isolate(planc.leader(store), seconds=3.0)),
         )
-    await s.expect(planc.history().is_("linearizable"))  # :90
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :91
+    await s.expect(planc.history().is_("linearizable"))  # :92
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :93
 
 
-@planc.scenario(  # :94
+@planc.scenario(  # :96
     PLAN,
     "watches deliver every write in order while members fail",
     clusters=[store],
-    catches=["loners"],
+    catches=["separate_clusters"],
     timeout=120.0,
     only_on=["local", "docker"],
     needs=["crash", "isolate", "on_port"],
@@ -346,14 +346,14 @@ async def test_the_leader_loses_its_peer_port_under_load(s: planc.Scenario) -> N
 async def test_watches_deliver_every_write_in_order_while_members_fail(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :99
-    async with s.run(watched, seconds=9.0) as run:  # :100
-        run.at(1.0, planc.crash(planc.leader(store), seconds=2.0))  # :101
-        run.at(  # :102
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :101
+    async with s.run(watched, seconds=9.0) as run:  # :102
+        run.at(1.0, planc.crash(planc.leader(store), seconds=2.0))  # :103
+        run.at(  # :104
             5.0,
             planc.on_port(
                 "peer",
                 planc.isolate(planc.any_of(1, planc.followers(store)), seconds=2.0),
             ),
         )
-    await s.expect(planc.history().is_("watch-complete"))  # :105
+    await s.expect(planc.history().is_("watch-complete"))  # :107

@@ -14,11 +14,15 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-etcd = planc.library("systems/etcd.py")
+etcd = planc.library("../_planc/etcd.py")
 
-store = planc.cluster("store", planc.nodes(3, etcd.etcd))  # :10
+store = planc.cluster(  # :10
+    "store",
+    planc.nodes(3, etcd.etcd),
+    set={"heartbeat_ms": 50, "election_ms": 300},
+)
 
-registers = planc.workload(  # :14
+registers = planc.workload(  # :16
     "registers",
     on=store,
     client=etcd.kv,
@@ -28,10 +32,10 @@ registers = planc.workload(  # :14
     keys=planc.keys(10, "uniform"),
 )
 
-hearsay = planc.workload(  # :23
+hearsay = planc.workload(  # :25
     "hearsay",
     on=store,
-    client=etcd.weak_kv,
+    client=etcd.serializable_kv,
     clients=6,
     think=planc.quantity("70ms"),
     mix={"read": 0.7, "write": 0.3},
@@ -39,41 +43,41 @@ hearsay = planc.workload(  # :23
 )
 
 
-@planc.scenario(  # :31
+@planc.scenario(  # :33
     PLAN,
     "the leader is cut off",
     clusters=[store],
     covers=["con-partition", "con-split-brain"],
-    catches=["loners"],
+    catches=["separate_clusters"],
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["partition"],
 )
 async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :37
-    term = s.let(  # :38
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :39
+    term = s.let(  # :40
         "term",
         planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]),
     )
-    async with s.run(registers, seconds=12.0) as run:  # :39
-        run.at(  # :40
+    async with s.run(registers, seconds=12.0) as run:  # :41
+        run.at(  # :42
             2.0,
             planc.partition(planc.leader(store), planc.others(), seconds=4.0),
         )
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :43
-    await s.expect(  # :44
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :45
+    await s.expect(  # :46
         planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]) > term,
     )
-    await s.expect(planc.history().is_("linearizable"))  # :45
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :46
+    await s.expect(planc.history().is_("linearizable"))  # :47
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :48
 
 
-@planc.scenario(  # :49
+@planc.scenario(  # :51
     PLAN,
     "the leader can receive from its followers but cannot send to them",
     clusters=[store],
     covers=["con-oneway"],
-    catches=["loners"],
+    catches=["separate_clusters"],
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["partition_one_way"],
@@ -81,30 +85,30 @@ async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
 async def test_the_leader_can_receive_from_its_followers_but_cannot_send(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :55
-    term = s.let(  # :56
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :57
+    term = s.let(  # :58
         "term",
         planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]),
     )
-    async with s.run(registers, seconds=12.0) as run:  # :57
-        run.at(  # :58
+    async with s.run(registers, seconds=12.0) as run:  # :59
+        run.at(  # :60
             2.0,
             planc.partition_one_way(planc.leader(store), planc.others(), seconds=4.0),
         )
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :61
-    await s.expect(  # :62
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :63
+    await s.expect(  # :64
         planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]) > term,
     )
-    await s.expect(planc.history().is_("linearizable"))  # :63
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :64
+    await s.expect(planc.history().is_("linearizable"))  # :65
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :66
 
 
-@planc.scenario(  # :67
+@planc.scenario(  # :69
     PLAN,
     "two members are connected only through the third",
     clusters=[store],
     covers=["con-partition"],
-    catches=["loners"],
+    catches=["separate_clusters"],
     timeout=55.0,
     only_on=["local", "docker"],
     needs=["bridge"],
@@ -112,16 +116,16 @@ async def test_the_leader_can_receive_from_its_followers_but_cannot_send(
 async def test_two_members_are_connected_only_through_the_third(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :73
-    async with s.run(registers, seconds=10.0) as run:  # :74
-        run.at(2.0, planc.bridge(planc.node(store, "n3"), seconds=4.0))  # :75
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :78
-    await s.expect(planc.history().is_("linearizable"))  # :79
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :80
-    await s.expect(planc.availability() >= planc.quantity("30%"))  # :81
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :75
+    async with s.run(registers, seconds=10.0) as run:  # :76
+        run.at(2.0, planc.bridge(planc.node(store, "n3"), seconds=4.0))  # :77
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :80
+    await s.expect(planc.history().is_("linearizable"))  # :81
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :82
+    await s.expect(planc.availability() >= planc.quantity("30%"))  # :83
 
 
-@planc.scenario(  # :84
+@planc.scenario(  # :86
     PLAN,
     "an isolated member serves stale reads, and the checker detects them",
     clusters=[store],
@@ -133,9 +137,9 @@ async def test_two_members_are_connected_only_through_the_third(
 async def test_an_isolated_member_serves_stale_reads_and_the_checker(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :89
-    async with s.run(hearsay, seconds=9.0) as run:  # :90
-        run.at(  # :91
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :91
+    async with s.run(hearsay, seconds=9.0) as run:  # :92
+        run.at(  # :93
             2.0,
             planc.partition(
                 planc.any_of(1, planc.followers(store)),
@@ -143,6 +147,6 @@ async def test_an_isolated_member_serves_stale_reads_and_the_checker(
                 seconds=4.0,
             ),
         )
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :94
-    await s.expect(planc.history().is_not("linearizable"))  # :95
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :96
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :96
+    await s.expect(planc.history().is_not("linearizable"))  # :97
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :98

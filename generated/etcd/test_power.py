@@ -14,11 +14,15 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-etcd = planc.library("systems/etcd.py")
+etcd = planc.library("../_planc/etcd.py")
 
-store = planc.cluster("store", planc.nodes(3, etcd.etcd))  # :10
+store = planc.cluster(  # :10
+    "store",
+    planc.nodes(3, etcd.etcd),
+    set={"heartbeat_ms": 50, "election_ms": 300},
+)
 
-registers = planc.workload(  # :14
+registers = planc.workload(  # :16
     "registers",
     on=store,
     client=etcd.kv,
@@ -29,43 +33,43 @@ registers = planc.workload(  # :14
 )
 
 
-@planc.scenario(  # :22
+@planc.scenario(  # :24
     PLAN,
     "all members lose power at once",
     clusters=[store],
     covers=["con-linear"],
-    catches=["forgetful"],
+    catches=["no_fsync"],
     timeout=40.0,
     only_on=["local", "docker"],
     needs=["lose_unsynced", "start"],
 )
 async def test_all_members_lose_power_at_once(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :28
-    async with s.run(registers, seconds=3.0):  # :29
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :30
+    async with s.run(registers, seconds=3.0):  # :31
         pass
-    await s.do(planc.lose_unsynced(planc.all_of(store)))  # :30
-    await s.do(planc.start(planc.all_of(store)))  # :31
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :32
-    async with s.run(registers, seconds=2.0):  # :33
+    await s.do(planc.lose_unsynced(planc.all_of(store)))  # :32
+    await s.do(planc.start(planc.all_of(store)))  # :33
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :34
+    async with s.run(registers, seconds=2.0):  # :35
         pass
-    await s.expect(planc.history().is_("linearizable"))  # :35
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :36
+    await s.expect(planc.history().is_("linearizable"))  # :37
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :38
 
 
-@planc.scenario(  # :39
+@planc.scenario(  # :41
     PLAN,
     "the leader's disk is full",
     clusters=[store],
     covers=["con-failover", "con-minority-loss"],
-    catches=["loners"],
+    catches=["separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
     needs=["fill_disk"],
 )
 async def test_the_leader_s_disk_is_full(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :45
-    bad = s.let("bad", planc.leader(store))  # :46
-    async with s.run(registers, seconds=8.0) as run:  # :47
-        run.at(2.0, planc.fill_disk(bad, seconds=3.0))  # :48
-    await s.expect(planc.history().is_("linearizable"))  # :51
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :52
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :47
+    bad = s.let("bad", planc.leader(store))  # :48
+    async with s.run(registers, seconds=8.0) as run:  # :49
+        run.at(2.0, planc.fill_disk(bad, seconds=3.0))  # :50
+    await s.expect(planc.history().is_("linearizable"))  # :53
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :54

@@ -14,15 +14,15 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-etcd = planc.library("systems/etcd.py")
+etcd = planc.library("../_planc/etcd.py")
 
 store = planc.cluster(  # :10
     "store",
     planc.nodes(3, etcd.etcd),
-    set={"quota_bytes": 500000},
+    set={"heartbeat_ms": 50, "election_ms": 300, "quota_bytes": 500000},
 )
 
-bulk = planc.workload(  # :15
+bulk = planc.workload(  # :17
     "bulk",
     on=store,
     client=etcd.kv,
@@ -33,7 +33,7 @@ bulk = planc.workload(  # :15
     values=planc.sized(planc.quantity("8KiB")),
 )
 
-registers = planc.workload(  # :24
+registers = planc.workload(  # :26
     "registers",
     on=store,
     client=etcd.kv,
@@ -44,52 +44,52 @@ registers = planc.workload(  # :24
 )
 
 
-@planc.scenario(  # :32
+@planc.scenario(  # :34
     PLAN,
     "writes are refused until an operator frees space",
     clusters=[store],
     covers=["con-linear"],
-    catches=["boundless"],
+    catches=["no_quota"],
     timeout=40.0,
     only_on=["local", "docker"],
 )
 async def test_writes_are_refused_until_an_operator_frees_space(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :38
-    async with s.run(bulk, seconds=3.0):  # :39
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :40
+    async with s.run(bulk, seconds=3.0):  # :41
         pass
-    for n in await s.each(planc.nodes_of(store)):  # :40
-        await s.eventually(  # :41
+    for n in await s.each(planc.nodes_of(store)):  # :42
+        await s.eventually(  # :43
             planc.len_(planc.status_of(n)["errors"]) > 0,
             within=2.0,
         )
-    refused = await s.http(  # :43
+    refused = await s.http(  # :45
         "POST",
         planc.text(planc.url(planc.node(store, "n1"), "client"), "/v3/kv/put"),
         json=planc.record({"key": planc.base64("k"), "value": planc.base64("v")}),
     )
-    await s.expect(refused["status"] != 200)  # :44
-    await s.expect(planc.contains(refused["text"], "database space exceeded"))  # :45
-    await s.call(etcd.kv, "read", "k", on=planc.node(store, "n1"))  # :46
-    newest = await s.call(etcd.operator, "revision", on=planc.node(store, "n1"))  # :48
-    await s.call(etcd.operator, "compact", newest, on=planc.node(store, "n1"))  # :49
-    for n in await s.each(planc.nodes_of(store)):  # :50
-        await s.call(etcd.operator, "defragment", on=n)  # :51
-    for n in await s.each(planc.nodes_of(store)):  # :53
-        await s.call(  # :54
-            etcd.operator,
+    await s.expect(refused["status"] != 200)  # :46
+    await s.expect(planc.contains(refused["text"], "database space exceeded"))  # :47
+    await s.call(etcd.kv, "read", "k", on=planc.node(store, "n1"))  # :48
+    newest = await s.call(etcd.admin, "revision", on=planc.node(store, "n1"))  # :50
+    await s.call(etcd.admin, "compact", newest, on=planc.node(store, "n1"))  # :51
+    for n in await s.each(planc.nodes_of(store)):  # :52
+        await s.call(etcd.admin, "defragment", on=n)  # :53
+    for n in await s.each(planc.nodes_of(store)):  # :55
+        await s.call(  # :56
+            etcd.admin,
             "disarm",
             planc.status_of(n)["member"],
             on=planc.node(store, "n1"),
         )
-    for n in await s.each(planc.nodes_of(store)):  # :56
-        await s.eventually(  # :57
+    for n in await s.each(planc.nodes_of(store)):  # :58
+        await s.eventually(  # :59
             planc.len_(planc.status_of(n)["errors"]) == 0,
             within=2.0,
         )
-    async with s.run(registers, seconds=2.0):  # :59
+    async with s.run(registers, seconds=2.0):  # :61
         pass
-    await s.expect(planc.availability(of="read") >= planc.quantity("99%"))  # :61
-    await s.expect(planc.history().is_("linearizable"))  # :62
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :63
+    await s.expect(planc.availability(of="read") >= planc.quantity("99%"))  # :63
+    await s.expect(planc.history().is_("linearizable"))  # :64
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :65

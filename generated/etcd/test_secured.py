@@ -34,7 +34,7 @@ registers = planc.workload(  # :14
     "the leader is killed, and only authenticated clients are served",
     clusters=[store],
     covers=["con-failover", "con-linear"],
-    catches=["loners"],
+    catches=["separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
     needs=["crash"],

@@ -15,7 +15,7 @@ PLAN = planc.plan(  # :1
 )
 
 growing_etcd = planc.library("systems/growing_etcd.py")
-etcd = planc.library("systems/etcd.py")
+etcd = planc.library("../_planc/etcd.py")
 
 store = planc.cluster(  # :11
     "store",

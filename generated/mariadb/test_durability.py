@@ -12,7 +12,7 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-mariadb = planc.library("systems/mariadb.py")
+mariadb = planc.library("../_planc/mariadb.py")
 
 db = planc.cluster("db", planc.nodes(1, mariadb.mariadb))  # :8
 
@@ -31,17 +31,20 @@ traffic = planc.workload(  # :12
     PLAN,
     "writes survive a crash",
     clusters=[db],
-    catches=["early_answer"],
+    catches=["no_log_flush"],
     timeout=90.0,
     needs=["crash"],
-    user_code=[mariadb.registers],
+    user_code=[
+        mariadb.counters,
+        "planc_libraries.mariadb_replication:form",
+        mariadb.registers,
+    ],
 )
 async def test_writes_survive_a_crash(s: planc.Scenario) -> None:
-    await s.call(mariadb.registers, "create")  # :23
-    async with s.run(traffic, seconds=5.0) as run:  # :24
-        run.at(  # :25
+    async with s.run(traffic, seconds=5.0) as run:  # :23
+        run.at(  # :24
             2.0,
             planc.crash(planc.node(db, "n1"), seconds=planc.quantity("500ms")),
         )
-    await s.expect(planc.history().is_("linearizable"))  # :28
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :29
+    await s.expect(planc.history().is_("linearizable"))  # :27
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :28

@@ -14,14 +14,14 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-nats = planc.library("systems/nats.py")
+nats = planc.library("../_planc/nats.py")
 
 bus = planc.cluster("bus", planc.nodes(3, nats.nats))  # :10
 
 shop = planc.workload(  # :14
     "shop",
     on=bus,
-    client=nats.orders,
+    client=nats.stream,
     clients=6,
     think=planc.quantity("100ms"),
     mix={"add": 1.0},
@@ -30,7 +30,7 @@ shop = planc.workload(  # :14
 kiosk = planc.workload(  # :21
     "kiosk",
     on=bus,
-    client=nats.fleeting,
+    client=nats.memory_stream,
     clients=3,
     think=planc.quantity("100ms"),
     mix={"add": 1.0},
@@ -42,15 +42,15 @@ kiosk = planc.workload(  # :21
     "the leader is killed",
     clusters=[bus],
     covers=["con-failover"],
-    catches=["loner"],
+    catches=["no_routes"],
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["crash"],
-    user_code=[nats.orders],
+    user_code=[nats.stream],
 )
 async def test_the_leader_is_killed(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)  # :34
-    await s.call(nats.orders, "create", on=bus)  # :35
+    await s.call(nats.stream, "create", on=bus)  # :35
     async with s.run(shop, seconds=14.0) as run:  # :36
         run.at(2.0, planc.crash(planc.leader(bus), seconds=3.0))  # :37
     await s.eventually(planc.count(planc.leaders(bus)) == 1, within=10.0)  # :40
@@ -63,15 +63,15 @@ async def test_the_leader_is_killed(s: planc.Scenario) -> None:
     "all servers are killed at once",
     clusters=[bus],
     covers=["con-majority-loss"],
-    catches=["loner"],
+    catches=["no_routes"],
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["crash"],
-    user_code=[nats.orders],
+    user_code=[nats.stream],
 )
 async def test_all_servers_are_killed_at_once(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)  # :51
-    await s.call(nats.orders, "create", on=bus)  # :52
+    await s.call(nats.stream, "create", on=bus)  # :52
     async with s.run(shop, seconds=8.0) as run:  # :53
         run.at(2.0, planc.crash(planc.all_of(bus), seconds=1.0))  # :54
     await s.eventually(planc.count(planc.leaders(bus)) == 1, within=10.0)  # :57
@@ -85,16 +85,16 @@ async def test_all_servers_are_killed_at_once(s: planc.Scenario) -> None:
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["crash"],
-    user_code=[nats.fleeting],
+    user_code=[nats.memory_stream],
 )
 async def test_an_in_memory_stream_is_lost_when_its_server_is_killed(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)  # :66
-    await s.call(nats.fleeting, "create", on=bus)  # :67
+    await s.call(nats.memory_stream, "create", on=bus)  # :67
     async with s.run(kiosk, seconds=2.0):  # :68
         pass
     await s.do(planc.crash(planc.all_of(bus), seconds=1.0))  # :69
     await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)  # :70
-    await s.call(nats.fleeting, "create", on=bus)  # :71
+    await s.call(nats.memory_stream, "create", on=bus)  # :71
     await s.expect(planc.some_acknowledged_write_is_lost())  # :72

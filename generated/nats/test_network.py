@@ -14,14 +14,14 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-nats = planc.library("systems/nats.py")
+nats = planc.library("../_planc/nats.py")
 
 bus = planc.cluster("bus", planc.nodes(3, nats.nats))  # :10
 
 shop = planc.workload(  # :14
     "shop",
     on=bus,
-    client=nats.orders,
+    client=nats.stream,
     clients=6,
     think=planc.quantity("100ms"),
     mix={"add": 1.0},
@@ -33,15 +33,15 @@ shop = planc.workload(  # :14
     "the leader is cut off from the others",
     clusters=[bus],
     covers=["con-partition", "con-split-brain"],
-    catches=["loner"],
+    catches=["no_routes"],
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["partition"],
-    user_code=[nats.orders],
+    user_code=[nats.stream],
 )
 async def test_the_leader_is_cut_off_from_the_others(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)  # :27
-    await s.call(nats.orders, "create", on=bus)  # :28
+    await s.call(nats.stream, "create", on=bus)  # :28
     async with s.run(shop, seconds=14.0) as run:  # :29
         run.at(  # :30
             2.0,
@@ -57,17 +57,17 @@ async def test_the_leader_is_cut_off_from_the_others(s: planc.Scenario) -> None:
     "the leader is paused and resumes after another is elected",
     clusters=[bus],
     covers=["con-pause", "con-leader-back"],
-    catches=["loner"],
+    catches=["no_routes"],
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["pause"],
-    user_code=[nats.orders],
+    user_code=[nats.stream],
 )
 async def test_the_leader_is_paused_and_resumes_after_another_is_elected(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)  # :44
-    await s.call(nats.orders, "create", on=bus)  # :45
+    await s.call(nats.stream, "create", on=bus)  # :45
     async with s.run(shop, seconds=14.0) as run:  # :46
         run.at(2.0, planc.pause(planc.leader(bus), seconds=6.0))  # :47
     await s.eventually(planc.count(planc.leaders(bus)) == 1, within=15.0)  # :50

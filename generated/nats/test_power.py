@@ -14,14 +14,14 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-nats = planc.library("systems/nats.py")
+nats = planc.library("../_planc/nats.py")
 
 bus = planc.cluster("bus", planc.nodes(3, nats.nats))  # :10
 
 shop = planc.workload(  # :14
     "shop",
     on=bus,
-    client=nats.orders,
+    client=nats.stream,
     clients=6,
     think=planc.quantity("100ms"),
     mix={"add": 1.0},
@@ -37,11 +37,11 @@ shop = planc.workload(  # :14
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["lose_unsynced"],
-    user_code=[nats.orders],
+    user_code=[nats.stream],
 )
 async def test_all_servers_lose_power_at_once(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)  # :27
-    await s.call(nats.orders, "create", on=bus)  # :28
+    await s.call(nats.stream, "create", on=bus)  # :28
     async with s.run(shop, seconds=8.0) as run:  # :29
         run.at(3.0, planc.lose_unsynced(bus, seconds=1.0))  # :30
     await s.eventually(planc.count(planc.leaders(bus)) == 1, within=15.0)  # :33

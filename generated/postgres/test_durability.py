@@ -12,7 +12,7 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-postgres = planc.library("systems/postgres.py")
+postgres = planc.library("../_planc/postgres.py")
 
 db = planc.cluster("db", planc.nodes(1, postgres.postgres))  # :8
 
@@ -43,7 +43,7 @@ documents = planc.workload(  # :20
     "writes survive a crash and a power loss",
     clusters=[db],
     covers=["st-fsync"],
-    catches=["early_answer"],
+    catches=["async_commit"],
     timeout=90.0,
     needs=["crash", "lose_unsynced"],
     user_code=[postgres.counters, postgres.lists, postgres.registers],
@@ -67,7 +67,7 @@ async def test_writes_survive_a_crash_and_a_power_loss(s: planc.Scenario) -> Non
     "a full disk refuses writes, and a later power loss drops no acknowledged write",
     clusters=[db],
     covers=["st-disk-full"],
-    catches=["early_answer"],
+    catches=["async_commit"],
     timeout=90.0,
     needs=["fill_disk", "lose_unsynced"],
     user_code=[postgres.counters, postgres.lists, postgres.registers],

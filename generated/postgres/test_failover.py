@@ -12,12 +12,12 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-postgres = planc.library("systems/postgres.py")
+postgres = planc.library("../_planc/postgres.py")
 
 synchronous = planc.cluster(  # :8
     "synchronous",
     planc.nodes(2, postgres.postgres),
-    set={"standbys": "*"},
+    set={"synchronous_standby_names": "*"},
 )
 
 asynchronous = planc.cluster("asynchronous", planc.nodes(2, postgres.postgres))  # :13
@@ -48,7 +48,7 @@ hasty_traffic = planc.workload(  # :25
     "a synchronous standby has every acknowledged write",
     clusters=[synchronous],
     covers=["con-failover"],
-    catches=["hasty_commit"],
+    catches=["local_commit"],
     timeout=90.0,
     needs=["crash", "partition"],
     user_code=[postgres.admin, postgres.counters, postgres.lists, postgres.registers],

@@ -11,7 +11,7 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-postgres = planc.library("systems/postgres.py")
+postgres = planc.library("../_planc/postgres.py")
 
 committed = planc.cluster("committed", planc.nodes(1, postgres.postgres))  # :5
 
@@ -84,7 +84,7 @@ async def test_read_committed_loses_updates(s: planc.Scenario) -> None:
     PLAN,
     "repeatable read loses no update",
     clusters=[snapshots],
-    catches=["lax_isolation"],
+    catches=["read_committed"],
     user_code=[postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_repeatable_read_loses_no_update(s: planc.Scenario) -> None:
@@ -110,7 +110,7 @@ async def test_repeatable_read_allows_write_skew(s: planc.Scenario) -> None:
     PLAN,
     "serializable is serializable",
     clusters=[serial],
-    catches=["lax_isolation"],
+    catches=["read_committed"],
     user_code=[postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_serializable_is_serializable(s: planc.Scenario) -> None:

@@ -13,7 +13,7 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-postgres = planc.library("systems/postgres.py")
+postgres = planc.library("../_planc/postgres.py")
 
 shop = planc.client(  # :9
     "shop",
@@ -85,7 +85,7 @@ buyers = planc.workload(  # :29
     PLAN,
     "every order is shipped once across a crash",
     clusters=[db],
-    catches=["early_answer"],
+    catches=["async_commit"],
     timeout=120.0,
     needs=["crash"],
     user_code=[postgres.counters, postgres.lists, postgres.registers, shop],

@@ -12,12 +12,12 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-postgres = planc.library("systems/postgres.py")
+postgres = planc.library("../_planc/postgres.py")
 
 db = planc.cluster(  # :8
     "db",
     planc.nodes(2, postgres.postgres),
-    set={"isolation": "repeatable read", "standbys": "*"},
+    set={"isolation": "repeatable read", "synchronous_standby_names": "*"},
 )
 
 careful = planc.workload(  # :16
@@ -30,10 +30,38 @@ careful = planc.workload(  # :16
     nodes=planc.node(db, "n1"),
 )
 
-hasty = planc.workload(  # :24
+hasty_lists = planc.client(  # :25
+    "hasty_lists",
+    over="sql",
+    python="psycopg:connect",
+    port="sql",
+    operations=[
+        planc.operation(
+            "append",
+            ["k", "v"],
+            planc.query(
+                planc.sql(
+                    "insert into planc_lists values (",
+                    planc.param("k"),
+                    ", array[",
+                    planc.param("v"),
+                    "]::int[]) on conflict (k) do update set v = planc_lists.v || excluded.v",
+                ),
+            ),
+        ),
+    ],
+    connect={
+        "host": planc.var("node")["ip"],
+        "port": planc.var("node")["port"],
+        "user": "postgres",
+        "options": "-c synchronous_commit=local",
+    },
+)
+
+hasty = planc.workload(  # :30
     "hasty",
     on=db,
-    client=postgres.hasty_lists,
+    client=hasty_lists,
     clients=2,
     think=planc.quantity("10ms"),
     mix={"append": 1.0},
@@ -41,7 +69,7 @@ hasty = planc.workload(  # :24
     nodes=planc.node(db, "n1"),
 )
 
-readers = planc.workload(  # :32
+readers = planc.workload(  # :38
     "readers",
     on=db,
     client=postgres.lists,
@@ -52,7 +80,7 @@ readers = planc.workload(  # :32
     steps=planc.steps(4, 6, read=1.0),
 )
 
-readers_of_primary = planc.workload(  # :41
+readers_of_primary = planc.workload(  # :47
     "readers_of_primary",
     on=db,
     client=postgres.lists,
@@ -65,54 +93,44 @@ readers_of_primary = planc.workload(  # :41
 )
 
 
-@planc.scenario(  # :51
+@planc.scenario(  # :57
     PLAN,
     "readers of the primary and the standby disagree about the order of writes",
     clusters=[db],
     timeout=90.0,
     needs=["slow"],
-    user_code=[
-        postgres.counters,
-        postgres.hasty_lists,
-        postgres.lists,
-        postgres.registers,
-    ],
+    user_code=[postgres.counters, hasty_lists, postgres.lists, postgres.registers],
 )
 async def test_readers_of_the_primary_and_the_standby_disagree_about_the(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(readers, careful, hasty, seconds=3.0) as run:  # :55
-        run.at(  # :56
+    async with s.run(readers, careful, hasty, seconds=3.0) as run:  # :61
+        run.at(  # :62
             0.0,
             planc.slow(
                 planc.links_between(planc.node(db, "n1"), planc.node(db, "n2")),
                 planc.quantity("100ms"),
             ),
         )
-    await s.expect(planc.history(readers).is_not("snapshot-isolated"))  # :59
+    await s.expect(planc.history(readers).is_not("snapshot-isolated"))  # :65
 
 
-@planc.scenario(  # :62
+@planc.scenario(  # :68
     PLAN,
     "readers of the primary agree",
     clusters=[db],
-    catches=["lax_isolation"],
+    catches=["read_committed"],
     timeout=90.0,
     needs=["slow"],
-    user_code=[
-        postgres.counters,
-        postgres.hasty_lists,
-        postgres.lists,
-        postgres.registers,
-    ],
+    user_code=[postgres.counters, hasty_lists, postgres.lists, postgres.registers],
 )
 async def test_readers_of_the_primary_agree(s: planc.Scenario) -> None:
-    async with s.run(readers_of_primary, careful, hasty, seconds=3.0) as run:  # :66
-        run.at(  # :67
+    async with s.run(readers_of_primary, careful, hasty, seconds=3.0) as run:  # :72
+        run.at(  # :73
             0.0,
             planc.slow(
                 planc.links_between(planc.node(db, "n1"), planc.node(db, "n2")),
                 planc.quantity("100ms"),
             ),
         )
-    await s.expect(planc.history(readers_of_primary).is_("snapshot-isolated"))  # :70
+    await s.expect(planc.history(readers_of_primary).is_("snapshot-isolated"))  # :76

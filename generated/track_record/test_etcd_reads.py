@@ -14,21 +14,25 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-etcd = planc.library("../etcd/systems/etcd.py")
+etcd = planc.library("../_planc/etcd.py")
 
-store = planc.cluster("store", planc.nodes(3, etcd.etcd))  # :10
+store = planc.cluster(  # :10
+    "store",
+    planc.nodes(3, etcd.etcd),
+    set={"heartbeat_ms": 50, "election_ms": 300},
+)
 
-serializable = planc.workload(  # :14
+serializable = planc.workload(  # :16
     "serializable",
     on=store,
-    client=etcd.weak_kv,
+    client=etcd.serializable_kv,
     clients=6,
     think=planc.quantity("60ms"),
     mix={"read": 0.7, "write": 0.3},
     keys=planc.keys(4, "uniform"),
 )
 
-linearizable = planc.workload(  # :22
+linearizable = planc.workload(  # :24
     "linearizable",
     on=store,
     client=etcd.kv,
@@ -39,7 +43,7 @@ linearizable = planc.workload(  # :22
 )
 
 
-@planc.scenario(  # :30
+@planc.scenario(  # :32
     PLAN,
     "an isolated member serves stale reads",
     clusters=[store],
@@ -49,9 +53,9 @@ linearizable = planc.workload(  # :22
     needs=["partition"],
 )
 async def test_an_isolated_member_serves_stale_reads(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :35
-    async with s.run(serializable, seconds=8.0) as run:  # :36
-        run.at(  # :37
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :37
+    async with s.run(serializable, seconds=8.0) as run:  # :38
+        run.at(  # :39
             2.0,
             planc.partition(
                 planc.any_of(1, planc.followers(store)),
@@ -59,12 +63,12 @@ async def test_an_isolated_member_serves_stale_reads(s: planc.Scenario) -> None:
                 seconds=4.0,
             ),
         )
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :40
-    await s.expect(planc.history().is_not("linearizable"))  # :41
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :42
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :42
+    await s.expect(planc.history().is_not("linearizable"))  # :43
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :44
 
 
-@planc.scenario(  # :45
+@planc.scenario(  # :47
     PLAN,
     "control: linearizable reads of the same schedule are up to date",
     clusters=[store],
@@ -76,9 +80,9 @@ async def test_an_isolated_member_serves_stale_reads(s: planc.Scenario) -> None:
 async def test_control_linearizable_reads_of_the_same_schedule_are_up_to(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :50
-    async with s.run(linearizable, seconds=8.0) as run:  # :51
-        run.at(  # :52
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :52
+    async with s.run(linearizable, seconds=8.0) as run:  # :53
+        run.at(  # :54
             2.0,
             planc.partition(
                 planc.any_of(1, planc.followers(store)),
@@ -86,6 +90,6 @@ async def test_control_linearizable_reads_of_the_same_schedule_are_up_to(
                 seconds=4.0,
             ),
         )
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :55
-    await s.expect(planc.history().is_("linearizable"))  # :56
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :57
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :57
+    await s.expect(planc.history().is_("linearizable"))  # :58
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :59

@@ -14,12 +14,12 @@ PLAN = planc.plan(  # :1
     version=3,
 )
 
-nats = planc.library("../nats/systems/nats.py")
+nats = planc.library("../_planc/nats.py")
 
 by_default = planc.cluster(  # :10
     "by_default",
     planc.nodes(3, nats.nats),
-    set={"sync": "2m"},
+    set={"sync_interval": "2m"},
 )
 
 synced = planc.cluster("synced", planc.nodes(3, nats.nats))  # :15
@@ -27,7 +27,7 @@ synced = planc.cluster("synced", planc.nodes(3, nats.nats))  # :15
 shop = planc.workload(  # :19
     "shop",
     on=by_default,
-    client=nats.orders,
+    client=nats.stream,
     clients=6,
     think=planc.quantity("100ms"),
     mix={"add": 1.0},
@@ -36,7 +36,7 @@ shop = planc.workload(  # :19
 synced_shop = planc.workload(  # :26
     "synced_shop",
     on=synced,
-    client=nats.orders,
+    client=nats.stream,
     clients=6,
     think=planc.quantity("100ms"),
     mix={"add": 1.0},
@@ -51,13 +51,13 @@ synced_shop = planc.workload(  # :26
     timeout=60.0,
     only_on=["local"],
     needs=["lose_unsynced"],
-    user_code=[nats.orders],
+    user_code=[nats.stream],
 )
 async def test_all_servers_lose_power_and_acknowledged_messages_are_lost(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(by_default)) == 1, within=10.0)  # :38
-    await s.call(nats.orders, "create", on=by_default)  # :39
+    await s.call(nats.stream, "create", on=by_default)  # :39
     async with s.run(shop, seconds=6.0) as run:  # :40
         run.at(3.0, planc.lose_unsynced(by_default, seconds=1.0))  # :41
     await s.eventually(planc.count(planc.leaders(by_default)) == 1, within=15.0)  # :44
@@ -72,13 +72,13 @@ async def test_all_servers_lose_power_and_acknowledged_messages_are_lost(
     timeout=60.0,
     only_on=["local"],
     needs=["lose_unsynced"],
-    user_code=[nats.orders],
+    user_code=[nats.stream],
 )
 async def test_control_servers_that_sync_before_they_acknowledge_keep_them(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(synced)) == 1, within=10.0)  # :53
-    await s.call(nats.orders, "create", on=synced)  # :54
+    await s.call(nats.stream, "create", on=synced)  # :54
     async with s.run(synced_shop, seconds=6.0) as run:  # :55
         run.at(3.0, planc.lose_unsynced(synced, seconds=1.0))  # :56
     await s.eventually(planc.count(planc.leaders(synced)) == 1, within=15.0)  # :59

@@ -12,6 +12,8 @@ PREFIX = "planc/"
 """The start of a bundled library's name after `use`."""
 FOLDER = "@planc/"
 _SUFFIX = ".plan"
+_ALIASES = {"mysql": "mariadb"}
+"""Further names of a library that serves several products."""
 
 
 def directory() -> str:
@@ -24,13 +26,16 @@ def directory() -> str:
 def names() -> list[str]:
     """Return the sorted names of the libraries, such as `redis`."""
     files = os.listdir(directory())
-    return sorted(each.removesuffix(_SUFFIX) for each in files if each.endswith(_SUFFIX))
+    found = (each.removesuffix(_SUFFIX) for each in files if each.endswith(_SUFFIX))
+    return sorted((*found, *_ALIASES))
 
 
 def path_of(written: str) -> str | None:
     """Return the path of the library that `use` names, or None if there is no such library."""
     name = written.removeprefix(PREFIX).removesuffix(_SUFFIX)
-    return f"{FOLDER}{name}{_SUFFIX}" if written.startswith(PREFIX) and name in names() else None
+    if not written.startswith(PREFIX) or name not in names():
+        return None
+    return f"{FOLDER}{_ALIASES.get(name, name)}{_SUFFIX}"
 
 
 def written(path: str) -> str:

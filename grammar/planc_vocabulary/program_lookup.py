@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import glob
+import re
 import shutil
 import sys
 import sysconfig
@@ -37,10 +39,26 @@ def in_wheel(name: str, wheel: str) -> tuple[Path, str] | None:
 
 
 def in_project(name: str, path: str, folders: Iterable[Path]) -> Path | None:
-    """Return the program at `path` in one of `folders`. `path` is the file or its directory."""
-    candidates = (folder / path for folder in folders)
+    """Return the program at `path` in one of `folders`. `path` is the file or its directory.
+
+    A `*` in the path selects the highest version.
+    """
+    candidates = (place for folder in folders for place in _expand(folder, path))
     programs = (place / name if place.is_dir() else place for place in candidates)
     return next((program for program in programs if program.is_file()), None)
+
+
+def _expand(folder: Path, path: str) -> list[Path]:
+    if "*" not in path or (folder / path).exists():
+        return [folder / path]
+    found = glob.glob(path, root_dir=folder)
+    found.sort(key=lambda each: [int(number) for number in re.findall(r"\d+", each)], reverse=True)
+    return [folder / each for each in found]
+
+
+def install_package(package: str) -> str:
+    """Return the command that installs a system package. `CHANNEL::NAME` is a conda package."""
+    return f"{'micromamba' if '::' in package else 'apt'} install {package}"
 
 
 def find_module(name: str, folders: Sequence[Path] = ()) -> ModuleSpec | None:

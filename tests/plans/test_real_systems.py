@@ -63,7 +63,7 @@ PLANTED = [
     ("models/api.plan", "a_v1_client", "renames_for_all"),
     pytest.param("mosquitto/retained.plan", "survive_a_reload", "saves_seldom", marks=NIGHTLY),
     pytest.param("nats/power.plan", "lose_power", "lazy_sync", marks=NIGHTLY),
-    pytest.param("postgres/outbox.plan", "shipped_once", "early_answer", marks=NIGHTLY),
+    pytest.param("postgres/outbox.plan", "shipped_once", "async_commit", marks=NIGHTLY),
     pytest.param("postgres/failover.plan", "a_synchronous_standby", "hasty_commit", marks=NIGHTLY),
 ]
 ON_SIM = [

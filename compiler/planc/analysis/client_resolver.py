@@ -106,7 +106,10 @@ class _ClientResolver:
                 "connect": sql_client_resolver.connect(self.body, self.node, self.scope),
                 "isolation": sql_client_resolver.isolation(self.body, self.scope),
             }
+        has_connect = self.node.protocol == "redis"
         for line in self.body.every(n.Setting):
+            if has_connect and line.word == "connect":
+                continue
             owner = next((p.name for p in PROTOCOLS.values() if line.word in p.settings), None)
             if owner is not None and not self.unknown_protocol:
                 self.problems.report(
@@ -115,6 +118,8 @@ class _ClientResolver:
                     f"`{line.word}` applies only to clients over {owner}, but this client is over "
                     f"{self.node.protocol}",
                 )
+        if has_connect:
+            return {"connect": sql_client_resolver.connect(self.body, self.node, self.scope)}
         return {}
 
     def headers(self, token: m.ClientCall | None) -> tuple[tuple[m.Expression, m.Expression], ...]:

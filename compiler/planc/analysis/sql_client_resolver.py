@@ -14,7 +14,8 @@ from planc.analysis.tls_settings_resolver import tls_words
 from planc.syntax import nodes as n
 
 _MODULE = re.compile(r"[A-Za-z_]\w*(\.[A-Za-z_]\w*)*", re.ASCII)
-_NODE = Local("word", "any", fields=("name", "ip", "ip6", "port", "data"), what="field of the node")
+_FIELDS = ("name", "ip", "ip6", "port", "data", "user", "password", "database")
+_NODE = Local("word", "any", fields=_FIELDS, what="field of the node")
 """The fields of the target node that connection arguments can use."""
 
 
@@ -49,7 +50,13 @@ def connect(
     lines = body.settings("connect")
     given = [each for line in lines for each in line.arguments if isinstance(each, n.Named)]
     body.unique([each.name for each in given], "`connect` sets")
-    if not lines:
+    if node.protocol == "redis":
+        for each in given:
+            if each.name.id not in ("user", "password"):
+                message = f"a client over redis has no connection setting `{each.name.id}`"
+                help = 'write `connect password "..."`, and optionally `user "..."`'
+                body.problems.report("foreign-setting", each.name.span, message, help=help)
+    elif not lines:
         body.missing(
             "no-connect",
             node.name.span,

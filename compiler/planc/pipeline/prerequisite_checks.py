@@ -20,7 +20,7 @@ from planc.pipeline.backend_differences import difference_notes
 from planc.pipeline.project_diagnostics import code_of
 from planc.pipeline.python_reference_checks import PythonReferenceChecker
 from planc.source import Span
-from planc_vocabulary import program_lookup
+from planc_vocabulary import bundled_libraries, program_lookup
 from planc_vocabulary.limits import LOCAL_NODES
 from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.protocols import get_protocol
@@ -80,9 +80,28 @@ class Prerequisites:
         label = f'needed by "{scenario.name}"'
         skip = f'write `skip on {self.backend} "reason"` in the scenario'
         return [
-            Diagnostic(code_of(name), message, span, label=label, help=f"{fix}; or {skip}")
+            Diagnostic(
+                code_of(name),
+                message,
+                self._in_project(span, scenario),
+                label=label,
+                help=f"{fix}; or {skip}",
+            )
             for span, message, fix in found
         ]
+
+    def _in_project(self, span: Span, scenario: m.Scenario) -> Span:
+        """Replace a place in a bundled library with the line of the project that uses it."""
+        if not bundled_libraries.is_bundled(span.path):
+            return span
+        uses = (
+            part.span
+            for part in self._parts(scenario)
+            if isinstance(part, m.Reference)
+            and part.key.startswith(f"{span.path}#")
+            and not bundled_libraries.is_bundled(part.span.path)
+        )
+        return next(uses, scenario.title.span)
 
     def _parts(self, scenario: m.Scenario) -> list[m.Part]:
         """Return every part of a scenario and of the declarations that it uses."""
@@ -162,20 +181,23 @@ class Prerequisites:
         lacking = [need for need in service.needs if not self._is_installed(need, folders)]
         for need in lacking:
             message = f"the service `{service.name}` needs `{need.name}`, which is not installed"
-            yield need.span, message, " or ".join(map(_install_hint, need.sources))
+            yield need.span, message, _install_hints(need)
         if service.tls and program_lookup.find_module("cryptography") is None:
             message = "certificates need the Python package `cryptography`"
             yield service.span, message, "pip install 'planc[tls]'"
         environment = dict(service.env)
         if self.backend != "sim" and service.command is not None:
-            for command in filter(None, (service.command, service.setup)):
+            # The package of a missing server usually brings its setup program too.
+            lacks_program = any(need.form == "binary" for need in lacking)
+            setup = None if lacks_program else service.setup
+            for command in filter(None, (service.command, setup)):
                 yield from self._program(command, [service], starts=command is service.command)
         elif service.python and not lacking and "PYTHONPATH" not in environment:
             path = tuple(dict.fromkeys((folders[0], self._folder, *self._project)))
             if found := self._python(service.python, path):
                 yield service.span, f"the service `{service.name}`: {found.message}", found.help
         if self.backend != "sim":
-            yield from self._process_problems(service, folders)
+            yield from self._process_problems(service, folders, is_installed=not lacking)
 
     def _is_installed(self, need: m.Need, folders: tuple[Path, Path]) -> bool:
         if need.form == "module":
@@ -183,14 +205,14 @@ class Prerequisites:
         return self.backend == "sim" or _locate(need, folders) is not None
 
     def _process_problems(
-        self, service: m.Service, folders: tuple[Path, Path]
+        self, service: m.Service, folders: tuple[Path, Path], *, is_installed: bool
     ) -> Iterator[Problem]:
         cwd, user = _static_text(service.cwd), _static_text(service.user)
         is_static = _RUNTIME_PLACEHOLDER not in cwd and service.setup is None
         if service.cwd and is_static and not any((folder / cwd).is_dir() for folder in folders):
             fix = "the path is relative to this file or to the project root"
             yield service.cwd.span, f"there is no directory `{cwd}`", fix
-        switches_user = service.command is not None and os.geteuid() == 0
+        switches_user = is_installed and service.command is not None and os.geteuid() == 0
         if (
             service.user
             and switches_user
@@ -324,10 +346,18 @@ def _locate(need: m.Need, folders: tuple[Path, Path]) -> Path | None:
     return program_lookup.on_path(need.name) if "package" in sources else None
 
 
+def _install_hints(need: m.Need) -> str:
+    # An absolute path only says where a package puts the program.
+    sources = [each for each in need.sources if not os.path.isabs(each.name)]
+    return " or ".join(map(_install_hint, sources or need.sources))
+
+
 def _install_hint(source: m.Source) -> str:
     if source.form == "path":
         return f"put it at `{source.name}`, relative to this file or to the project root"
-    return f"`{'pip' if source.form == 'wheel' else 'apt'} install {source.name}`"
+    if source.form == "wheel":
+        return f"`pip install {shlex.quote(source.name)}`"
+    return f"`{program_lookup.install_package(source.name)}`"
 
 
 def _is_user(name: str) -> bool:

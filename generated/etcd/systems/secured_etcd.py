@@ -80,7 +80,7 @@ secured_etcd = planc.service(  # :4
             "does not require client certificates",
             params={"knows_clients": False},
         ),
-        "loners": planc.plant(
+        "separate_clusters": planc.plant(
             "makes each member a cluster of its own",
             args=planc.text(
                 "--initial-cluster ",

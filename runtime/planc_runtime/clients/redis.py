@@ -7,9 +7,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Sequence
+from dataclasses import asdict
 from functools import partial
 from typing import Any, cast
 
+from planc_runtime.clients.command_transport import node_fields, tls_files
+from planc_runtime.clients.credentials import of_redis
 from planc_runtime.clients.errors import NoResponse, NotSent, Unsendable
 from planc_runtime.clients.outcome import build_reply
 from planc_runtime.clients.redis_errors import had_no_effect
@@ -40,6 +43,8 @@ RETRYABLE = ("MOVED", "ASK", "TRYAGAIN", "READONLY", "CLUSTERDOWN")
 """Errors after which another node, or the same one a moment later, may serve the command."""
 _NOT_SERVING = ("LOADING ", "NOAUTH ", "WRONGPASS ", "ERR max number of clients reached")
 """Errors that concern the connection and not the command."""
+NO_PASSWORD = "without any password configured"
+"""A part of the reply to AUTH from a server that serves everyone."""
 _MAX_REDIRECTS = 5
 """Nodes that disagree about a slot redirect in a circle; the client then pauses and retries."""
 _MAP_SHARE = 0.1
@@ -61,6 +66,7 @@ class RedisTransport:
         self._pool = ConnectionPool(ReplyParser, spec.timeout / 2)
         self._pending_result: RedisReply | Exception | None = None
         """The reply or error of a command that the fast path has already sent."""
+        self._logged_in: dict[str, TcpConnection] = {}
         self._slots = SlotMap()
         self._needs_map = cluster
         self._has_no_map = False
@@ -115,6 +121,7 @@ class RedisTransport:
         self.asked, self.sent = node, False
         try:
             connection = await self._pool.to(node, node.port or PORT)
+            await self._log_in(node, connection)
             if asking:
                 await _send_asking(connection)
         except NotSent as error:
@@ -125,6 +132,26 @@ class RedisTransport:
         response = cast("RedisReply", await connection.ask(request))
         self._slots.suspects.discard(node.node)
         return response
+
+    async def _log_in(self, node: Endpoint, connection: TcpConnection) -> None:
+        """Send AUTH on a new connection if `connect` gives a password. Raises NotSent."""
+        if self._spec.connect is None or self._logged_in.get(node.node) is connection:
+            return
+        fields = node_fields(node) | asdict(of_redis(node.env, node.command))
+        given = self._spec.connect({"node": fields, "tls": tls_files(node)})
+        if given.get("password"):
+            words = filter(None, ("AUTH", given.get("user"), given["password"]))
+            try:
+                reply: RedisReply = await connection.ask(encode_command(tuple(words)))
+                if reply.error is not None and NO_PASSWORD not in reply.error:
+                    raise NotSent(reply.error)
+            except BaseException as error:
+                # The fast path must not find a connection that is not logged in.
+                self._pool.drop(node)
+                if isinstance(error, NoResponse):
+                    raise NotSent(str(error), silence=True) from error
+                raise
+        self._logged_in[node.node] = connection
 
     def _refused(self, words: Sequence[Any], error: str) -> Reply:
         """Classify an error reply. `unknown on` and `fail on` take precedence over the defaults."""
@@ -169,6 +196,7 @@ class RedisTransport:
         try:
             async with asyncio.timeout(self._spec.timeout * _MAP_SHARE):
                 connection = await self._pool.to(node, node.port or PORT)
+                await self._log_in(node, connection)
                 response: RedisReply = await connection.ask(_CLUSTER_SLOTS)
         except (TimeoutError, NotSent, NoResponse):
             await self.drop(node)

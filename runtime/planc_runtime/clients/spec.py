@@ -41,6 +41,8 @@ class Endpoint:
     """The environment variables that the plan or the Compose file gives the node."""
     params: Mapping[str, Any] = field(default_factory=dict, compare=False, repr=False)
     """The values of the service's parameters."""
+    command: tuple[str, ...] = field(default=(), compare=False, repr=False)
+    """The command line that the plan or the Compose file gives the node."""
 
     @property
     def scheme(self) -> str:

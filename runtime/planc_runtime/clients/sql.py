@@ -8,10 +8,11 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import replace
+from dataclasses import asdict, replace
 from typing import Any, NamedTuple
 
 from planc_runtime.clients.command_transport import node_fields, tls_files
+from planc_runtime.clients.credentials import of_driver
 from planc_runtime.clients.errors import NoResponse, NotSent
 from planc_runtime.clients.outcome import build_reply
 from planc_runtime.clients.python import PythonTransport
@@ -147,8 +148,9 @@ class SqlTransport:
         if endpoint.node in self._open:
             return
         assert self._spec.connect is not None
+        node = node_fields(endpoint) | asdict(of_driver(self._spec.driver or "", endpoint.env))
         try:
-            given = self._spec.connect({"node": node_fields(endpoint), "tls": tls_files(endpoint)})
+            given = self._spec.connect({"node": node, "tls": tls_files(endpoint)})
         except LookupError as missing:
             raise CannotRun(
                 f"`connect` of client {self._spec.name!r}: {missing}",

@@ -59,7 +59,7 @@ def hint(name: str, wheel: str | None, package: str | None) -> str:
     if wheel:
         install_commands.append(f"`{Path(sys.executable).name} -m pip install {wheel}`")
     if package:
-        install_commands.append(f"`apt install {package}`")
+        install_commands.append(f"`{program_lookup.install_package(package)}`")
     return (
         f"{name} comes with {' or '.join(install_commands)}"
         if install_commands

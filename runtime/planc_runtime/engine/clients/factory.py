@@ -9,6 +9,7 @@ from itertools import takewhile
 from typing import Any
 
 from planc_runtime.clients import spec as clients
+from planc_runtime.clients.credentials import command_of, environment_of
 from planc_runtime.clients.http_auth import Login, TokenAuthTransport
 from planc_runtime.clients.redis import RedisTransport
 from planc_runtime.clients.spec import Endpoint
@@ -136,14 +137,10 @@ class ClientFactory:
             port = port_number(node.placement.ports, client.port)
             leads = partial(_leads, node) if "leader" in node.service.roles else None
             data = str(node.placement.data)
-            env, params = (node.launch.env, node.launch.info.params) if node.launch else ({}, {})
             secured = client.tls is not None or uses_tls(node, client.port)
             tls_config = self.certificates.for_client(client, name) if secured else None
-            found.append(
-                clients.Endpoint(
-                    node.name, node.host, port, node.ip6, leads, data, tls_config, env, params
-                )
-            )
+            place = node.name, node.host, port, node.ip6
+            found.append(clients.Endpoint(*place, leads, data, tls_config, **_settings(node)))
         if not found:
             raise CannotRun(f"no node has the port {client.port!r} of client {client.name!r}")
         return found
@@ -152,6 +149,14 @@ class ClientFactory:
         """Return the endpoints of a client in one cluster."""
         nodes = self.topology.nodes_of(cluster)
         return self.endpoints(client, served_by(client, nodes) or nodes)
+
+
+def _settings(node: ClusterNode) -> dict[str, Any]:
+    """Return the fields of an endpoint that describe how its node was started."""
+    if (launch := node.launch) is None:
+        return {}
+    params = dict(launch.info.params)
+    return {"env": environment_of(launch), "params": params, "command": command_of(launch)}
 
 
 def _enables_redis_cluster(service: Service) -> bool:

@@ -8,6 +8,7 @@ may be much older than the plan assumes.
 from __future__ import annotations
 
 import os
+import shlex
 import shutil
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
@@ -76,7 +77,7 @@ def _install_hints(
         for need in choices
         if isinstance(need, ModuleNeed) and len(choices) == 1
     ]
-    pip_hint = [f"`pip install {' '.join(dict.fromkeys(wheels))}`"] if len(wheels) > 1 else []
+    pip_hint = [f"`pip install {shlex.join(dict.fromkeys(wheels))}`"] if len(wheels) > 1 else []
     others = (
         _hint(choice, folder, root)
         for choices, folder in missing
@@ -138,7 +139,7 @@ def _hint(need: BinaryNeed | ModuleNeed, folder: Path, root: Path) -> str:
     from planc_runtime.backend_support.launch.binary_lookup import hint
 
     if isinstance(need, ModuleNeed):
-        return f"{need.name} comes with `pip install {need.wheel or need.name}`"
+        return f"{need.name} comes with `pip install {shlex.quote(need.wheel or need.name)}`"
     if need.path is None or need.wheel is not None or need.package is not None:
         return hint(need.name, need.wheel, need.package)
     expected_path = os.path.relpath(folder / need.path, root)

@@ -1,0 +1,86 @@
+"""Set-up of the replication between MariaDB or MySQL nodes, and promotion of a replica."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+from contextlib import closing
+from functools import partial
+from typing import Any
+
+import pymysql
+
+from planc_libraries.mariadb_status import connect, first_row, is_linked, replica_status
+from planc_runtime.clients.credentials import Credentials, of_mysql
+
+DEADLINE = 30
+_CANNOT_CONNECT = 2003
+_FOLLOW_MARIADB = (
+    "change master to master_host = %s, master_port = %s, master_user = 'root', "
+    "master_use_gtid = slave_pos, master_connect_retry = 1"
+)
+_FOLLOW_MYSQL = (
+    "change replication source to source_host = %s, source_port = %s, source_user = 'root', "
+    "source_auto_position = 1, source_connect_retry = 1, source_retry_count = 86400"
+)
+
+
+def form(first: Any) -> None:
+    """Make every other running node a replica of the first one."""
+    [node] = first
+    port = node.placement.ports["sql"]
+    for peer in node.launch.info.peers:
+        if peer.name == node.name or peer.ports.get("sql") != port:
+            continue
+        try:
+            replica = connect(peer.address, port, Credentials("root"))
+        except pymysql.OperationalError as error:
+            if error.args[0] == _CANNOT_CONNECT:
+                continue  # A spare node does not run yet.
+            raise
+        with closing(replica):
+            follow = _FOLLOW_MARIADB if "MariaDB" in replica.get_server_info() else _FOLLOW_MYSQL
+            first_row(replica, follow, node.placement.address, port)
+            first_row(replica, "start replica")
+            _until(partial(is_linked, replica), f"{peer.name} did not connect to its primary")
+
+
+class Admin:
+    def __init__(self, endpoint: Any) -> None:
+        self._endpoint = endpoint
+
+    def promote(self) -> None:
+        endpoint = self._endpoint
+        passwords = {k: v for k, v in endpoint.env.items() if k.endswith("_ROOT_PASSWORD")}
+        try:
+            replica = connect(endpoint.address, endpoint.port, of_mysql(passwords))
+        except pymysql.OperationalError as error:
+            raise ConnectionRefusedError(str(error)) from error
+        with closing(replica):
+            first_row(replica, "stop replica io_thread")
+            _until(partial(_has_applied_all, replica), "the replica did not apply its relay log")
+            for statement in (
+                "stop replica",
+                "reset replica all",
+                "set sql_log_bin = 0",
+                "create table if not exists mysql.planc_promoted (id int)",
+                "insert into mysql.planc_promoted values (@@server_id)",
+                "set global read_only = 0",
+            ):
+                first_row(replica, statement)
+
+
+def _has_applied_all(replica: Any) -> bool:
+    row = replica_status(replica)
+    # The positions stay apart if the primary failed in the middle of a transaction.
+    is_idle = "has read all relay log" in row.get("Replica_SQL_Running_State", "")
+    applied = row.get("Relay_Source_Log_File"), row.get("Exec_Source_Log_Pos")
+    return is_idle or applied == (row.get("Source_Log_File"), row.get("Read_Source_Log_Pos"))
+
+
+def _until(holds: Callable[[], bool], failure: str) -> None:
+    deadline = time.monotonic() + DEADLINE
+    while not holds():
+        if time.monotonic() > deadline:
+            raise TimeoutError(f"{failure} within {DEADLINE} s")
+        time.sleep(0.05)

@@ -1,0 +1,47 @@
+"""Readiness and status probes for PostgreSQL."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Any
+
+import psycopg
+
+from planc_libraries.sql_probe import probe
+from planc_runtime.clients.credentials import environment_of, of_postgres
+
+_STATUS = """
+select pg_is_in_recovery(),
+    exists (select from pg_stat_wal_receiver where status = 'streaming'),
+    (select count(*) from pg_stat_replication where state = 'streaming')
+"""
+
+
+async def ready(node: Any) -> bool:
+    """Return whether a server answers queries. Its port opens before its recovery has ended."""
+    try:
+        await status(node)
+    except ConnectionError:
+        return False
+    return True
+
+
+async def status(node: Any) -> dict[str, Any]:
+    """Return the role of a server and the state of its replication."""
+    standby, linked, replicas = await probe(
+        node, partial(_connect, node), lambda connection: connection.execute(_STATUS).fetchone()
+    )
+    return {"role": "replica" if standby else "primary", "linked": linked, "replicas": replicas}
+
+
+def _connect(node: Any) -> Any:
+    credentials = of_postgres(environment_of(node.launch))
+    return psycopg.connect(
+        host=node.placement.address,
+        port=node.placement.ports["sql"],
+        user=credentials.user,
+        password=credentials.password,
+        dbname=credentials.database,
+        autocommit=True,
+        connect_timeout=5,
+    )

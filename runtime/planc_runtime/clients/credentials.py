@@ -1,0 +1,90 @@
+"""Credentials that a node's settings give its server, by the conventions of the official images."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from pathlib import Path
+from string import Template
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from planc_runtime.interfaces.backend import Launch
+
+
+@dataclass(frozen=True, slots=True)
+class Credentials:
+    user: str = ""
+    password: str = field(default="", repr=False)
+    database: str = ""
+
+
+def environment_of(launch: Launch) -> dict[str, str]:
+    """Return a node's variables. `X_FILE` also sets `X` if it names a secret or a mounted file."""
+    env = dict(launch.env)
+    mounts = {each.target: each for each in launch.container.mounts} if launch.container else {}
+    for name, path in launch.env.items():
+        mount = mounts.get(path)
+        if name.endswith("_FILE") and mount is not None and mount.kind in ("file", "bind"):
+            with suppress(OSError, ValueError):
+                text = Path(mount.source).read_text("utf-8") if mount.source else mount.content
+                env.setdefault(name.removesuffix("_FILE"), (text or "").rstrip("\n"))
+    return env
+
+
+def command_of(launch: Launch) -> tuple[str, ...]:
+    """Return the command line that the plan or the Compose file gives a node."""
+    container = launch.container
+    entrypoint, command = (container.entrypoint, container.command) if container else ((), ())
+    return (*(entrypoint or ()), *(launch.argv or command or ()))
+
+
+def option(command: Sequence[str], env: Mapping[str, str], *names: str) -> str:
+    """Return the value of the first of some options, also from the script of `sh -c`."""
+    words = list(command)
+    if "-c" in words[1:-1] and words[0].endswith("sh"):
+        with suppress(ValueError):
+            script = shlex.split(words[words.index("-c") + 1])
+            words = [Template(word).safe_substitute(env) for word in script]
+    for word, following in zip(words, [*words[1:], ""], strict=False):
+        if word in names:
+            return following
+        # Redis also accepts a name and its value in one argument.
+        for start in (f"{name}{separator}" for name in names for separator in "= "):
+            if word.startswith(start):
+                return word.removeprefix(start)
+    return ""
+
+
+def of_postgres(env: Mapping[str, str]) -> Credentials:
+    user = env.get("POSTGRES_USER") or "postgres"
+    return Credentials(user, env.get("POSTGRES_PASSWORD", ""), env.get("POSTGRES_DB") or user)
+
+
+def of_mysql(env: Mapping[str, str]) -> Credentials:
+    """Prefer the application's user, because root can also write to a read-only replica."""
+
+    def variable(name: str) -> str:
+        return env.get(f"MARIADB_{name}") or env.get(f"MYSQL_{name}", "")
+
+    if variable("USER") and variable("DATABASE"):
+        return Credentials(variable("USER"), variable("PASSWORD"), variable("DATABASE"))
+    return Credentials("root", variable("ROOT_PASSWORD"), variable("DATABASE") or "mysql")
+
+
+def of_redis(env: Mapping[str, str], command: Sequence[str]) -> Credentials:
+    variables = ("REDIS_PASSWORD", "VALKEY_PASSWORD", "REDISCLI_AUTH")
+    password = option(command, env, "--requirepass") or next(
+        filter(None, map(env.get, variables)), ""
+    )
+    return Credentials(password=password)
+
+
+def of_driver(driver: str, env: Mapping[str, str]) -> Credentials:
+    """Return the credentials for a SQL driver. They are empty if its database is not known."""
+    name = driver.lower()
+    if "mysql" in name or "mariadb" in name:
+        return of_mysql(env)
+    return of_postgres(env) if name.startswith(("psycopg", "pg")) else Credentials()
