@@ -53,6 +53,8 @@ def _is_nightly(place: Place, exercised: set[str]) -> bool:
     Containers and the other namespace modes inject faults with the same code as the default mode
     of `local`, so CI runs only the commonest faults there. `redirect` has its own implementation.
     """
+    if "on_port" in exercised and place.backend != "sim" and exercised != {"on_port", "partition"}:
+        return True
     shares_code = place == DOCKER or place.mode not in (None, "redirect")
     return shares_code and not exercised <= {"partition", "pause", "slow"}
 

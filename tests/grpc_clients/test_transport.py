@@ -224,7 +224,9 @@ def refuse_late(http2: H2Connection, stream: int) -> None:
     http2.reset_stream(stream, ErrorCodes.REFUSED_STREAM)
 
 
-async def scripted(script: Script, warm_up: int) -> tuple[list[Reply], int]:
+async def scripted(
+    script: Script, warm_up: int, spec: Any = None, request: Any = None
+) -> tuple[list[Reply], int]:
     """Serve some ordinary calls, one by the script, and one more. Also return the calls seen."""
     seen = 0
 
@@ -237,12 +239,16 @@ async def scripted(script: Script, warm_up: int) -> tuple[list[Reply], int]:
                 if isinstance(event, StreamEnded):
                     seen += 1
                     (script if seen == warm_up + 1 else respond(EMPTY))(http2, event.stream_id)
+            if not http2.inbound_flow_control_window:
+                http2.increment_flow_control_window(65_535)
             writer.write(http2.data_to_send())
         writer.close()
 
     async with await asyncio.start_server(serve, "127.0.0.1", 0) as server:
         port = server.sockets[0].getsockname()[1]
-        replies = await invoke(port, operation("Probe.Act"), *[{}] * (warm_up + 2))
+        replies = await invoke(
+            port, spec or operation("Probe.Act"), *[request or {}] * (warm_up + 2)
+        )
     return replies, seen
 
 
@@ -273,6 +279,14 @@ def test_a_call_fails_only_with_proof(script: Script, outcome: Outcome, warm_up:
 
     assert [each.outcome for each in replies] == [OK] * warm_up + [outcome, OK]
     assert seen == warm_up + 2
+
+
+def test_the_fast_path_respects_a_window_that_opens_late() -> None:
+    request = {"value": "x" * 15_000}
+
+    replies, _ = asyncio.run(scripted(respond(EMPTY), 12, operation("Probe.Put"), request))
+
+    assert {each.outcome for each in replies} == {OK}
 
 
 def test_ordinary_calls_take_the_fast_path(monkeypatch: pytest.MonkeyPatch) -> None:
