@@ -161,6 +161,7 @@ def test_streams(port: int) -> None:
     assert total.value == 42
 
 
+@pytest.mark.nightly
 def test_flow_control_holds_across_the_fast_path_and_h2(port: int) -> None:
     """The total exceeds the receive window, and some requests exceed the server's."""
     sizes = random.Random(1).choices([0, 15_000, 17_000, 300_000], [10, 180, 4, 1], k=1500)
