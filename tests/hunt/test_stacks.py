@@ -11,10 +11,13 @@ import pytest
 
 from planc.cli.main import main
 from planc.hunt.base_scenario_loader import load_base_scenarios
+from planc.hunt.failure_confirmation import Confirmer
+from planc.hunt.finding_store import FindingStore
 from planc.hunt.plan_printer import print_plan
-from planc.hunt.trial import PlanFile
+from planc.hunt.trial import PlanFile, Trial
 from planc.hunt.trial_executor import compile_plan
 from planc.hunt.trial_generator import TrialGenerator
+from planc.hunt.trial_result import TrialResult, TrialViolation
 from planc.project.project import Project
 
 STACK = """plan "A stack"
@@ -142,3 +145,23 @@ def test_trials_keep_the_compose_stack_as_the_plan_uses_it(stack, form: str) -> 
     ):
         assert fault in everything
     assert "schema" not in everything
+
+
+def test_a_real_failure_keeps_the_full_length_of_the_fault_that_it_needs(stack) -> None:
+    stack()
+    [base] = load_base_scenarios(Project.find(), ["plans/first.plan"])
+    trial = TrialGenerator(None, (), lambda _: None).generate(base, Random(1))
+    needed = next(each for each in trial.schedule[1:] if each.duration)
+    violation, runs = TrialViolation("expect x", "not x"), []
+
+    def run(candidate: Trial, _: PlanFile | None) -> TrialResult:
+        runs.append(candidate)
+        fails = any(each.statements == needed.statements for each in candidate.schedule)
+        return TrialResult("failed", (violation,)) if fails else TrialResult("passed")
+
+    store = FindingStore(Project.find(), None, "planc hunt")
+    finding = Confirmer(run, store, deterministic=False).confirm(trial, violation)
+
+    assert finding.trial.schedule == (needed,)
+    assert "It failed in 3 of 3 runs." in finding.plan.text
+    assert len(runs) <= 10

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from functools import cache
 
 from planc.hunt.finding_store import Finding, FindingStore
-from planc.hunt.shrinker import shrink
+from planc.hunt.shrinker import isolate_faults, shrink
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
 from planc.hunt.trial_result import TrialResult, TrialViolation
 
@@ -58,7 +58,11 @@ class Confirmer:
             except InvalidTrialError:
                 return False
 
-        for candidate in dict.fromkeys((shrink(trial, fails, violation.check), trial)):
+        if trial.base.is_stack and not self.deterministic:
+            smaller = isolate_faults(trial, fails)
+        else:
+            smaller = shrink(trial, fails, violation.check)
+        for candidate in dict.fromkeys((smaller, trial)):
             if (finding := self._replay(candidate, violation)) is not None:
                 self.store.save(finding)
                 return finding

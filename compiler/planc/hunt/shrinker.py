@@ -27,6 +27,15 @@ _TAIL = 1000
 """Milliseconds of load after the last fault, in which its effects can appear."""
 
 
+def isolate_faults(trial: Trial, fails: FailurePredicate) -> Trial:
+    """Remove the faults that a failure does not need, and keep the intensity of the rest.
+
+    In real time, a shorter fault or a lighter load may fail once by luck, and rarely again.
+    """
+    trial = _remove_faults(_shortest_prefix(trial, fails), fails)
+    return _first_failing(list(_shorter_loads(trial))[-1:], fails, 1) or trial
+
+
 def shrink(trial: Trial, fails: FailurePredicate, check: n.Node | None = None) -> Trial:
     """Return a smaller trial that still fails. `check` is the statement that `trial` violates."""
     trial = _shortest_prefix(trial, fails)
