@@ -136,7 +136,7 @@ def test_every_trial_of_a_hunt_has_the_upgrades_and_all_clusters(project: Projec
     texts = [print_plan(generator.generate(base, Random(seed))) for seed in range(6)]
     for text in texts:
         assert text.index("upgrade web.n1 to new") < text.index("roll back web.n1")
-        assert "cluster back" in text
+        assert "wait until count(nodes(back)) > 0" in text
         compile_plan(found, PlanFile("plans/trial.plan", text), found.root / "test_trial.py")
 
 
