@@ -98,3 +98,11 @@ def test_a_crash_loop_does_not_pass(
     assert summary.verdict == verdict
     assert "crash loop" in summary.because
     assert "exit status" in summary.because
+
+
+def test_a_crash_loop_does_not_use_up_a_long_deadline(project: Project) -> None:
+    app = service("app", "restart always", BROKEN=127).replace("within 20s", "within 320s")
+    summary = project.run(app + ONE, "expect n1.running")
+    assert "n1 is in a crash loop" in summary.because
+    assert "exit status 127" in summary.because
+    assert summary.duration < 15

@@ -207,7 +207,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         context, recorder, oplog, phases, faults, controls, fanout, executor, conditions, evaluator
     )
     launch_builder = LaunchBuilder(config, world, context, certificates, time_limit)
-    waiter = StartWaiter(context, readiness, supervisor)
+    waiter = StartWaiter(topology, context, readiness, supervisor)
     versions = VersionBuilder(config, world, context, user_code, launch_builder)
     upgrader = Upgrader(topology, context, faults, versions, waiter, controls.fault_injected)
     injectors = partial(

@@ -35,5 +35,10 @@ class Topology:
     def node_on(self, host: str) -> ClusterNode:
         return next(node for node in self.nodes() if node.machine == host)
 
+    def has_unprobed(self, besides: ClusterNode) -> bool:
+        """Return whether another node may have been counted as ready long before it was."""
+        others = (node for node in self.nodes() if node is not besides and node.starts)
+        return any(not node.service.job and not node.service.ready for node in others)
+
     def client_hosts(self) -> Sequence[str]:
         return list(self.hosts)

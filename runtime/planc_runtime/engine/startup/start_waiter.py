@@ -9,18 +9,21 @@ from dataclasses import dataclass, field
 from planc_runtime.engine.monitor.restart_supervisor import RestartSupervisor
 from planc_runtime.engine.monitor.unexpected_exits import describe_exit
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.nodes.restart_state import UNPROBED_START
+from planc_runtime.engine.nodes.restart_state import STABLE, UNPROBED_START
 from planc_runtime.engine.nodes.template_rendering import number
+from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.probes.readiness import Readiness, log_tail
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun
 
 _POLL = 0.02
+_HOPELESS_RESTARTS = 4
 _UNPROBED_UPTIME = 1.0
 
 
 @dataclass(slots=True)
 class StartWaiter:
+    topology: Topology
     context: EvalContext
     readiness: Readiness
     supervisor: RestartSupervisor
@@ -103,6 +106,10 @@ class StartWaiter:
         """
         ready = node.service.ready
         within = number(ready.within, self.context.scope()) if ready else UNPROBED_START
+        if node.restarts.attempts >= _HOPELESS_RESTARTS:
+            # A generous deadline is meant for a slow start, and not for one that keeps failing.
+            unprobed = self.topology.has_unprobed(besides=node)
+            within = min(within, UNPROBED_START if unprobed else STABLE)
         busy = any(each.running and not each.restarts.streak for each in self._starting - {node})
         if not busy and self.context.now() - self._progress > within and node.restarting:
             raise CannotRun(

@@ -91,9 +91,7 @@ class CrashLoops:
 
     def _explains(self, node: ClusterNode, at: float) -> bool:
         """Return whether start-up or a fault explains an exit at this time."""
-        others = [each for each in self.topology.nodes() if each is not node and each.starts]
-        # A node without a probe may have been counted as ready long before it was.
-        unprobed = any(not each.service.job and not each.service.ready for each in others)
+        unprobed = self.topology.has_unprobed(besides=node)
         if at <= self.topology.ready_at.get(node.cluster, math.inf) + UNPROBED_START * unprobed:
             return True
         return any(
