@@ -52,6 +52,14 @@ services:
     },
     "raw": service("env_file: [{path: e, format: raw}]") | {"e": "A='$B' # c\n# d\nBOTH\n"},
     "json-default": service("""environment: ['A=${UNSET:-{"a":{"b":1}}}', 'B=${BOTH:-{}}x']"""),
+    "operators": service(
+        "command:",
+        *(
+            f"  - a${{{name}{operator}b}}"
+            for name in ("BOTH", "EMPTY", "UNSET")
+            for operator in (":-", "-", ":+", "+")
+        ),
+    ),
     "required": service("environment: ['A=${BOTH:?needed}', 'B=${EMPTY?needed}']"),
     "profiles": {
         "compose.yaml": """
