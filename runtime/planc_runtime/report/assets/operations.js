@@ -41,7 +41,7 @@ class Operations {
     return this.all.took[i] < 0 ? this.top + 6 : this.y(this.all.level[i]);
   }
 
-  // The events of a stream have no latency, so they lie on the floor of the chart.
+  // The events of a stream have no latency, so they are drawn at the bottom of the chart.
   isInstant(i) {
     return this.all.kind[i] === "delivery" || this.all.kind[i] === "end";
   }
