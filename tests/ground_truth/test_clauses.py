@@ -35,7 +35,7 @@ pytestmark = pytest.mark.process
 
 ROWS = rows()
 GROUPS = list(dict.fromkeys(row.group for row in ROWS))
-SLOW = {"web", "clients", "expectations", "faults", "lifecycle", "services", "statements"}
+SLOW = {"grpc", "web", "clients", "expectations", "faults", "lifecycle", "services", "statements"}
 SAMPLE = ("setting_command", "exec_call", "isolate")
 NO_CLAUSES = {
     # Structure, which has no meaning of its own.
