@@ -97,19 +97,21 @@ def _row(stack: Stack, rounds: int) -> str:
         if stack.text is None:
             shutil.copytree(SUITE / "systems", folder / "systems")
         (folder / "compose.yaml").write_text(stack.text or (SUITE / "compose.yaml").read_text())
-        (folder / "planc.yaml").write_text("backend: docker\n")
+        (folder / "planc.yaml").write_text("backend: docker\npytest: isolated\n")
         (folder / "plans").mkdir()
         (folder / "plans/up.plan").write_text(PLAN.format(stack.service))
         # The first round builds the images on both sides, and is not counted.
         times = [(_compose(folder), *_planc(folder)) for _ in range(rounds + 1)][1:]
-    print(stack.label, *(" ".join(f"{t:.2f}" for t in each) for each in times), sep="\n  ")
+    print(
+        stack.label, *(" ".join(f"{t:.2f}" for t in each) for each in times), sep="\n  ", flush=True
+    )
     up, command, scenario = map(statistics.median, zip(*times, strict=True))
     cells = (up, command, command / up, scenario, scenario / up)
     return f"| {stack.label} | " + " | ".join(f"{cell:.2f}" for cell in cells) + " |\n"
 
 
 def _compose(folder: Path) -> float:
-    command = (COMPOSE, "--project-name", "planc-startup")
+    command = (COMPOSE, "--project-name", f"planc-startup-{os.getpid()}")
     began = time.monotonic()
     try:
         _run(folder, *command, "up", "--wait")
