@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-registers = planc.client(  # :89
+registers = planc.client(  # :90
     "registers",
     over="sql",
     python="pymysql:connect",
@@ -47,10 +47,11 @@ registers = planc.client(  # :89
         "user": planc.var("node")["user"],
         "password": planc.var("node")["password"],
         "database": planc.var("node")["database"],
+        "ssl_disabled": planc.var("node")["password"] == "",
     },
 )
 
-counters = planc.client(  # :99
+counters = planc.client(  # :100
     "counters",
     over="sql",
     python="pymysql:connect",
@@ -99,6 +100,7 @@ counters = planc.client(  # :99
         "user": planc.var("node")["user"],
         "password": planc.var("node")["password"],
         "database": planc.var("node")["database"],
+        "ssl_disabled": planc.var("node")["password"] == "",
     },
 )
 
@@ -114,7 +116,9 @@ mariadb = planc.service(  # :4
         planc.var("port")["sql"],
         " --socket=",
         planc.var("node")["data"],
-        "/socket\n             --init-file=",
+        "/socket --tmpdir=",
+        planc.var("node")["data"],
+        "\n             --init-file=",
         planc.var("node")["data"],
         "/init.sql --skip-name-resolve --server-id=",
         planc.var("node")["index"],
@@ -135,7 +139,8 @@ mariadb = planc.service(  # :4
     setup=planc.text(
         "mariadb-install-db --no-defaults --datadir=",
         planc.var("node")["data"],
-        "/db --skip-test-db --skip-name-resolve",
+        "/db --skip-test-db --skip-name-resolve --tmpdir=",
+        planc.var("node")["data"],
     ),
     user="mysql",
     env={"MARIADB_USER": "planc", "MARIADB_DATABASE": "planc"},
@@ -195,7 +200,9 @@ mysql = planc.service(  # :46
         planc.var("port")["sql"],
         " --socket=",
         planc.var("node")["data"],
-        "/socket\n             --init-file=",
+        "/socket --tmpdir=",
+        planc.var("node")["data"],
+        "\n             --init-file=",
         planc.var("node")["data"],
         "/init.sql --skip-name-resolve --mysqlx=OFF --server-id=",
         planc.var("node")["index"],
@@ -251,7 +258,7 @@ mysql = planc.service(  # :46
     ),
 )
 
-sessions = planc.client(  # :109
+sessions = planc.client(  # :110
     "sessions",
     over="sql",
     python="pymysql:connect",
@@ -262,10 +269,11 @@ sessions = planc.client(  # :109
         "user": planc.var("node")["user"],
         "password": planc.var("node")["password"],
         "database": planc.var("node")["database"],
+        "ssl_disabled": planc.var("node")["password"] == "",
     },
 )
 
-admin = planc.client(  # :114
+admin = planc.client(  # :115
     "admin",
     over="python",
     folder="@planc",
@@ -275,11 +283,11 @@ admin = planc.client(  # :114
     timeout=30.0,
 )
 
-mariadb_nodes = planc.cluster("mariadb_nodes", planc.nodes(1, mariadb))  # :119
+mariadb_nodes = planc.cluster("mariadb_nodes", planc.nodes(1, mariadb))  # :120
 
-mysql_nodes = planc.cluster("mysql_nodes", planc.nodes(1, mysql))  # :123
+mysql_nodes = planc.cluster("mysql_nodes", planc.nodes(1, mysql))  # :124
 
-mariadb_load = planc.workload(  # :127
+mariadb_load = planc.workload(  # :128
     "mariadb_load",
     on=mariadb_nodes,
     client=registers,
@@ -289,7 +297,7 @@ mariadb_load = planc.workload(  # :127
     keys=planc.keys(20, "uniform"),
 )
 
-mysql_load = planc.workload(  # :135
+mysql_load = planc.workload(  # :136
     "mysql_load",
     on=mysql_nodes,
     client=registers,

@@ -207,9 +207,10 @@ kv = planc.client(  # :92
     ],
     timeout=1.0,
     route="leader",
+    connect={"password": planc.var("node")["password"]},
 )
 
-sharded_kv = planc.client(  # :100
+sharded_kv = planc.client(  # :101
     "sharded_kv",
     over="redis",
     port="redis",
@@ -227,9 +228,10 @@ sharded_kv = planc.client(  # :100
         ),
     ],
     timeout=1.0,
+    connect={"password": planc.var("node")["password"]},
 )
 
-sets = planc.client(  # :107
+sets = planc.client(  # :109
     "sets",
     over="redis",
     port="redis",
@@ -248,9 +250,10 @@ sets = planc.client(  # :107
     ],
     timeout=planc.quantity("500ms"),
     route="any",
+    connect={"password": planc.var("node")["password"]},
 )
 
-replicated_sets = planc.client(  # :115
+replicated_sets = planc.client(  # :118
     "replicated_sets",
     over="python",
     folder="@planc",
@@ -264,7 +267,7 @@ replicated_sets = planc.client(  # :115
     route="any",
 )
 
-sentinel_admin = planc.client(  # :123
+sentinel_admin = planc.client(  # :126
     "sentinel_admin",
     over="redis",
     port="sentinel",
@@ -272,16 +275,17 @@ sentinel_admin = planc.client(  # :123
         planc.operation("failover", [], planc.redis("SENTINEL", "FAILOVER", "store")),
     ],
     timeout=2.0,
+    connect={"password": planc.var("node")["password"]},
 )
 
-redis_nodes = planc.cluster("redis_nodes", planc.nodes(1, redis))  # :128
+redis_nodes = planc.cluster("redis_nodes", planc.nodes(1, redis))  # :132
 
-sentinel_nodes = planc.cluster(  # :132
+sentinel_nodes = planc.cluster(  # :136
     "sentinel_nodes",
     planc.nodes(3, redis),
     planc.nodes(3, sentinel, name="s"),
     after_ready=lambda node: planc.sequence(
-        planc.do_wait_until(  # :136
+        planc.do_wait_until(  # :140
             planc.both(
                 planc.both(
                     planc.status_of(
@@ -303,9 +307,9 @@ sentinel_nodes = planc.cluster(  # :132
     ),
 )
 
-shard_nodes = planc.cluster("shard_nodes", planc.nodes(6, shard))  # :140
+shard_nodes = planc.cluster("shard_nodes", planc.nodes(6, shard))  # :144
 
-redis_load = planc.workload(  # :144
+redis_load = planc.workload(  # :148
     "redis_load",
     on=redis_nodes,
     client=kv,
@@ -315,7 +319,7 @@ redis_load = planc.workload(  # :144
     keys=planc.keys(20, "uniform"),
 )
 
-sentinel_load = planc.workload(  # :152
+sentinel_load = planc.workload(  # :156
     "sentinel_load",
     on=sentinel_nodes,
     client=kv,
@@ -325,7 +329,7 @@ sentinel_load = planc.workload(  # :152
     keys=planc.keys(20, "uniform"),
 )
 
-shard_load = planc.workload(  # :160
+shard_load = planc.workload(  # :164
     "shard_load",
     on=shard_nodes,
     client=sharded_kv,

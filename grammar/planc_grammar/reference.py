@@ -209,6 +209,7 @@ _PART_RULES = frozenset(
 
 _OTHER_PAGES = (
     "[Compose files](compose.md)",
+    "[bundled libraries](libraries.md)",
     "[history properties](properties.md)",
     "[invariants across services](cross-service.md)",
     "[start-up and restarts](lifecycle.md)",

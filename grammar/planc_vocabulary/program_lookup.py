@@ -14,6 +14,12 @@ from collections.abc import Iterable, Sequence
 from importlib.machinery import ModuleSpec, PathFinder
 from pathlib import Path
 
+DRIVER_EXTRAS = {
+    "nats": "nats",
+    "psycopg": "sql",
+    "pymysql": "sql",
+}
+"""The extra of planc that provides each driver of the bundled libraries."""
 _ELF_MAGIC = b"\x7fELF"
 
 
@@ -59,6 +65,12 @@ def _expand(folder: Path, path: str) -> list[Path]:
 def install_package(package: str) -> str:
     """Return the command that installs a system package. `CHANNEL::NAME` is a conda package."""
     return f"{'micromamba' if '::' in package else 'apt'} install {package}"
+
+
+def install_module(module: str) -> str:
+    """Return the command that installs a Python module."""
+    extra = DRIVER_EXTRAS.get(module.partition(".")[0])
+    return f"pip install 'planc[{extra}]'" if extra else f"pip install {module}"
 
 
 def find_module(name: str, folders: Sequence[Path] = ()) -> ModuleSpec | None:

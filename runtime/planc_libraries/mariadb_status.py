@@ -38,6 +38,7 @@ def connect(address: str, port: int, credentials: Credentials) -> Any:
         user=credentials.user,
         password=credentials.password,
         autocommit=True,
+        ssl_disabled=not credentials.password,
         cursorclass=DictCursor,
         read_timeout=30,
     )

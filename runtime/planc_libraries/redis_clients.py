@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from planc_libraries.redis_connection import Connection, ErrorReply
+from planc_runtime.clients.credentials import of_redis
 from planc_runtime.clients.redis_errors import had_no_effect
 
 WAIT_MS = 300
@@ -45,10 +46,10 @@ class ReplicatedSets:
     async def _connect(self) -> Connection:
         if self._connection is None or self._connection.is_closed:
             await self.close()
+            endpoint = self._endpoint
+            password = of_redis(endpoint.env, endpoint.command).password
             try:
-                self._connection = await Connection.open(
-                    self._endpoint.address, self._endpoint.port
-                )
+                self._connection = await Connection.open(endpoint.address, endpoint.port, password)
             except OSError as error:
                 raise ConnectionRefusedError(str(error)) from error
         return self._connection

@@ -7,6 +7,8 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from typing import Any
 
+from planc_runtime.clients.credentials import command_of, environment_of, of_redis
+from planc_runtime.clients.redis import NO_PASSWORD
 from planc_runtime.clients.redis_protocol import ReplyParser, encode_command
 
 
@@ -20,8 +22,16 @@ class Connection:
         self._parser = ReplyParser()
 
     @classmethod
-    async def open(cls, address: str, port: int) -> Connection:
-        return cls(*await asyncio.open_connection(address, port))
+    async def open(cls, address: str, port: int, password: str = "") -> Connection:
+        connection = cls(*await asyncio.open_connection(address, port))
+        try:
+            if password:
+                await connection.command("AUTH", password)
+        except BaseException as error:
+            if not isinstance(error, ErrorReply) or NO_PASSWORD not in str(error):
+                connection.close()
+                raise
+        return connection
 
     @property
     def is_closed(self) -> bool:
@@ -49,9 +59,11 @@ class Connection:
 @asynccontextmanager
 async def probe(node: Any, port: str = "redis") -> AsyncIterator[Connection]:
     """Connect to a node for at most a second. Raises ConnectionError."""
+    place = node.placement
+    password = of_redis(environment_of(node.launch), command_of(node.launch)).password
     try:
         async with asyncio.timeout(1.0):
-            connection = await Connection.open(node.placement.address, node.placement.ports[port])
+            connection = await Connection.open(place.address, place.ports[port], password)
             try:
                 yield connection
             finally:

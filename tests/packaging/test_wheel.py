@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import configparser
 import os
+import pwd
 import subprocess
 import sys
 import sysconfig
+import tempfile
 import zipfile
 from dataclasses import dataclass
 from pathlib import Path
@@ -163,3 +165,28 @@ def test_a_consumers_type_error_is_found(installed: Installed) -> None:
     done = mypy(installed, CONSUMER.replace('source="plans/typed.plan"', "source=1"))
     assert done.returncode == 1
     assert "arg-type" in done.stdout
+
+
+@pytest.mark.nightly
+def test_an_ordinary_user_runs_the_postgres_starter(wheel: Path) -> None:
+    if os.geteuid() != 0 or not any(Path("/usr/lib/postgresql").glob("*/bin/postgres")):
+        pytest.skip("it needs PostgreSQL, and root to change the user")
+    user = pwd.getpwnam("nobody").pw_uid  # initdb needs a user with a name.
+    with tempfile.TemporaryDirectory() as home:
+        python = f"{home}/env/bin/python"
+        subprocess.run([sys.executable, "-m", "venv", f"{home}/env"], check=True)
+        subprocess.run([python, "-m", "pip", "install", "--quiet", f"{wheel}[sql]"], check=True)
+        os.chown(home, user, user)
+        for arguments in (["init", "--system", "postgres"], ["run"]):
+            done = subprocess.run(
+                [f"{home}/env/bin/planc", *arguments],
+                cwd=home,
+                env={"HOME": home, "PATH": os.defpath},
+                user=user,
+                group=user,
+                extra_groups=[],
+                capture_output=True,
+                text=True,
+            )
+            assert done.returncode == 0, done.stdout + done.stderr
+        assert "1 passed" in done.stdout

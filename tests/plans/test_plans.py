@@ -61,7 +61,7 @@ def test_every_bug_of_the_store_is_in_its_code() -> None:
 
 
 def test_every_planted_bug_is_claimed_by_a_scenario() -> None:
-    text = text_of(PLANS)
+    text = text_of(PLANS) + text_of(ROOT / "runtime/planc_libraries")
     planted = set(re.findall(r"^\s*plant\s+(\w+)", text, re.MULTILINE))
     assert planted - words_after("catches", text) == set()
 

@@ -34,6 +34,10 @@ HEALTHY = [
     ),
     pytest.param("track_record/etcd_watch.plan", "control_etcd_3_5_1", marks=NIGHTLY),
     pytest.param("track_record/etcd_single_member.plan", "etcd_3_5_1_loses", marks=NIGHTLY),
+    pytest.param("track_record/postgres_commit.plan", "a_crash_loses", marks=NIGHTLY),
+    pytest.param("track_record/mariadb_flush.plan", "a_crash_loses", marks=NIGHTLY),
+    pytest.param("track_record/redis_cluster.plan", "outlasts", marks=NIGHTLY),
+    pytest.param("mariadb/failover.plan", "a_semi_synchronous", marks=NIGHTLY),
     pytest.param("track_record/redis_journal.plan", "since_the_last_sync", marks=NIGHTLY),
     ("redis/failover.plan", "without_a_majority"),
     pytest.param("nats/nats.plan", "all_servers", marks=NIGHTLY),
@@ -57,14 +61,14 @@ HEALTHY = [
 ]
 PLANTED = [
     pytest.param("beanstalkd/jobs.plan", "jobs_survive", "once_a_minute", marks=NIGHTLY),
-    pytest.param("etcd/quota.plan", "writes_are_refused", "boundless", marks=NIGHTLY),
+    pytest.param("etcd/quota.plan", "writes_are_refused", "no_quota", marks=NIGHTLY),
     ("gateway/tls.plan", "with_a_valid_certificate", "certificate_optional"),
     ("haproxy/balancing.plan", "with_weights_shares", "deaf_to_weights"),
     ("models/api.plan", "a_v1_client", "renames_for_all"),
     pytest.param("mosquitto/retained.plan", "survive_a_reload", "saves_seldom", marks=NIGHTLY),
     pytest.param("nats/power.plan", "lose_power", "lazy_sync", marks=NIGHTLY),
     pytest.param("postgres/outbox.plan", "shipped_once", "async_commit", marks=NIGHTLY),
-    pytest.param("postgres/failover.plan", "a_synchronous_standby", "hasty_commit", marks=NIGHTLY),
+    pytest.param("postgres/failover.plan", "a_synchronous_standby", "local_commit", marks=NIGHTLY),
 ]
 ON_SIM = [
     ("storage/volumes.plan", "majority_side", None, "passed"),

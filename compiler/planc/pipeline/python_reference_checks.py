@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from planc.diagnostics import did_you_mean
-from planc_vocabulary.program_lookup import find_module
+from planc_vocabulary.program_lookup import DRIVER_EXTRAS, find_module, install_module
 
 _DYNAMIC_MARKERS = ("import *", "__getattr__", "globals()", "sys.modules", "setattr(", "exec(")
 """A module that contains one of these can define names that its source does not show."""
@@ -42,7 +42,8 @@ class PythonReferenceChecker:
         if find_module(module, folders) is None:
             known = (file.stem for folder in folders for file in folder.glob("*.py"))
             folder_list = ", ".join(f"`{self._display(folder)}`" for folder in folders)
-            help = did_you_mean(module, known) or f"install it, or put it into one of {folder_list}"
+            help = _driver_hint(module) or did_you_mean(module, known)
+            help = help or f"install it, or put it into one of {folder_list}"
             return UnresolvedReference(f"there is no module `{module}`", help)
         file = _source(module, folders)
         if file is None:
@@ -80,9 +81,8 @@ class PythonReferenceChecker:
                     f"there is no module `{top_package}`, "
                     f"which {self._display(file)}:{line} imports"
                 )
-                return UnresolvedReference(
-                    message, f"install the package that provides `{top_package}`"
-                )
+                fix = f"install the package that provides `{top_package}`"
+                return UnresolvedReference(message, _driver_hint(top_package) or fix)
             imported_file = _source(module, folders)
             if (
                 imported_file
@@ -147,3 +147,7 @@ def _missing_name(
                 help = "each operation that the plan declares is a method of the class"
                 return UnresolvedReference(f"the class `{name}` has no method `{lacking[0]}`", help)
     return None
+
+
+def _driver_hint(module: str) -> str:
+    return f"`{install_module(module)}`" if module in DRIVER_EXTRAS else ""

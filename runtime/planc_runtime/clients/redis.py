@@ -34,6 +34,7 @@ from planc_runtime.clients.spec import (
     SlowPathRequired,
 )
 from planc_runtime.clients.tcp_connection import ConnectionPool, TcpConnection, host_port
+from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 
@@ -138,7 +139,11 @@ class RedisTransport:
         if self._spec.connect is None or self._logged_in.get(node.node) is connection:
             return
         fields = node_fields(node) | asdict(of_redis(node.env, node.command))
-        given = self._spec.connect({"node": fields, "tls": tls_files(node)})
+        names = {"node": {**fields, "env": node.env}, "tls": tls_files(node)}
+        try:
+            given = self._spec.connect(names)
+        except LookupError as missing:
+            raise CannotRun(f"`connect` of client {self._spec.name!r}: {missing}") from None
         if given.get("password"):
             words = filter(None, ("AUTH", given.get("user"), given["password"]))
             try:

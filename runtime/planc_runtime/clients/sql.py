@@ -149,12 +149,14 @@ class SqlTransport:
             return
         assert self._spec.connect is not None
         node = node_fields(endpoint) | asdict(of_driver(self._spec.driver or "", endpoint.env))
+        node["env"] = endpoint.env
         try:
             given = self._spec.connect({"node": node, "tls": tls_files(endpoint)})
         except LookupError as missing:
             raise CannotRun(
                 f"`connect` of client {self._spec.name!r}: {missing}",
-                help="`tls.ca` needs `tls` after the port; `tls.cert` and `tls.key` need `tls "
+                help="`node.env` has the variables that the plan or the Compose file sets; "
+                "`tls.ca` needs `tls` after the port; `tls.cert` and `tls.key` need `tls "
                 'mutual` or `tls as "NAME"` in the client',
             ) from None
         error = await self._call(endpoint, "open", self._spec.driver, given, self._spec.isolation)

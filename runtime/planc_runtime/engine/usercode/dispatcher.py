@@ -35,6 +35,7 @@ from planc_runtime.plan.entities import Service
 from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.library_loader import folders_of
 from planc_runtime.plan.scenario_requirements import requirements_of
+from planc_vocabulary.program_lookup import install_module
 
 _WORKER_ENV = {"PYTHONUNBUFFERED": "1", "PYTHONFAULTHANDLER": "1"}
 """These settings preserve the worker's output and stack trace if it crashes."""
@@ -87,7 +88,7 @@ class UserCode:
                 if client.over == "sql":
                     driver = client.python.partition(":")[0].partition(".")[0]
                     missing.location = client.location
-                    missing.help = f"client {client.name!r} needs it: pip install {driver}"
+                    missing.help = f"client {client.name!r} needs it: {install_module(driver)}"
                 raise
         for reference in requirements.functions:
             await self._find(reference, self.folders(), TESTER)

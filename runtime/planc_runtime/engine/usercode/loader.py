@@ -14,6 +14,7 @@ from weakref import WeakValueDictionary
 
 from planc_runtime.clients.user_exception_formatting import describe_exception, user_code_location
 from planc_runtime.errors import CannotRun, NotInstalled, PlancError, StepFailed
+from planc_vocabulary.program_lookup import install_module
 
 _modules: WeakValueDictionary[tuple[str, tuple[Path, ...]], ModuleType] = WeakValueDictionary()
 """Cache of modules by name and search path. A status function is called twenty times a second."""
@@ -94,7 +95,7 @@ def _import(name: str, folders: Sequence[Path]) -> ModuleType:
             raise CannotRun(
                 f"there is no module {name!r}", help=f"the search path was {where}"
             ) from None
-        fix = f"is it installed? `pip install {missing.name}`" if missing.name else ""
+        fix = f"is it installed? `{install_module(missing.name)}`" if missing.name else ""
         raise CannotRun(_import_failure(name, missing), help=fix) from missing
     except (Exception, SystemExit) as error:
         raise CannotRun(_import_failure(name, error)) from error
