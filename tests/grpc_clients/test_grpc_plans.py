@@ -7,6 +7,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
+from tests.plans.test_real_systems import run
 
 from planc import pipeline
 from planc.cli.main import main
@@ -278,3 +279,20 @@ def test_tokens_of_etcd(project: Path) -> None:
     [result] = ran(project, WITH_TOKENS, on="local")
 
     assert result.verdict == "passed", result.because
+
+
+@pytest.mark.system
+@pytest.mark.parametrize(
+    "scenario",
+    [
+        "still_serves_clients",
+        *(
+            pytest.param(each, marks=pytest.mark.nightly)
+            for each in ("json_gateway", "under_load", "watches_deliver")
+        ),
+    ],
+)
+def test_the_native_api_of_etcd(scenario: str, tmp_path: Path) -> None:
+    summary = run("etcd/native.plan", scenario, tmp_path)
+
+    assert summary["verdict"] == "passed", summary["because"]
