@@ -65,7 +65,8 @@ def _to_message(message: Descriptor, value: Any) -> Any:
         return _to_well_known(message, value)
     if not isinstance(value, dict):
         raise _mismatch(message, "a record", value)
-    fields, chosen = {}, {}
+    fields = {}
+    chosen: dict[str, str] = {}
     for key, item in value.items():
         name, convert, oneof = _writer(message, key)
         if item is not None:
@@ -195,7 +196,7 @@ def _from_message(value: Any) -> Any:
     message = value.DESCRIPTOR
     if _has_json_form(message):
         return _from_well_known(message, value)
-    record = {}
+    record: dict[str, Any] = {}
     for name, convert, may_be_unset in _readers(message):
         if may_be_unset and not value.HasField(name):
             record[name] = None

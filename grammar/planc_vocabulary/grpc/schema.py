@@ -67,7 +67,7 @@ def services_of(files: Iterable[descriptor_pb2.FileDescriptorProto]) -> list[Des
                 file.dependency[:] = imports
                 del file.public_dependency[:], file.weak_dependency[:]
             try:
-                linked = pool.AddSerializedFile(file.SerializeToString())  # type: ignore[no-untyped-call]
+                linked = pool.AddSerializedFile(file.SerializeToString())
             except TypeError as error:
                 raise SchemaError(f"the descriptor of `{name}` is invalid: {error}") from None
             added.add(name)

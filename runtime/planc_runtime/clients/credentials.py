@@ -11,7 +11,7 @@ from string import Template
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from planc_runtime.interfaces.backend import Launch
+    from planc_runtime.interfaces.node import Launch
 
 
 @dataclass(frozen=True, slots=True)

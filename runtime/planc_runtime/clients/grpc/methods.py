@@ -68,7 +68,7 @@ async def reflected_method(name: str, exchange: Exchange) -> Method:
         files: dict[str, bytes] = {}
         pending, requested = [_request(_FILE_WITH_SYMBOL, service)], set(schema.BUNDLED)
         while pending:
-            imports = []
+            imports: list[str] = []
             for data in _fields(await exchange(path, pending.pop()) or b"", _FILES, 1):
                 file = descriptor_pb2.FileDescriptorProto.FromString(data)
                 files[file.name] = data
