@@ -78,3 +78,29 @@ def test_a_change_is_noticed(
     assert bool(impact.reason("plans/a.plan", "s")) == (name not in ("ignored", "own build"))
     assert bool(impact.reason("plans/c.plan", "u")) == (name == "own build")
     assert not impact.reason("plans/b.plan", "t")
+
+
+@pytest.mark.parametrize(
+    ("context", "changed", "is_affected"),
+    [("../api", "api/main.js", True), ("../api", "web/main.js", False), ("..", "web/a.js", True)],
+)
+def test_a_build_context_outside_the_project_selects_its_scenarios(
+    context: str, changed: str, is_affected: bool, tmp_path: Path
+) -> None:
+    files = {
+        "deploy/planc.yaml": "backend: docker\n",
+        "deploy/compose.yaml": f"services: {{api: {{build: '{context}'}}}}\n",
+        "deploy/plans/a.plan": 'plan "a"\nuse "compose.yaml"\nscenario "s" { crash api }\n',
+        "api/main.js": "1\n",
+        "web/main.js": "1\n",
+    }
+    write_files(tmp_path, files)
+    git = ["git", "-c", "user.name=a", "-c", "user.email=a@example.com"]
+    for arguments in (["init", "-qb", "main"], ["add", "."], ["commit", "-qm", "first"]):
+        subprocess.run([*git, *arguments], check=True, cwd=tmp_path)
+    write_files(tmp_path, {changed: "2\n"})
+
+    project = Project.find(tmp_path / "deploy")
+    impact = analyze_impact(project, "main", compiled_plans(project.generate([])).plans)
+
+    assert bool(impact.reason("plans/a.plan", "s")) == is_affected

@@ -8,6 +8,7 @@ from __future__ import annotations
 import posixpath
 from collections.abc import Collection
 from functools import cache
+from pathlib import Path
 
 from planc.diff.referenced_code_discovery import SUFFIX, semantic_hash
 from planc.impact.file_kinds import FileKind, is_below, kind_of, top_folder
@@ -68,6 +69,9 @@ class ChangedFiles:
                     if path == files.path
                     else f"{path}, in a {role} of its containers"
                 )
+        for role, outside in scenario.outside_inputs:
+            if Path(posixpath.normpath(self._tree.root / path)).is_relative_to(outside):
+                return f"{path}, in a {role} of its containers"
         if path in scenario.copies:
             return f"the file {path}, which is copied to its nodes"
         if path in scenario.helpers.files:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import os
 import posixpath
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from functools import cache
+from functools import cache, partial
+from pathlib import Path
 
 from planc import model as m
 from planc.diff.declaration_usage import DeclarationUsage
@@ -46,6 +48,8 @@ class Dependencies:
     compose_files: frozenset[str] = frozenset()
     container_inputs: tuple[tuple[str, InputFilter], ...] = ()
     """The build contexts, env files and mounts of its containers, each with its role."""
+    outside_inputs: tuple[tuple[str, Path], ...] = ()
+    """Those of its stacks that are outside the project, which the model omits."""
 
     @property
     def files(self) -> frozenset[str]:
@@ -65,20 +69,38 @@ def find_dependencies(
     def filters(source: CodeReference) -> InputFilter:
         return InputFilter(str(tree.root), source.name, source.role, source.dockerfile)
 
+    outside = cache(partial(_outside_inputs, tree.root))
     found = {}
     for plan in revision.snapshot.plans.values():
         for scenario in plan.scenarios:
             named = (*m.references(scenario), *scenario.clusters, *scenario.mocks)
             keys = sorted({key for each in named for key in usage.closure(each)})
             used = [revision.declarations[key] for key in keys if key in revision.declarations]
-            has_stack = any(isinstance(each, m.Service) and each.compose for each in used)
+            stacks: dict[tuple[str, ...], tuple[str, ...]] = {}
+            for part in (e.compose for e in used if isinstance(e, m.Service) and e.compose):
+                stacks[part.files] = (*stacks.get(part.files, ()), part.service)
             inputs = {e: None for part in used for e, _ in code_references(part) if e.role}
             found[plan.path, scenario.name] = replace(
                 _dependencies_of(plan, scenario, used, modules, go),
-                compose_files=frozenset(plan.compose_files if has_stack else ()),
+                compose_files=frozenset(plan.compose_files if stacks else ()),
                 container_inputs=tuple((each.role, filters(each)) for each in inputs),
+                outside_inputs=tuple(e for stack in stacks.items() for e in outside(*stack)),
             )
     return found
+
+
+def _outside_inputs(
+    root: Path, files: Sequence[str], services: Sequence[str]
+) -> list[tuple[str, Path]]:
+    """Return what a stack reads outside the project, such as the build context `../api`."""
+    from planc_vocabulary.compose.host_access import KINDS
+    from planc_vocabulary.compose.inputs import service_inputs
+    from planc_vocabulary.compose.loader import Selection, load_stack
+
+    stack = load_stack(str(root), files, Selection(only=services), allowed=KINDS)
+    inputs = (e for service in stack.services.values() for e in service_inputs(stack, service))
+    paths = ((each.role, Path(os.path.normpath(each.path))) for each in inputs)
+    return [(role, path) for role, path in paths if not path.is_relative_to(root)]
 
 
 def _dependencies_of(
