@@ -262,3 +262,25 @@ def test_the_cache_notices_a_change(change: dict[str, str], tmp_path: Path) -> N
     before = compiled(tmp_path, USE + SCENARIO).plans[0].text
     write_files(tmp_path, change)
     assert pipeline.compile([tmp_path / "plans"], root=tmp_path).plans[0].text != before
+
+
+@pytest.mark.parametrize(
+    ("check", "waits"),
+    [
+        ("pg_isready -U shop", True),
+        ("mysqladmin ping -h localhost", True),
+        ("/usr/bin/mongosh --host=127.0.0.1 --eval 1", True),
+        ("pg_isready -h db", False),
+        ("pg_isready -h $$DB_HOST", False),
+        ("test -e /tmp/alive", False),
+    ],
+)
+def test_the_check_of_a_database_waits_for_its_port(
+    check: str, waits: bool, tmp_path: Path
+) -> None:
+    write_files(
+        tmp_path,
+        {"own.yaml": f"services: {{own: {{image: x, healthcheck: {{test: '{check}'}}}}}}\n"},
+    )
+    clusters = started(tmp_path, 'use "own.yaml"\nscenario "s" { crash own }')
+    assert bool(service_of(clusters["own"]).ready.after_port) == waits

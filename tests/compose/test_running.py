@@ -153,3 +153,39 @@ scenario "all are ready" {
     write_files(tmp_path, {"compose.yaml": compose, "plans/stack.plan": plan})
     done = planc("run", "plans/stack.plan")
     assert done.status == CLEAN, done.out + done.err
+
+
+@pytest.mark.system
+@pytest.mark.nightly
+def test_a_node_is_not_ready_before_its_real_server_listens(planc: Planc, tmp_path: Path) -> None:
+    """The official database images initialize their data with a server that opens no port."""
+    require_engine()
+    import_image("planc-test-compose", programs=["redis-server", "redis-cli"])
+    compose = """
+services:
+  db:
+    image: planc-test-compose
+    command: sh -c "sleep 8; exec redis-server --protected-mode no"
+    healthcheck: {test: ": pg_isready -U shop"}
+  seed:
+    image: planc-test-compose
+    command: redis-cli -h db ping
+    depends_on: {db: {condition: service_healthy}}
+  once:
+    image: planc-test-compose
+    command: sh -c "test -e /tmp/ran && exec sleep 600; touch /tmp/ran; exec redis-server"
+    depends_on: {seed: {condition: service_completed_successfully}}
+"""
+    plan = """plan "Ports"
+use "compose.yaml"
+scenario "a server hangs in its second start" {
+  wait 5s
+  expect ready(once)
+  restart once for 1s
+  wait 1s
+  expect not ready(once)
+}
+"""
+    write_files(tmp_path, {"compose.yaml": compose, "plans/stack.plan": plan})
+    done = planc("run", "plans/stack.plan")
+    assert done.status == CLEAN, done.out + done.err

@@ -63,8 +63,14 @@ class HasImageReadiness(Protocol):
 
     def healthcheck(self) -> Healthcheck | None: ...
 
-    async def wait_until_listening(self) -> None:
-        """Give a server a bounded time to open a port. It is no error if it opens none."""
+    async def wait_until_listening(self, seconds: float | None = None) -> None:
+        """Give a server a bounded time to open a port. It is no error if it opens none.
+
+        Without `seconds`, the node's image decides whether it is a server.
+        """
+
+    def has_stopped_listening(self) -> bool:
+        """Return whether the node has no open port, although it was seen with one before."""
 
     async def wait_for_new_port(self, seconds: float) -> bool:
         """Wait until the node opens another port, and return whether it did in time."""

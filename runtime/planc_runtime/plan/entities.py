@@ -62,6 +62,8 @@ class Ready:
     within: Any = 10.0
     timeout: float | None = None
     """Seconds after which one run of a health check is abandoned."""
+    after_port: float = 0.0
+    """Seconds for which the first probe of a container waits for any port to open."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)

@@ -90,6 +90,7 @@ class DockerNode:
         self._holders = holders
         self._fault_calls = fault_calls
         self._shares_data = False
+        self._has_listened = False
         self._starting = asyncio.Lock()
         self._policy = StopPolicy()
         self._incarnation: Incarnation | None = None
@@ -217,17 +218,28 @@ class DockerNode:
         applies = container.healthcheck if container else runs_default_command(self._launch)
         return self._image.healthcheck if applies else None
 
-    async def wait_until_listening(self) -> None:
+    async def wait_until_listening(self, seconds: float | None = None) -> None:
         """Wait for a server that is expected to open a port; see `HasImageReadiness`."""
         image, launch = self._image, self._launch
         if image is None or launch is None:
             return
-        if image.tcp_ports and runs_own_server(launch, image):
-            for _ in range(round(_LISTEN_TIMEOUT / _EXIT_CHECK_INTERVAL)):
-                running = self.incarnation
-                if not running or running.ports.known:
-                    return
-                await running.ports.wait_for_new(_EXIT_CHECK_INTERVAL)
+        if seconds is None:
+            seconds = _LISTEN_TIMEOUT if image.tcp_ports and runs_own_server(launch, image) else 0
+        for _ in range(round(seconds / _EXIT_CHECK_INTERVAL)):
+            running = self.incarnation
+            if not running or self._is_listening():
+                return
+            await running.ports.wait_for_new(_EXIT_CHECK_INTERVAL)
+
+    def has_stopped_listening(self) -> bool:
+        """See `HasImageReadiness`."""
+        return not self._is_listening() and self._has_listened
+
+    def _is_listening(self) -> bool:
+        running = self.incarnation
+        is_listening = running is not None and bool(running.pid) and running.ports.is_any_open()
+        self._has_listened |= is_listening
+        return is_listening
 
     async def wait_for_new_port(self, seconds: float) -> bool:
         """See `HasImageReadiness`."""
@@ -269,6 +281,7 @@ class DockerNode:
         incarnation, container = self.incarnation, self.container
         if incarnation is None or container is None:
             return skipped(f"{self._placement.name} was already {self.state.value}")
+        self._is_listening()  # The next incarnation is ready only when it listens too.
         started = time.monotonic()
         incarnation.asked = end_state
         if not await container.signal(name):

@@ -30,6 +30,9 @@ class OpenPorts:
         self.known |= new
         return True
 
+    def is_any_open(self) -> bool:
+        return bool(self._read())
+
     def _read(self) -> set[str]:
         found: set[str] = set()
         for table in ("tcp", "tcp6"):

@@ -89,6 +89,8 @@ class Readiness:
             if isinstance(node.node, HasImageReadiness) and node.machine not in self._not_listening:
                 await node.node.wait_until_listening()
             return
+        if ready.after_port and isinstance(node.node, HasImageReadiness):
+            await node.node.wait_until_listening(ready.after_port)
         within = number(ready.within, self.context.scope())
         waiting = WaitState()
         exit_task = asyncio.ensure_future(node.node.wait_exit())
@@ -134,6 +136,9 @@ class Readiness:
             except (NotReady, TimeoutError) as error:
                 node.failed_probe = str(error) or "its probe did not complete"
                 return False
+        elif node.running and _has_stopped_listening(node):
+            node.failed_probe = "it has no open port, although it had one before"
+            return False
         node.failed_probe = ""
         return node.running
 
@@ -254,6 +259,16 @@ def _default_probe(node: ClusterNode) -> Ready | None:
         return node.service.default_ready
     ports = list(node.service.ports)
     return Ready(TcpOpen(ports[0])) if ports else None
+
+
+def _has_stopped_listening(node: ClusterNode) -> bool:
+    """Return whether the server in a container that has no probe is evidently not serving."""
+    is_container = node.launch is not None and node.launch.container is not None
+    return (
+        is_container
+        and isinstance(node.node, HasImageReadiness)
+        and node.node.has_stopped_listening()
+    )
 
 
 def _describe_exit(status: int) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import posixpath
+import re
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import fields, replace
@@ -15,7 +16,7 @@ from planc_runtime.plan.lifecycle_settings import RestartPolicy
 from planc_runtime.plan.requests import AnyPortOpen, Command
 from planc_vocabulary.compose import values
 from planc_vocabulary.compose.host_access import bound_directory
-from planc_vocabulary.compose.ports import server_ports
+from planc_vocabulary.compose.ports import port_of_image, server_ports
 from planc_vocabulary.compose.problems import ComposeError
 from planc_vocabulary.compose.stack import Stack, StackService
 from planc_vocabulary.compose.validation import PULL_POLICIES
@@ -30,6 +31,12 @@ _GRACE_SECONDS = 10.0
 _MIN_HEALTH_SECONDS = 30.0
 _LISTEN_SECONDS = 120.0
 _OPTIONAL_LISTEN_SECONDS = 30.0
+_DATABASE_PORTS = (3306, 5432, 27017)
+_DATABASE_CLIENT = re.compile(
+    r"(?<![\w.-])(pg_isready|psql|mysql(admin)?|mariadb(-admin)?|mongo(sh)?|clickhouse-client)"
+    r"(?![\w.:/-])"
+)
+_OTHER_HOST = re.compile(r"(\s-h\s*|--host[= ]|://)(?![\s\"']*(localhost|127\.0\.0\.1))")
 
 
 def lower_service(declared: Service, stack: Stack, source: StackService) -> Service:
@@ -42,7 +49,7 @@ def lower_service(declared: Service, stack: Stack, source: StackService) -> Serv
         container=_overridden(_container(stack, source), declared.container),
         env={**settings["environment"], **declared.env},
         ports=ports,
-        ready=declared.ready or (None if declared.job else _healthcheck(settings)),
+        ready=declared.ready or (None if declared.job else _healthcheck(stack, source)),
         default_ready=_port_probe(stack, source),
         stop=declared.stop if declared.stop.declared else Stop(kill_after=grace),
         restart=declared.restart if declared.restart != RestartPolicy() else _restart(settings),
@@ -209,9 +216,9 @@ def _tmpfs(entry: str, source: StackService) -> Mount:
 # --- life cycle -----------------------------------------------------------------------------------
 
 
-def _healthcheck(settings: Mapping[str, Any]) -> Ready | None:
+def _healthcheck(stack: Stack, source: StackService) -> Ready | None:
     """Return the probe of a health check. Its deadline is when Docker would give up."""
-    health = settings.get("healthcheck", {})
+    health = source.settings.get("healthcheck", {})
     form, *words = health.get("test") or ["NONE"]
     if form == "NONE" or health.get("disable"):
         return None
@@ -220,8 +227,22 @@ def _healthcheck(settings: Mapping[str, Any]) -> Ready | None:
     attempt = (health.get("interval") or 30.0) + timeout
     within = health.get("start_period", 0.0) + (health.get("retries") or 3) * attempt
     return Ready(
-        Command(shlex.join(argv)), within=max(within, _MIN_HEALTH_SECONDS), timeout=timeout
+        Command(shlex.join(argv)),
+        within=max(within, _MIN_HEALTH_SECONDS),
+        timeout=timeout,
+        after_port=_LISTEN_SECONDS if _is_database(stack, source, " ".join(words)) else 0.0,
     )
+
+
+def _is_database(stack: Stack, source: StackService, check: str) -> bool:
+    """Return whether a service may initialize its data with a temporary server.
+
+    That server passes the usual health checks, but other hosts cannot reach it. Docker checks so
+    rarely that it seldom sees it, whereas planc would see it in almost every run.
+    """
+    if port_of_image(source) in _DATABASE_PORTS and server_ports(stack, source)[0]:
+        return True
+    return bool(_DATABASE_CLIENT.search(check)) and not _OTHER_HOST.search(check)
 
 
 def _port_probe(stack: Stack, source: StackService) -> Ready | None:
