@@ -212,3 +212,28 @@ def test_the_pytest_setup_of_the_project_is_ignored(capfd: pytest.CaptureFixture
     with Path("planc.yaml").open("a") as config:
         config.write("pytest: isolated\n")
     assert main(["run", "-k", "latest"]) == 0, capfd.readouterr()
+
+
+def test_one_shot_services_become_jobs(capsys: pytest.CaptureFixture[str]) -> None:
+    Path("compose.yaml").write_text("""
+services:
+  api-migrations: {image: x}
+  kafka-init: {image: x, command: "kafka-topics --bootstrap-server kafka:9092 --create"}
+  tables: {image: x, command: "python api/manage.py migrate --url postgres://api@db/api"}
+  buckets: {image: x, entrypoint: "sh -c 'mc mb local/files; exit 0;'"}
+  loader: {image: x, entrypoint: [./seed]}
+  migration-worker: {image: x}
+  relay: {image: x, command: "./relay --bootstrap kafka:9092 --schema public"}
+  db-init: {image: x, command: "sh -c './seed && tail -f /dev/null'"}
+  mailer: {image: x, command: "sh -c './mail || exit 1'"}
+  wrapped: {image: x, entrypoint: [./migrate-then.sh], command: [./consume]}
+""")
+    jobs = re.findall(r"extend (\w+) \{", plan(capsys))
+    assert jobs == ["api_migrations", "kafka_init", "tables", "buckets", "loader"]
+
+
+def test_a_compose_file_in_a_subfolder_is_mentioned(capsys: pytest.CaptureFixture[str]) -> None:
+    Path("deploy").mkdir()
+    Path("deploy/docker-compose.yml").write_text(STACK)
+    assert main(["init"]) == 0
+    assert "`planc init deploy`" in capsys.readouterr().out

@@ -26,6 +26,8 @@ _ONE_SHOT_WORDS = re.compile(
 _LASTING_WORDS = re.compile(
     r"worker|(run)?server|serve|api|daemon|consumer|registry|watch|sleep|tail|exec|while|start"
 )
+_NOT_AN_ACTION = re.compile(r"(?<!\S)(\S*://\S*|--?(bootstrap|schema)\S*|\S*/)")
+"""URLs, folders, and options such as `--bootstrap-server`."""
 
 
 @dataclass
@@ -146,14 +148,22 @@ class _Printer:
         return min(max(_MIN_PATIENCE, math.ceil(2 * longest)), _MAX_PATIENCE)
 
 
+def _last_command(arguments: Sequence[str]) -> list[str]:
+    """Return the words of the last command in a chain, which decides whether a service stays up."""
+    last = re.split(r"&&|;|\n", " ".join(arguments).strip("; \n"))[-1]
+    return re.findall("[a-z]+", _NOT_AN_ACTION.sub(" ", last.lower()))
+
+
 def _looks_like_job(stack: Stack, service: StackService) -> bool:
     """Return whether a service that nothing waits for is probably meant to exit."""
     settings = service.settings
-    # In a chain of commands, only the last one decides whether the service stays up.
-    last = re.split(r"&&|;|\n", " ".join(settings.get("command", ())).strip())[-1]
-    words = re.findall("[a-z]+", f"{service.name} {last}".lower())
+    name = re.findall("[a-z]+", service.name.lower())
+    # The last word of a name is its noun: `api-migrations` exits, and `migration-api` does not.
+    words = name[-1:] if any(map(_ONE_SHOT_WORDS.fullmatch, name[-1:])) else name
+    last = _last_command(settings.get("command") or settings.get("entrypoint", ()))
+    words += last
     return (
-        any(map(_ONE_SHOT_WORDS.fullmatch, words))
+        (last == ["exit"] or any(map(_ONE_SHOT_WORDS.fullmatch, words)))
         and not any(map(_LASTING_WORDS.fullmatch, words))
         and settings.get("restart", "no") not in ("always", "unless-stopped")
         and not {"ports", "expose", "healthcheck"} & settings.keys()

@@ -48,6 +48,9 @@ def main(arguments: Sequence[str]) -> int:
         return _init_stack(folder, compose_file)
     files = {name: data for name, data in starter_files() if not _is_preserved(folder / name)}
     _write(folder, files, "name another folder: planc init DIR")
+    for inner in () if given.example else _folders_with_stacks(folder):
+        command = f"planc init {shlex.quote(str(inner))}"
+        print(f"note: this is an example; `{command}` writes a plan for the Compose file there")
     _next_steps(
         folder,
         {
@@ -81,6 +84,11 @@ def _compose_file(folder: Path) -> str | None:
     from planc_vocabulary.compose.loader import DEFAULT_FILES
 
     return next((name for name in DEFAULT_FILES if os.path.lexists(folder / name)), None)
+
+
+def _folders_with_stacks(folder: Path) -> list[Path]:
+    """Return the first few subfolders that have a Compose file."""
+    return [each for each in sorted(folder.glob("[!.]*")) if _compose_file(each)][:3]
 
 
 def _init_stack(folder: Path, compose_file: str) -> int:
