@@ -22,9 +22,9 @@ POSTGRES = """#!/bin/sh
 set -e
 if [ "$(id -u)" = 0 ]; then exec setpriv --reuid postgres --regid postgres --clear-groups "$0"; fi
 if [ ! -d "$PGDATA" ]; then
-    initdb -N --no-locale -E UTF8 -U "$POSTGRES_USER" --pwfile "$POSTGRES_PASSWORD_FILE" -A md5
+    initdb -N --no-locale -E UTF8 -U "$POSTGRES_USER" --pwfile "$POSTGRES_PASSWORD_FILE" -A trust
     echo "create database $POSTGRES_DB" | postgres --single postgres
-    echo "host all all all scram-sha-256" >>"$PGDATA/pg_hba.conf"
+    echo "host all all all scram-sha-256" >"$PGDATA/pg_hba.conf"
 fi
 exec postgres -h '*' -k /tmp
 """

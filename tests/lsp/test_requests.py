@@ -150,3 +150,13 @@ async def test_rows_of_the_catalogue_are_offered(editor: Editor) -> None:
     (editor.root / "rows.yaml").write_text("rows:\n  con-loss: kept\n  con-order: in order\n")
     file = editor.open(PLAN)
     assert await file.labels("covers con-loss", len("covers ")) == ["con-loss", "con-order"]
+
+
+async def test_a_bundled_library_is_completed_and_opened(editor: Editor) -> None:
+    file = editor.open(PLAN.replace('use "systems/kv.plan"', 'use "planc/etcd"'))
+    assert "planc/postgres" in await file.labels("planc/etcd")
+    assert "serializable_kv" in await file.labels("client  kv", 8)
+    found: Any = await file.client.text_document_definition_async(
+        lsp.DefinitionParams(file.id, file.at("client  kv", 8))
+    )
+    assert [each.uri.endswith("/planc_libraries/etcd.plan") for each in found] == [True]

@@ -20,6 +20,7 @@ from planc.project.project import Project
 from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
+from planc_vocabulary import bundled_libraries
 
 DEFAULT_FOLDER = "found"
 """Relative to the project's plans folder."""
@@ -60,7 +61,7 @@ class FindingStore:
 
     def earlier_findings(self, trial: Trial, violation: TrialViolation) -> Iterator[PlanFile]:
         """Yield the saved findings that use the same library and record the same violation."""
-        libraries = {use.path for use in trial.base.uses[:1]}
+        libraries = {bundled_libraries.written(use.path) for use in trial.base.uses[:1]}
         for path in sorted(self._folder_for(trial).glob("*.plan")):
             plan, tree = self._read(path)
             used = {_literal(each.path) for each in tree.declarations if isinstance(each, n.Use)}
