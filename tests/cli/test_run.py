@@ -188,7 +188,7 @@ def test_repeating_shows_the_flake_rate(project: Path, planc: Planc) -> None:
     done = planc("run", "--repeat", "3", "-k", "moment")
     assert done.status == 0
     assert "0.0% to 56.1%" in done.out
-    assert "3 passed, 1 did not run" in done.out
+    assert "3 passed, 1 not selected" in done.out
 
 
 def test_a_typo_runs_nothing(project: Path, planc: Planc) -> None:
@@ -382,7 +382,7 @@ def test_an_inconclusive_run_has_its_own_status_and_junit_type(project: Path, pl
 def test_a_run_that_cannot_start_leaves_no_passing_report(project: Path, planc: Planc) -> None:
     planc("run", "-k", "moment")
     text = (project / "reports/summary.md").read_text()
-    assert text.startswith("## planc: 1 passed, 1 did not run\n")
+    assert text.startswith("## planc: 1 passed, 1 not selected\n")
     assert "this is so" in text
 
     plan = (project / "plans/small.plan").read_text()
@@ -400,7 +400,7 @@ def test_a_plan_that_is_gone_has_no_result(project: Path, planc: Planc) -> None:
     (project / "plans/old.plan").unlink()
 
     done = planc("run", "-k", "moment")
-    assert "1 passed, 1 did not run" in done.out
+    assert "1 passed, 1 not selected" in done.out
     assert (project / "reports/summary.md").read_text().startswith("## planc: 1 passed")
     assert not (project / "reports/old/junit.xml").exists()
 

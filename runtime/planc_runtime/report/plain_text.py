@@ -9,7 +9,7 @@ from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.text_conversion import head_lines
 from planc_runtime.report.model import WORST_FIRST, RunReport
-from planc_runtime.results.manifest import DID_NOT_RUN
+from planc_runtime.results.manifest import DID_NOT_RUN, omission_totals
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.text_sanitizer import sanitize
 
@@ -71,7 +71,7 @@ def totals(run: RunReport) -> str:
     if run.never_began:
         return DID_NOT_RUN
     named = [f"{run.counts[v]} {v}" for v in WORST_FIRST if run.counts[v]]
-    named += [f"{len(run.did_not_run)} {DID_NOT_RUN}"] if run.did_not_run else []
+    named += omission_totals(run.did_not_run)
     return ", ".join(named) or "no scenarios"
 
 

@@ -8,6 +8,7 @@ results count as one run. The functions that write raise CannotRun if the direct
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable
 from pathlib import Path
 
@@ -76,6 +77,15 @@ class RunManifest(Record):
     def not_reached(self, plan: str | None = None) -> tuple[OmittedScenario, ...]:
         """Return the scenarios that were selected but did not run, of one plan or of all."""
         return tuple(row for row in self.did_not_run if row.because and plan in (None, row.plan))
+
+
+def omission_totals(rows: Iterable[OmittedScenario]) -> list[str]:
+    """Count omitted scenarios by cause, so that a selection does not look like an aborted run."""
+    counts = Counter(
+        DID_NOT_RUN if row.because else "not affected" if row.spared else "not selected"
+        for row in rows
+    )
+    return [f"{number} {cause}" for cause, number in sorted(counts.items())]
 
 
 def read_manifest(reports: Path) -> RunManifest | None:

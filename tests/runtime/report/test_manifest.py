@@ -59,7 +59,7 @@ def test_what_was_left_out_did_not_run(leave: Leave, reports: Path) -> None:
     )
     assemble(reports)
 
-    assert headline(reports) == "1 passed, 1 did not run"
+    assert headline(reports) == "1 passed, 1 not selected"
     assert "### Did not run\n\n- till\\.plan:9" in (reports / "summary.md").read_text()
     [missed] = summary(reports)["did_not_run"]
     assert (missed["line"], missed["title"]) == ("till.plan:9", "the <b>sum</b> is right")

@@ -17,7 +17,7 @@ from planc.runner.report_pipeline import RunReports
 from planc.runner.request import RunRequest
 from planc.runner.result import INTERRUPTED, NO_TESTS, RunResult, totals
 from planc_runtime.results.line_coverage import read_line_coverage
-from planc_runtime.results.manifest import line_number
+from planc_runtime.results.manifest import line_number, omission_totals
 
 MAX_LISTED_FILES = 5
 LOG_TAIL_LINES = 40
@@ -30,12 +30,12 @@ def show_run(result: RunResult, request: RunRequest, compiled: Compiled, run: Ru
     outcomes = sorted(result.outcomes, key=lambda each: (each.plan, line_number(each.line)))
     if not outcomes:
         return
-    reports, omitted = run.folder, len(run.summary.did_not_run) if run.summary else 0
+    reports, omitted = run.folder, omission_totals(run.summary.did_not_run if run.summary else ())
     console = rich_console(width=text_width())
     verdicts.show_failures(console, outcomes, reports)
     console.print()
     (verdicts.show_table if request.repeat == 1 else verdicts.show_flakes)(console, outcomes)
-    not_run = f", {omitted} did not run," if omitted else ""
+    not_run = f", {', '.join(omitted)}," if omitted else ""
     print(f"\n{totals(outcomes)}{not_run} in {result.wall:.1f} s", end="")
     has_stack = any(each.has_stack for plan in compiled.plans for each in plan.scenarios)
     also = f" and {request.stack_backend}" if has_stack and request.stack_backend else ""
