@@ -284,3 +284,20 @@ def test_the_check_of_a_database_waits_for_its_port(
     )
     clusters = started(tmp_path, 'use "own.yaml"\nscenario "s" { crash own }')
     assert bool(service_of(clusters["own"]).ready.after_port) == waits
+
+
+@pytest.mark.parametrize(
+    ("plan", "name"),
+    [
+        (USE + 'scenario "s" { crash the_db }', "db"),
+        (USE + 'scenario "s" { crash api_internal }', "shop_api"),
+        (USE + "extend api_internal { replicas 3 }\n" + SCENARIO, "shop_api"),
+        (USE + 'extend db { env A = "1" }\nscenario "s" { crash the_db }', "db"),
+        ('use "compose.yaml" as shop\nscenario "s" { crash shop.api_internal }', "shop_api"),
+    ],
+)
+def test_another_host_name_of_a_service_gets_its_name(tmp_path: Path, plan: str, name: str) -> None:
+    [error] = compiled(tmp_path, plan + "\n").diagnostics
+    assert "is a host name of a Compose service" in error.help
+    assert error.help.endswith(f"`{name}`")
+    assert len(error.fix) == 1

@@ -59,6 +59,7 @@ def declare_extension(resolver: ExpressionResolver, file: FileSymbols, node: n.E
         label=label,
         group=base.origin,
         stack=base.stack,
+        hosts=base.hosts,
         parent=base,
     )
     # In the file of the older version, the new symbols take over its keys.

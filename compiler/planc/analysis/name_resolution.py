@@ -10,6 +10,7 @@ from planc.analysis.diagnostic_sink import MAX_DIAGNOSTICS, DiagnosticSink
 from planc.analysis.expression_checks import ExpressionChecks
 from planc.analysis.scope import Scope
 from planc.analysis.symbol_tables import FileSymbols, Symbol
+from planc.diagnostics import Edit
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc_vocabulary.limits import CONSTANT_SIZE
@@ -60,6 +61,8 @@ class NameResolver:
         if owner := self.owner_of(node.id, scope):
             help = f"qualify the node with its cluster: `{owner}.{node.id}`"
             self.problems.report("unknown-name", node.span, message, help=help)
+            return
+        if _report_host_name(self.problems, "unknown-name", node, message, scope.file):
             return
         self.problems.unknown(
             "unknown-name",
@@ -185,11 +188,15 @@ class NameResolver:
             return resolve_qualified(self.problems, node, scope, kind)
         symbol = scope.file.find(node.id)
         if symbol is None and not scope.file.incomplete and not scope.is_incomplete():
-            known = scope.file.of_kind(kind)
+            known, message = scope.file.of_kind(kind), f"there is no {kind} `{node.id}`"
+            if kind == "cluster" and _report_host_name(
+                self.problems, "unknown-cluster", node, message, scope.file
+            ):
+                return None
             self.problems.unknown(
                 f"unknown-{kind}",
                 node.span,
-                f"there is no {kind} `{node.id}`",
+                message,
                 node.id,
                 known,
                 help="" if known else f"no {kind} is declared here",
@@ -266,6 +273,17 @@ def _nearest_of_kind(file: FileSymbols, kind: str) -> str:
     return f"{kind}s in this file: {', '.join(names)}" if names else f"no {kind} is declared here"
 
 
+def _report_host_name(
+    problems: DiagnosticSink, code: str, node: n.Name, message: str, file: FileSymbols
+) -> bool:
+    """Report an unknown name if it is an alias, `hostname` or `container_name` of a service."""
+    service = file.host_names().get(node.id)
+    if service is not None:
+        help = f"`{node.id}` is a host name of a Compose service, which a plan calls `{service}`"
+        problems.report(code, node.span, message, help=help, fix=(Edit(node.span, service),))
+    return service is not None
+
+
 def resolve_qualified(
     problems: DiagnosticSink, node: n.Attribute, scope: Scope, kind: str
 ) -> Symbol | None:
@@ -282,13 +300,10 @@ def resolve_qualified(
         return None
     symbol = library.symbols.get(node.name)
     if symbol is None and not library.incomplete:
-        problems.unknown(
-            "unknown-name",
-            name_span(node),
-            f"`{library.path}` does not declare `{node.name}`",
-            node.name,
-            library.symbols,
-        )
+        name = n.Name(name_span(node), node.name)
+        message = f"`{library.path}` does not declare `{name.id}`"
+        if not _report_host_name(problems, "unknown-name", name, message, library):
+            problems.unknown("unknown-name", name.span, message, name.id, library.symbols)
     return symbol and scope.file.newest(symbol)
 
 

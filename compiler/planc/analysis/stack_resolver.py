@@ -17,6 +17,7 @@ from planc.analysis.symbol_tables import FileSymbols, Symbol
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc_vocabulary.compose.inputs import service_inputs
+from planc_vocabulary.compose.service_links import host_names
 from planc_vocabulary.compose.stack import Stack, StackService, plan_name
 from planc_vocabulary.compose.validation import references
 from planc_vocabulary.limits import LOCAL_NODES
@@ -107,6 +108,7 @@ class _StackDeclarer:
                 label=label,
                 group=self.origin(each.name),
                 stack=self.used.files[0],
+                hosts=tuple(map(plan_name, host_names(each))),
             )
             self.file.groups[group.origin] = group
             self.names.registry[service.key] = service

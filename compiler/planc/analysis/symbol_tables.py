@@ -59,6 +59,8 @@ class Symbol:
     """The `origin` of a cluster that a Compose file or an extension declares."""
     stack: str = ""
     """The Compose file that defines the cluster."""
+    hosts: tuple[str, ...] = ()
+    """The DNS names of a Compose service, spelled as names in a plan."""
     parent: Symbol | None = None
     """The version of the cluster that this one extends."""
     _model: m.Declaration | None = None
@@ -209,6 +211,11 @@ class FileSymbols:
             inner = (symbol for symbol in library.symbols.values() if symbol.kind == kind)
             found += [f"{alias}.{symbol.name}" for symbol in inner]
         return found
+
+    def host_names(self) -> dict[str, str]:
+        """Return the name in this file of the Compose service that has each DNS name."""
+        symbols = {name: self.find(name) for name in self.of_kind("cluster")}
+        return {host: name for name, each in symbols.items() if each for host in each.hosts}
 
     def known(self) -> list[str]:
         return [*(symbol.name for symbol in self.visible()), *self.aliases]
