@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import subprocess
+import sys
+import time
 from pathlib import Path
 
 import pytest
@@ -189,3 +192,26 @@ scenario "a server hangs in its second start" {
     write_files(tmp_path, {"compose.yaml": compose, "plans/stack.plan": plan})
     done = planc("run", "plans/stack.plan")
     assert done.status == CLEAN, done.out + done.err
+
+
+@pytest.mark.system
+@pytest.mark.nightly
+def test_logs_are_redacted_if_only_the_runner_is_killed() -> None:
+    require_engine()
+    import_image("planc-test-compose", programs=["redis-server", "redis-cli"])
+    Path("plans/stack.plan").write_text(
+        'plan "Stack"\nuse "compose.yaml"\nscenario "waits" { wait 4min\n expect ready(idle) }\n'
+    )
+
+    def wait_for(text: str) -> None:
+        deadline = time.monotonic() + 120
+        while not any(text in log.read_text() for log in Path("reports").rglob("seed.log")):
+            assert time.monotonic() < deadline, f"the log never contained {text}"
+            time.sleep(0.2)
+
+    with subprocess.Popen([sys.executable, "-m", "planc", "run", "plans/stack.plan"]) as runner:
+        try:
+            wait_for(SECRETS[0])
+        finally:
+            runner.kill()
+    wait_for(" ".join("*" * len(each) for each in SECRETS))
