@@ -79,8 +79,12 @@ class CrossServiceChecks:
         kinds = {kind for kind, count in verdict.data.get("violations", {}).items() if count}
         # Only these violations can be the result of a service that was short of CPU time.
         if kinds in ({"missing"}, {"differs"}) and (delay := self.overload.explain_delay(since)):
-            measured = f"{verdict.measured}, {delay}"
-            verdict = replace(verdict, result=Result.INCONCLUSIVE, measured=measured)
+            measured = (
+                f"{verdict.measured}; check the nodes' logs for a broken service. "
+                f"The result is inconclusive because {delay.removeprefix('but ')}"
+            )
+            data = {**verdict.data, "suspected": True}
+            verdict = replace(verdict, result=Result.INCONCLUSIVE, measured=measured, data=data)
         return verdict
 
     # --- appears --------------------------------------------------------------------------------

@@ -241,7 +241,7 @@ class ScenarioOutcome:
             pass  # A step has ended the scenario and set the reason.
         elif unknown or reasons:
             summary.verdict = ScenarioVerdict.INCONCLUSIVE
-            summary.because = "; ".join(reasons) or _because(unknown)
+            summary.because = _inconclusive_because(unknown, reasons)
         else:
             summary.verdict, summary.because = ScenarioVerdict.PASSED, ""
         self._mention_expected_exits()
@@ -325,6 +325,14 @@ class ScenarioOutcome:
 def _refusal(error: NotSupported) -> str:
     message = error.message
     return message if error.help in message else f"{message}; {error.help}"
+
+
+def _inconclusive_because(unknown: list[ExpectationSummary], reasons: list[str]) -> str:
+    """Lead with a suspected violation, which advice about a busy host would otherwise hide."""
+    if not reasons:
+        return _because(unknown)
+    suspected = [f"{each.line}: {each.measured}" for each in unknown if each.data.get("suspected")]
+    return "\n".join([*suspected[:1], "; ".join(reasons)])
 
 
 def _because(expectations: list[ExpectationSummary]) -> str:

@@ -1,0 +1,62 @@
+"""The reason that an invariant across services gives if a busy host may explain a missing row."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from planc_runtime.engine.overload.detector import OverloadMonitor
+from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons
+from support.running import ran
+
+PLAN = """plan "Busy"
+service shop {
+  python "shop:main"
+  ports  http 8000
+}
+cluster web { nodes 1 of shop }
+client api over http {
+  place(value id) POST "/orders/{id}"
+  rows() GET "/rows"
+}
+scenario "it" {
+  call api.place(7) on n1
+  expect every acknowledged api.place appears at least once in call api.rows() on n1 within 1s
+}
+"""
+SHOP = """
+import asyncio
+
+
+async def answer(reader, writer):
+    await reader.readuntil(b"\\r\\n\\r\\n")
+    writer.write(b"HTTP/1.1 200 OK\\r\\nConnection: close\\r\\nContent-Length: 2\\r\\n\\r\\n[]")
+    writer.close()
+
+
+async def main(node):
+    await (await asyncio.start_server(answer, "0.0.0.0", 8000)).serve_forever()
+"""
+
+
+@pytest.mark.parametrize("others", [[], ["the load generator could not keep up"]])
+def test_the_reason_leads_with_what_is_missing_and_points_to_the_logs(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, others: list[str]
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "plans").mkdir()
+    (tmp_path / "plans/shop.py").write_text(SHOP)
+    (tmp_path / "planc.yaml").write_text("plans: plans\n")
+    monkeypatch.setattr(OverloadMonitor, "explain_delay", lambda *_: "but the host was busy")
+    monkeypatch.setattr(InconclusiveReasons, "reasons", lambda _: others)
+
+    [summary] = ran(tmp_path, PLAN)
+
+    assert summary.verdict == "inconclusive", summary.because
+    first, *rest = summary.because.splitlines()
+    assert first.endswith(
+        ": 1 missing (1 operation acknowledged); check the nodes' logs for a broken service. "
+        "The result is inconclusive because the host was busy"
+    )
+    assert rest == others
