@@ -53,7 +53,7 @@ class RunProgress:
     finished: bool = False
     wants_terminal: bool = False
     notices: list[str] = field(default_factory=list)
-    """The starts and ends of image builds and pulls, which a display removes as it prints them."""
+    """Lines about builds, pulls and slow starts, which a display removes as it prints them."""
 
     def apply(self, line: str, now: float) -> ScenarioResult | None:
         """Apply a progress line, and return the result if it ends a scenario."""

@@ -40,6 +40,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.cluster_initializer import ClusterStarter
 from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
 from planc_runtime.engine.startup.group_names import GroupNames
+from planc_runtime.engine.startup.image_preparation import progress_reporter
 from planc_runtime.engine.startup.launch_settings import LaunchBuilder
 from planc_runtime.engine.startup.mock_server import MockServers
 from planc_runtime.engine.startup.node_placement import NodePlacer
@@ -207,7 +208,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         context, recorder, oplog, phases, faults, controls, fanout, executor, conditions, evaluator
     )
     launch_builder = LaunchBuilder(config, world, context, certificates, time_limit)
-    waiter = StartWaiter(topology, context, readiness, supervisor)
+    waiter = StartWaiter(topology, context, readiness, supervisor, progress_reporter(config))
     versions = VersionBuilder(config, world, context, user_code, launch_builder)
     upgrader = Upgrader(topology, context, faults, versions, waiter, controls.fault_injected)
     injectors = partial(

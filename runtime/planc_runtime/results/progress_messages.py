@@ -49,7 +49,7 @@ class ScenarioAdvanced:
 
 @dataclass(frozen=True, slots=True)
 class ImageAdvanced:
-    """The build or pull of an image that a scenario waits for has advanced."""
+    """The build or pull of an image has advanced, or start-up is waiting for slow nodes."""
 
     id: str
     text: str = ""

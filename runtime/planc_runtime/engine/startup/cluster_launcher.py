@@ -60,7 +60,7 @@ class ClusterLauncher:
             await apply_normal_links(
                 cluster, placed[cluster.name], world, self.context, self.recorder
             )
-        with self.controls.setup():
+        with self.controls.setup(), self.waiter.reporting_slow_start(nodes):
             await run_concurrently(
                 self.cluster_starter.start_cluster(cluster, depends[cluster.name])
                 for cluster in clusters

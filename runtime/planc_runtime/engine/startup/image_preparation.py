@@ -21,7 +21,7 @@ async def prepare_images(
     """Build and pull what some launches need, by the name of their node's host."""
     if isinstance(world, PreparesContainers):
         state = config.root / _STATE / "images"
-        run = ProjectRun(config.options.run_id, state, _outputs(config), _progress(config))
+        run = ProjectRun(config.options.run_id, state, _outputs(config), progress_reporter(config))
         await world.prepare_containers(launches, run)
 
 
@@ -36,7 +36,7 @@ def _outputs(config: ScenarioConfig) -> tuple[Path, ...]:
     return tuple(found)
 
 
-def _progress(config: ScenarioConfig) -> ImageProgress | None:
+def progress_reporter(config: ScenarioConfig) -> ImageProgress | None:
     """Return a callback for any thread. Its lines are not events of the scenario."""
     listener, loop = config.options.progress, asyncio.get_running_loop()
     if listener is None:

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 
 from planc_runtime.engine.monitor.restart_supervisor import RestartSupervisor
@@ -15,7 +16,10 @@ from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.probes.readiness import Readiness, log_tail
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun
+from planc_runtime.interfaces.images import ImageProgress
 
+NOTICE_AFTER = 15.0
+"""The seconds of start-up after which the awaited nodes are named."""
 _POLL = 0.02
 _HOPELESS_RESTARTS = 4
 _UNPROBED_UPTIME = 1.0
@@ -27,9 +31,29 @@ class StartWaiter:
     context: EvalContext
     readiness: Readiness
     supervisor: RestartSupervisor
+    report: ImageProgress | None = None
     _starting: set[ClusterNode] = field(default_factory=set)
     _progress: float = 0.0
     """The last time at which a node began to start or became ready."""
+
+    @contextmanager
+    def reporting_slow_start(self, nodes: Sequence[ClusterNode]) -> Iterator[None]:
+        """Print one progress line with the awaited nodes if the block takes long in real time."""
+        if self.report is None or self.topology.world.name == "sim":
+            yield
+            return
+        task = asyncio.create_task(self._name_awaited(nodes, self.report), name="slow start")
+        try:
+            yield
+        finally:
+            task.cancel()
+
+    async def _name_awaited(self, nodes: Sequence[ClusterNode], report: ImageProgress) -> None:
+        await asyncio.sleep(NOTICE_AFTER)
+        while True:
+            if names := [each.name for each in nodes if each in self._starting or each.restarting]:
+                return report(f"waiting for {', '.join(names)} to be ready", True)
+            await asyncio.sleep(_POLL)
 
     async def wait_ready(self, node: ClusterNode) -> None:
         """Wait until a node that has just started is ready. Raises CannotRun."""
