@@ -2,8 +2,15 @@
 
 from __future__ import annotations
 
+from functools import partial
+from typing import Any
+
 import pytest
 
+from planc_runtime.engine.options import Options
+from planc_runtime.engine.startup import start_waiter
+from planc_runtime.report.node_role_timeline import read_events
+from support import running
 from support.docker import require_engine
 
 from .conftest import Project, service
@@ -113,3 +120,39 @@ def test_a_node_of_a_dependency_can_share_the_name_of_its_service(project: Proje
         "crash db; expect ready(web) and not db.running",
     )
     assert summary.verdict == "passed", summary.because
+
+
+def test_the_timeline_tells_a_completed_job_from_a_crash(project: Project) -> None:
+    summary = project.run(
+        JOB.format(status=0) + service("app") + "cluster schema { nodes 1 of migrate }\n"
+        "cluster web { nodes 1 of app as web1; depends on schema completed }",
+        "wait 1s; crash web1 for 1s; wait 2s; expect ready(web)",
+    )
+    [log] = project.root.glob("reports/**/events.jsonl")
+    lanes = read_events(log.parent, summary).lanes
+    assert {lane.node: [each.role for each in lane.displayed()] for lane in lanes} == {
+        "n1": ["running", "completed"],
+        "web1": ["not started", "running", "down", "running"],
+    }
+
+
+@pytest.mark.parametrize(
+    ("on", "expected"),
+    [
+        ("sim", []),
+        pytest.param("local", ["waiting for db1 to be ready"], marks=pytest.mark.process),
+    ],
+)
+def test_a_slow_start_names_the_awaited_nodes_once(
+    project: Project, monkeypatch: pytest.MonkeyPatch, on: str, expected: list[str]
+) -> None:
+    events: list[dict[str, Any]] = []
+    monkeypatch.setattr(start_waiter, "NOTICE_AFTER", 0.01)
+    monkeypatch.setattr(running, "Options", partial(Options, progress=events.append))
+    project.run(
+        service("slow", START=0.5) + service("app") + "cluster db { nodes 1 of slow as db1 }\n"
+        "cluster web { nodes 1 of app as web1; depends on db }",
+        "expect ready(web)",
+        on,
+    )
+    assert [each["text"] for each in events if each.get("milestone")] == expected

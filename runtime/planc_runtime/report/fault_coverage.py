@@ -17,7 +17,7 @@ from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 NO_ROLE = "no known role"
 LINKS = "links"
 """The role that is shown for a fault without a target node."""
-GONE = ("down", "paused")
+GONE = ("down", "paused", "completed")
 """The states whose columns come last in the table."""
 
 

@@ -7,7 +7,7 @@ them into gapless segments, which the timeline and the fault coverage table shar
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
@@ -20,6 +20,9 @@ ROUNDED = 1e-6
 """The tolerance in seconds between a time in the event log and the same time in a summary."""
 DOWN = "down"
 PAUSED = "paused"
+COMPLETED = "completed"
+NOT_STARTED = "not started"
+RUNNING = "running"
 UNKNOWN = "unknown"
 """The role of a running node that has no roles or does not respond."""
 
@@ -66,6 +69,20 @@ class Lane:
         """Return the node's segment just before a time."""
         before = time - ROUNDED
         return next((s for s in self.segments if s.start < before <= s.end), None)
+
+    def displayed(self) -> list[Segment]:
+        """Return the segments with the names that the timeline shows.
+
+        A node that never had a role is simply running, and its first start does not end an outage.
+        """
+        has_roles = any(s.role not in (DOWN, PAUSED, COMPLETED, UNKNOWN) for s in self.segments)
+        found = [
+            replace(each, role=RUNNING) if each.role == UNKNOWN and not has_roles else each
+            for each in self.segments
+        ]
+        if found and found[0].role == DOWN and not found[0].detail:
+            found[0] = replace(found[0], role=NOT_STARTED)
+        return found
 
 
 @dataclass(slots=True)
@@ -134,7 +151,8 @@ def _segments(
         at = float(event["t"])
         if event.get("kind") == "node":
             down = "" if event.get("state") in ("running", "paused") else DOWN
-            changes.append((at, "state", down, str(event.get("proof", ""))))
+            state = COMPLETED if event.get("completed") else down
+            changes.append((at, "state", state, str(event.get("proof", ""))))
         elif event.get("kind") == "status":
             role = event.get("role") or ""
             changes.append((at, "role", str(role), _fields(event.get("fields"))))

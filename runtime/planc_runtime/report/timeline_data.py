@@ -98,7 +98,7 @@ def _data(
             {
                 "node": lane.node,
                 "service": lane.service,
-                "segments": [[s.start, s.end, s.role, s.detail] for s in lane.segments],
+                "segments": [[s.start, s.end, s.role, s.detail] for s in lane.displayed()],
                 **({"versions": lane.versions} if lane.versions else {}),
                 **({"restarts": lane.restarts} if lane.restarts else {}),
             }

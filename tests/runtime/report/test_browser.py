@@ -205,6 +205,20 @@ def test_logs_scroll_to_the_clicked_time(page: Any, tmp_path: Path) -> None:
     assert plot.locator(".pin").evaluate("line => line.style.left") != pinned
 
 
+def test_replicas_with_long_names_have_distinct_labels(page: Any, tmp_path: Path) -> None:
+    names = ["booking_api1", "booking_api2", "shop_orders_worker_1", "shop_emails_worker_1"]
+    scenario = summary(**failed(nodes=[NodeSummary(name=name) for name in names]))
+    scenario.write(tmp_path / scenario.plan / "scenarios" / "test_it")
+    assemble(tmp_path)
+    page.goto((tmp_path / scenario.plan / "index.html").as_uri())
+    labels = page.locator("svg text.label.node")
+    labels.first.wait_for()
+    assert labels.all_text_contents() == names
+    page.set_viewport_size({"width": 390, "height": 800})
+    sync_api.expect(labels.first).to_contain_text("…")
+    assert len(set(labels.all_text_contents())) == len(names)
+
+
 def test_a_log_that_holds_markup_stays_text(page: Any, tmp_path: Path) -> None:
     evil = "</script><script>document.title = 'taken'</script><img src=x onerror=alert(1)>"
     open_page(page, many(tmp_path, 100, logs=3, line=evil))

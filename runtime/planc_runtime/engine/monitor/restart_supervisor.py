@@ -54,7 +54,7 @@ class RestartSupervisor:
         if node.starts != incarnation:
             return
         if node.completed:
-            node.emit_state("the job completed with exit status 0")
+            node.emit_state("the job completed with exit status 0", completed=True)
         self._exits.check(node)
         if not node.restarting:
             return

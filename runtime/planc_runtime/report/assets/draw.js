@@ -52,6 +52,8 @@ const CALM = new Set(["follower", "replica", "slave", "backup", "standby", "runn
 
 function roleClass(role) {
   if (role === "down" || role === "paused" || role === "unknown") return role;
+  if (role === "completed") return role;
+  if (role === "not started") return "not-started";
   if (STRONG.has(role)) return "leader";
   if (CALM.has(role)) return "follower";
   return role === "candidate" ? "candidate" : "other";
@@ -61,4 +63,19 @@ function shorten(text, pixels, letter = 6.3) {
   const room = Math.floor(pixels / letter);
   if (text.length <= room) return text;
   return room < 3 ? "" : `${text.slice(0, room - 1)}…`;
+}
+
+// Shorten a name in the middle, because replicas differ at its end. If another name would then look
+// the same, show the part at which the two differ.
+function shortenName(name, names, pixels, letter) {
+  const room = Math.floor(pixels / letter);
+  if (name.length <= room || room < 5) return shorten(name, pixels, letter);
+  const tail = Math.floor((room - 1) / 2);
+  const cut = (text) => `${text.slice(0, room - 1 - tail)}…${text.slice(-tail)}`;
+  const alike = names.filter((other) => other !== name && other.length > room && cut(other) === cut(name));
+  if (!alike.length) return cut(name);
+  let from = 0;
+  while (alike.every((other) => other[from] === name[from])) from += 1;
+  const end = name.match(/\d{0,2}$/)[0];
+  return `…${name.slice(from, Math.min(from + room - 2 - end.length, name.length - end.length))}…${end}`;
 }

@@ -5,6 +5,8 @@ const STEPS = 20;
 const FAULT = 21;
 const LANE = 26;
 const VERSION = 14;
+const NAME_LETTER = 8;
+const NAME_MARGIN = 16;
 const VERSION_COLOURS = 4;
 const FAMILIES = ["process", "network", "clock", "disk", "resource", "honesty"];
 
@@ -44,6 +46,8 @@ class Lanes {
     for (const lane of data.lanes) this.tops.push(this.tops.at(-1) + LANE + (lane.versions ? VERSION : 0));
     this.versions = [...new Set(data.lanes.flatMap((lane) => (lane.versions || []).map(([, , name]) => name)))];
     this.height = this.tops.at(-1) + 6;
+    this.names = data.lanes.map((lane) => lane.node);
+    this.gutterWidth = Math.max(0, ...this.names.map((name) => name.length)) * NAME_LETTER + NAME_MARGIN;
     this.name = `h${Math.random().toString(36).slice(2, 8)}`;
     this.element = svg("svg", { class: "lanes", "aria-hidden": "true" });
   }
@@ -67,12 +71,12 @@ class Lanes {
   gutter(view) {
     const label = (y, text, kind) =>
       svg("text", { x: view.left - 10, y, class: `label ${kind}`, "text-anchor": "end" }, text);
-    const room = view.left - 16;
+    const room = view.left - NAME_MARGIN;
     const found = [label(AXIS - 8, shorten(this.data.unit, room, 5.6), "small")];
     found.push(label(AXIS + 13, "plan", "small"));
     if (this.rows) found.push(label(this.faultTop + 14, "faults", "small"));
     this.data.lanes.forEach((lane, n) => {
-      found.push(label(this.tops[n] + 17, shorten(lane.node, room, 7.4), "node"));
+      found.push(label(this.tops[n] + 17, shortenName(lane.node, this.names, room, NAME_LETTER), "node"));
       if (lane.versions) found.push(label(this.tops[n] + LANE + 7, "version", "small"));
     });
     return found;

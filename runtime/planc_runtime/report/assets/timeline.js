@@ -79,7 +79,7 @@ class Timeline {
     const width = this.plot.clientWidth;
     if (!width) return;
     this.width = width;
-    this.view.left = width < 620 ? 62 : 104;
+    this.view.left = clamp(this.lanes.gutterWidth, width < 620 ? 62 : 104, Math.max(104, Math.round(width / 4)));
     this.view.width = width - this.view.left - EDGE;
     const colours = palette();
     this.lanes.draw(this.view, colours, width);
