@@ -24,6 +24,7 @@ from planc.hunt.trial_generator import TrialGenerator
 from planc.hunt.trial_result import TrialResult, TrialViolation
 from planc.project.project import Project, write_modules
 from planc.runner.report_dir import scratch_dir
+from planc.scaffold.system_project import starters
 from planc.syntax import nodes as n
 
 ROOT = Path(__file__).parents[2]
@@ -197,3 +198,15 @@ def test_a_finding_omits_variables_that_only_the_original_faults_used(read):
     [base] = read("let old = n1\n" + LOAD_WITH_CRASH.replace("crash n1", "crash old"))
     assert "let old" in print_plan(Trial(base, base.own_schedule, 3000, 1))
     assert "let old" not in print_plan(Trial(base, (), 3000, 1))
+
+
+def test_a_trial_uses_an_extended_cluster_of_a_bundled_library(project):
+    (project / "plans/small.plan").write_text(starters()["etcd"].read_text())
+    write_modules(Project.find().generate([]))
+    [base] = load_base_scenarios(Project.find(), ["plans/small.plan"], backend="local")
+
+    text = print_plan(Trial(base, base.own_schedule, 3000, 1))
+
+    assert 'use "planc/etcd"' in text
+    plan = PlanFile("plans/hunt.plan", text)
+    assert "def test_" in compile_plan(Project.find(), plan, project / "test_it.py")

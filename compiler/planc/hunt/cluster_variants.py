@@ -48,6 +48,7 @@ def collect_cluster_variants(
             if (
                 isinstance(cluster, m.Cluster)
                 and cluster.span.path == plan.path
+                and cluster.name in declarations  # An extension is not a complete declaration.
                 and _differs_only_in_amounts(cluster)
             ):
                 node, services = declarations[cluster.name], frozenset(cluster.node_services)
