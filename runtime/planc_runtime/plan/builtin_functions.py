@@ -88,16 +88,16 @@ def _list_files(node: NodeView, pattern: str) -> list[str]:
 
 
 def endpoint_of(node: NodeView, port: str | None) -> str:
-    """Return `ip:port`, or `[ip]:port` for IPv6. `port` defaults to the node's first port."""
+    """Return `ip:port`, or `[ip]:port` for IPv6. None selects the node's default port."""
     host, number = host_and_port(node, port)
     return f"[{host}]:{number}" if ":" in host else f"{host}:{number}"
 
 
 def host_and_port(node: NodeView, port: str | None) -> tuple[str, int]:
-    """Return the host and port number of a node. `port` defaults to the node's first port."""
+    """Return the host and port number of a node. None selects the node's default port."""
     ports = node.placement.ports
     number = port_number(ports, None if port is None else str(port))
-    if number is None:
+    if number is None or (port is None and len(ports) > 1 and not node.prefers_first_port):
         raise Missing(f"{node.name} has no port {port}; it has {', '.join(ports) or 'none'}")
     return node.host, number
 
@@ -113,7 +113,7 @@ def _scheme(node: NodeView, port: str | None) -> str:
 
 
 def uses_tls(node: NodeView, port: str | None) -> bool:
-    """Return whether a port of a node uses TLS. `port` defaults to the node's first port."""
+    """Return whether a port of a node uses TLS. None selects the node's default port."""
     ports = node.placement.ports
     return port_number(ports, port) in [ports[name] for name in node.tls if name in ports]
 

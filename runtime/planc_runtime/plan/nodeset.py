@@ -39,6 +39,10 @@ class NodeView(Protocol):
         """The address for requests. It is IPv6 if the service supports only IPv6."""
 
     @property
+    def prefers_first_port(self) -> bool:
+        """True if the ports come from Compose or an image, where the first is the default."""
+
+    @property
     def tls(self) -> tuple[str, ...]:
         """The names of the ports that use TLS."""
 

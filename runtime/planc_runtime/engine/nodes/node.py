@@ -170,6 +170,10 @@ class ClusterNode:
         return False
 
     @property
+    def prefers_first_port(self) -> bool:
+        return self.service.compose is not None or self.service.container is not None
+
+    @property
     def tls(self) -> tuple[str, ...]:
         return self.service.tls
 
