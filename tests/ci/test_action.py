@@ -68,6 +68,7 @@ def test_every_input_is_used_and_every_output_is_made() -> None:
         assert f'echo "{name}=' in RUNS[step]
 
 
+@pytest.mark.nightly
 def test_a_clean_project(action: Action) -> None:
     for name in ("check", "drift", "lint", "diff"):
         step = action.run(name)
@@ -107,6 +108,7 @@ def test_every_kind_of_drift_is_reported(action: Action) -> None:
     assert "file=generated/test_small.py" in step.out
 
 
+@pytest.mark.nightly
 def test_lint_fails_the_job(action: Action) -> None:
     change(action.project, "let one = 1", "let one = 1\n  let two = 2")
     action.run("check")
@@ -115,6 +117,7 @@ def test_lint_fails_the_job(action: Action) -> None:
     assert "::warning file=plans/small.plan" in step.out
 
 
+@pytest.mark.nightly
 def test_a_pull_request_gets_a_comment(action: Action) -> None:
     """From a clone of depth 1, as actions/checkout makes it: the base is fetched."""
     change(action.project, "  expect one == 1\n", "")
@@ -134,6 +137,7 @@ def test_a_pull_request_gets_a_comment(action: Action) -> None:
     assert "::warning file=plans/small.plan,line=8," in step.out
 
 
+@pytest.mark.nightly
 def test_a_comparison_that_fails_the_job_still_comments(action: Action) -> None:
     change(action.project, "\n  expect one == 1", "")
     action.inputs = {"against": "main", "fail-on": "weaker"}
@@ -151,6 +155,7 @@ def test_a_missing_base_is_reported(action: Action) -> None:
     assert "comment" not in step.outputs
 
 
+@pytest.mark.nightly
 def test_a_run_leaves_reports_and_a_summary(action: Action) -> None:
     action.inputs = {"on": "sim", "paths": "plans/small.plan", "arguments": "--seed 7"}
     step = action.run("run")

@@ -31,6 +31,7 @@ def test_every_job_inherits_a_template() -> None:
     assert GITLAB[".planc-findings"]["artifacts"]["reports"]["codequality"] == REPORT
 
 
+@pytest.mark.nightly
 def test_findings_are_reports(repository: Path) -> None:
     for job in ("planc:check", "planc:lint"):
         done = run_job(job, repository)
@@ -45,6 +46,7 @@ def test_findings_are_reports(repository: Path) -> None:
     assert issue["location"] == {"path": "plans/small.plan", "lines": {"begin": 5, "end": 5}}
 
 
+@pytest.mark.nightly
 def test_a_merge_request_is_compared(repository: Path, tmp_path: Path) -> None:
     git(repository, "checkout", "-q", "-b", "topic")
     plan = repository / "plans/small.plan"
@@ -62,6 +64,7 @@ def test_a_merge_request_is_compared(repository: Path, tmp_path: Path) -> None:
     assert "weaker" in done.stdout
 
 
+@pytest.mark.nightly
 def test_a_run_leaves_junit(repository: Path) -> None:
     done = run_job("planc:run", repository, PLANC_ON="sim")
     assert done.returncode == 0, done.stdout + done.stderr

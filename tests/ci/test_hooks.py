@@ -71,6 +71,7 @@ def test_the_manifest_is_valid(tmp_path: Path) -> None:
     assert IDS == ["planc-fmt", "planc-check", "planc-lint", "planc-compile"]
 
 
+@pytest.mark.nightly
 def test_a_good_change_is_committed(hooked: Path) -> None:
     plan = hooked / "plans/small.plan"
     plan.write_text(plan.read_text().replace("10ms", "20ms"))
@@ -88,6 +89,7 @@ def test_unrelated_files_run_no_hook(hooked: Path) -> None:
     assert set(results.values()) == {"Skipped"}
 
 
+@pytest.mark.nightly
 def test_formatting_is_fixed_and_can_be_staged_again(hooked: Path) -> None:
     plan = hooked / "plans/small.plan"
     wanted = plan.read_text()
@@ -98,6 +100,7 @@ def test_formatting_is_fixed_and_can_be_staged_again(hooked: Path) -> None:
     assert plan.read_text() == wanted
 
 
+@pytest.mark.nightly
 def test_an_error_is_not_committed(hooked: Path) -> None:
     plan = hooked / "plans/small.plan"
     plan.write_text(plan.read_text().replace("wait 10ms", "wait 10"))
@@ -106,6 +109,7 @@ def test_an_error_is_not_committed(hooked: Path) -> None:
     assert "did you mean" in said
 
 
+@pytest.mark.nightly
 def test_a_stale_module_is_not_committed(hooked: Path) -> None:
     plan = hooked / "plans/small.plan"
     plan.write_text(plan.read_text().replace("10ms", "20ms"))

@@ -177,6 +177,7 @@ scenario "here" {
 """
 
 
+@pytest.mark.nightly
 @pytest.mark.system
 @pytest.mark.usefixtures("brought")
 def test_scenarios_may_name_a_plugin_backend(planc: Planc, project: Path) -> None:
@@ -208,6 +209,7 @@ def test_suggestions_for_an_unknown_backend_include_plugins(planc: Planc) -> Non
     assert "did you mean `moon`?" in done.err
 
 
+@pytest.mark.nightly
 @pytest.mark.system
 def test_a_run_passes_a_plugin_backend_to_the_runtime(project: Path, brought: Path) -> None:
     """Only the run imports the module, and it reports the exception."""

@@ -34,6 +34,7 @@ async def main(node):
 """
 
 
+@pytest.mark.nightly
 @pytest.mark.process
 def test_a_scenario_takes_the_first_backend_that_runs_it(project, planc):
     (project / "plans/greeter.py").write_text(GREETER)

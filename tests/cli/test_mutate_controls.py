@@ -68,6 +68,7 @@ def test_a_surviving_expectation_is_reported_everywhere_and_can_be_replayed(regi
     assert "--seed 7 --control error-responses:load=no,lines=10" in replayed.out
 
 
+@pytest.mark.nightly
 def test_a_run_under_a_control_feeds_neither_baselines_nor_trends(register, planc):
     planc("run", "-k", "fast", "--control", "slowdown:delay=5ms,from=start")
 
@@ -97,6 +98,7 @@ def test_wrong_options_are_explained(project, planc, command, message):
     assert message in done.err
 
 
+@pytest.mark.nightly
 @pytest.mark.system
 def test_a_campaign_that_tests_nothing_is_not_clean(register, planc, monkeypatch):
     monkeypatch.delenv("PLANC_REQUIRE_SYSTEMS", raising=False)

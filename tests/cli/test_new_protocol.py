@@ -94,6 +94,7 @@ def insert_before(path: Path, marker: str, text: str) -> None:
     path.write_text(source[:start] + text + source[start:])
 
 
+@pytest.mark.nightly
 def test_four_files_add_a_protocol_to_fmt_diff_and_run(tmp_path: Path) -> None:
     source, project = tmp_path / "source", tmp_path / "project"
     for package in (planc, planc_grammar, planc_runtime, planc_vocabulary):

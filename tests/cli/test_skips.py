@@ -25,6 +25,7 @@ scenario "needs a process" {
 """
 
 
+@pytest.mark.nightly
 @pytest.mark.process
 def test_only_undeclared_skips_fail_the_gate(project: Path, planc: Planc) -> None:
     (project / "plans/small.plan").write_text(PLAN)

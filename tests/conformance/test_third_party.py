@@ -51,6 +51,7 @@ def _run(folder: Path, change: str, *options: str) -> "subprocess.CompletedProce
     return subprocess.run(command, cwd=folder, capture_output=True, text=True)
 
 
+@pytest.mark.nightly
 def test_a_plugin_backend_can_run_the_suite(tmp_path: Path) -> None:
     ended = _run(tmp_path, "pass")
     assert ended.returncode == 0, ended.stdout

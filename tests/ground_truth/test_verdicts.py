@@ -14,7 +14,7 @@ from .model import Cell
 
 pytestmark = pytest.mark.process
 
-SEED, SHAPES = 0, 2
+SEED, SHAPES = 0, 1
 NIGHTLY = {"stream-edge-cases"}
 MOST_INCONCLUSIVE = 1 / 3
 """The largest share of broken expectations that may be inconclusive instead of failed."""

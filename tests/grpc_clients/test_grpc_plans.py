@@ -142,6 +142,7 @@ def test_a_missing_extra_is_named(project: Path, monkeypatch: pytest.MonkeyPatch
     assert found.endswith("pip install 'planc[grpc]'")
 
 
+@pytest.mark.nightly
 def test_only_the_used_messages_are_part_of_the_plan(
     project: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -281,6 +282,7 @@ def test_tokens_of_etcd(project: Path) -> None:
     assert result.verdict == "passed", result.because
 
 
+@pytest.mark.nightly
 @pytest.mark.system
 @pytest.mark.parametrize(
     "scenario",

@@ -135,6 +135,7 @@ def address(request, project, monkeypatch):
         yield cluster.scheduler_address
 
 
+@pytest.mark.nightly
 @pytest.mark.process
 def test_plans_run_on_workers_and_make_one_report(project, planc, address) -> None:
     for name, value in (("first", 1), ("second", 2)):

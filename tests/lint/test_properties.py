@@ -26,6 +26,7 @@ REPOSITORY = Path(__file__).parents[2]
 FIXABLE = [name for name in NAMES if all_rules()[name].fixable]
 
 
+@pytest.mark.nightly
 @QUICK
 @given(plan_texts())
 def test_any_plan_is_linted(text: str) -> None:
@@ -125,6 +126,7 @@ def test_python_that_cannot_be_read_is_left_alone(text: str, tmp_path: Path) -> 
     assert not linted.found
 
 
+@pytest.mark.nightly
 def test_our_own_plans_have_nothing_to_report() -> None:
     plans = [path.relative_to(REPOSITORY).as_posix()
              for path in sorted((REPOSITORY / "plans").rglob("*.plan"))]  # fmt: skip

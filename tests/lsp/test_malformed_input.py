@@ -56,6 +56,7 @@ def look(wire: Wire, uri: str, text: str) -> None:
     wire.call("workspace/symbol", query="")
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("config", CONFIGS, ids=["tag", "plug-in", "bomb", "outside", "nested"])
 def test_nothing_runs(tmp_path: Path, config: str) -> None:
     plan, ran = hostile(tmp_path, config)
@@ -68,6 +69,7 @@ def test_nothing_runs(tmp_path: Path, config: str) -> None:
     assert not ran.exists()
 
 
+@pytest.mark.nightly
 @pytest.mark.skipif(not hasattr(os, "mkfifo"), reason="the system has no named pipes")
 def test_nothing_hangs(tmp_path: Path) -> None:
     plan, _ = hostile(tmp_path, "backend: sim\n")

@@ -11,6 +11,7 @@ from lsp.conftest import LIBRARY, PLAN, Editor
 pytestmark = [pytest.mark.process, pytest.mark.asyncio]
 
 
+@pytest.mark.nightly
 async def test_diagnostics_follow_edits(editor: Editor) -> None:
     file = editor.open(PLAN.replace("client  kv", "client  kw"))
     assert any(code.startswith("PLC02") for code in await file.codes())
@@ -18,6 +19,7 @@ async def test_diagnostics_follow_edits(editor: Editor) -> None:
     assert not any(code.startswith("PLC") for code in await file.codes())
 
 
+@pytest.mark.nightly
 async def test_an_incomplete_line_does_not_hide_other_diagnostics(editor: Editor) -> None:
     file = editor.open(PLAN.replace("wait 3s", "wait").replace("keys    5", "keys    5s"))
     codes = await file.codes()

@@ -84,6 +84,7 @@ def test_a_file_that_is_not_utf_8(tmp_path: Path) -> None:
         assert len(wire.about("documentSymbol", uri)) > 3
 
 
+@pytest.mark.nightly
 @pytest.mark.system
 def test_ten_megabytes(tmp_path: Path) -> None:
     plan = project(tmp_path)
@@ -119,6 +120,7 @@ def test_two_folders_are_two_projects(tmp_path: Path) -> None:
         assert {each["location"]["uri"] for each in positions} == {first, second}
 
 
+@pytest.mark.nightly
 @pytest.mark.system
 def test_two_editors_in_one_folder(tmp_path: Path) -> None:
     plan = project(tmp_path)
@@ -153,6 +155,7 @@ def test_each_request_gets_one_response_even_if_cancelled(tmp_path: Path) -> Non
 # --- shutdown ---
 
 
+@pytest.mark.nightly
 @pytest.mark.system
 def test_exit_statuses_follow_the_protocol(tmp_path: Path) -> None:
     with session(tmp_path) as wire:

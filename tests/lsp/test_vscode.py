@@ -15,6 +15,7 @@ FOLDER = Path(__file__).parents[2] / "grammar" / "editors" / "vscode"
 INSTALLED = (FOLDER / "node_modules" / "@vscode" / "vsce").is_dir()
 
 
+@pytest.mark.nightly
 @pytest.mark.skipif(
     shutil.which("npx") is None or not INSTALLED,
     reason=f"needs npm, and: npm ci --prefix {FOLDER.relative_to(FOLDER.parents[2])}",

@@ -19,6 +19,7 @@ def plan() -> m.Plan:
     return found["plans/everything.plan"]
 
 
+@pytest.mark.nightly
 def test_a_plan_survives_json(plan: m.Plan) -> None:
     assert m.Plan.from_json(plan.to_json()) == plan
 

@@ -200,6 +200,7 @@ def test_the_checks_of_a_plan_are_not_mutated(planc: Planc, project: Path) -> No
     assert covered_lines.helper_files(Compiled((plan,)), shop) == {"plans/checks.py"}
 
 
+@pytest.mark.nightly
 @pytest.mark.process
 @pytest.mark.usefixtures("project")
 def test_mutants_are_run_and_reported(planc: Planc, project: Path) -> None:

@@ -39,6 +39,7 @@ def run(reports: Path, *what: str, on: str = "sim") -> dict[str, str]:
     return {each["title"]: each["verdict"] + each["because"] for each in found}
 
 
+@pytest.mark.nightly
 @pytest.mark.process
 def test_healthy_systems_pass(tmp_path: Path) -> None:
     verdicts = run(tmp_path, "plans/guarantees")

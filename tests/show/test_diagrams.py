@@ -190,6 +190,7 @@ def diagrams(pictures: Diagrams) -> list[str]:
     return re.findall(r"```mermaid\n(.*?)\n```", mermaid.render(pictures), re.DOTALL)
 
 
+@pytest.mark.nightly
 @pytest.mark.system
 def test_mermaid_reads_every_diagram(drawn: Diagrams, mermaid: Parse) -> None:
     wanted = diagrams(drawn)
@@ -316,6 +317,7 @@ def test_times_are_written_as_times_of_day() -> None:
         "00:00:00.000", "00:01:30.250", "01:00:00.000"]  # fmt: skip
 
 
+@pytest.mark.nightly
 @pytest.mark.system
 def test_a_multi_day_timeline_uses_dates(mermaid: Parse) -> None:
     bars = [Bar("load", "run", 0.0, 108_000.0), Bar("fault", "crash n1", 90_000.0, 97_200.0)]

@@ -9,6 +9,7 @@ from tests.soak.cycles import MARK, soak
 pytestmark = pytest.mark.system
 
 
+@pytest.mark.nightly
 def test_clusters_with_faults_leave_nothing_behind(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -125,6 +125,7 @@ def test_a_plan_gives_the_tree_that_lark_gives(path: Path) -> None:
     assert_same_result(terminals_of(path.read_text("utf-8")))
 
 
+@pytest.mark.nightly
 @MANY
 @given(plan_texts(), st.randoms(use_true_random=False))
 def test_a_plan_with_moved_tokens_is_rejected_where_lark_rejects_it(

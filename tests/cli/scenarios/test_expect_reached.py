@@ -37,6 +37,7 @@ async def main(node):
 """
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("backend", ["sim", "local"])
 def test_a_printed_line_is_all_it_takes(project: Path, planc: Planc, backend: str) -> None:
     (project / "plans/small.plan").write_text(PLAN)

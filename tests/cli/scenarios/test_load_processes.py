@@ -71,6 +71,7 @@ def run(tmp_path, monkeypatch, planc):
     return run
 
 
+@pytest.mark.nightly
 @pytest.mark.system
 def test_processes_share_keys_and_counts_and_repeat_no_value(run):
     done, history = run("run filling\nrun many, beside for 500ms\nrun asking")
@@ -84,6 +85,7 @@ def test_processes_share_keys_and_counts_and_repeat_no_value(run):
     assert len({each.value for each in history.of_operation("whose")} - {os.getpid()}) == 2
 
 
+@pytest.mark.nightly
 @pytest.mark.system
 def test_an_aborted_load_keeps_its_operations(run):
     steps = """run many for 1min {

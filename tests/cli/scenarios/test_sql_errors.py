@@ -79,6 +79,7 @@ def connect(password="", port=0):
 """
 
 
+@pytest.mark.nightly
 def test_each_names_its_line_the_response_and_a_fix(project: Path, planc: Planc) -> None:
     (project / "plans/small.plan").write_text(PLAN)
     (project / "plans/guarded.py").write_text(DRIVER)
@@ -96,6 +97,7 @@ def test_each_names_its_line_the_response_and_a_fix(project: Path, planc: Planc)
     assert "1 passed" in said
 
 
+@pytest.mark.nightly
 def test_a_missing_driver_is_named_with_its_package(project: Path, planc: Planc) -> None:
     text = PLAN.partition("scenario")[0]
     (project / "plans/small.plan").write_text(f'{text}scenario "a" {{ call strange.read("a") }}\n')
@@ -142,6 +144,7 @@ def connect(**files):
 """
 
 
+@pytest.mark.nightly
 def test_certificates_and_columns_that_are_not_there(project: Path, planc: Planc) -> None:
     (project / "plans/small.plan").write_text(SECURED)
     (project / "plans/secured.py").write_text(SECURED_DRIVER)

@@ -77,6 +77,7 @@ schedule flat {
 """
 
 
+@pytest.mark.nightly
 def test_exactly_the_anomalies_that_are_named_may_happen(project: Path, planc: Planc) -> None:
     (project / "plans/small.plan").write_text(PLAN)
     done = planc("run", "--on", "local")

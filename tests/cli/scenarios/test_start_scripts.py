@@ -26,6 +26,7 @@ def server(folder, whose):
     (folder / "server").chmod(0o755)
 
 
+@pytest.mark.nightly
 def test_the_needed_program_comes_first(project, planc, monkeypatch):
     server(project / "plans/bin", "the project's")
     server(project / "system", "the system's")

@@ -103,6 +103,7 @@ def scopes(line: Line, word: str) -> str:
     raise AssertionError(f"no {word!r} in {[text for text, _ in line]}")
 
 
+@pytest.mark.nightly
 def test_highlighting_agrees_with_the_parser() -> None:
     """Patterns can only guess contextual keywords, but the guess must work on real plans."""
     texts = [path.read_text("utf-8") for path in PLANS]

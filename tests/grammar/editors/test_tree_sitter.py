@@ -72,6 +72,7 @@ def test_examples_of_the_reference(entry: Any, parse: Parse) -> None:
     assert list(wrong(parse(entry.plan))) == []
 
 
+@pytest.mark.nightly
 @settings(max_examples=60, deadline=None, suppress_health_check=list(HealthCheck))
 @given(text=plan_texts())
 def test_generated_plans(text: str, parse: Parse) -> None:

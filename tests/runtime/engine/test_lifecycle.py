@@ -95,6 +95,7 @@ def test_ctrl_c_heals_and_stops_everything_and_does_not_pass(project: Any) -> No
     assert (project.root / "reports/index.html").exists()
 
 
+@pytest.mark.nightly
 @pytest.mark.system
 def test_a_killed_run_leaves_no_node_and_no_passed_scenario(project: Any) -> None:
     process = begin(project, FOREVER, "local")
@@ -220,6 +221,7 @@ store = planc.cluster("store", planc.nodes(1, tool))  # tiny.plan:3
     assert summary.verdict is ScenarioVerdict.PASSED, summary.because
 
 
+@pytest.mark.nightly
 @pytest.mark.system
 def test_faults_are_injected_into_real_nodes_like_simulated_ones(project: Any) -> None:
     path = project.scenario(

@@ -42,9 +42,9 @@ def test_a_cluster_has_the_links_that_its_plan_gives_it(
     laid: list[tuple[list[tuple[str, str]], LinkRule]] = []
     impair = Network.impair
 
-    def spy(self: Network, pairs: Any, rule: LinkRule) -> Any:
-        laid.append((sorted(pairs), rule))
-        return impair(self, pairs, rule)
+    def spy(self: Network, links: Any, rule: LinkRule, ports: Any = None) -> Any:
+        laid.append(([(link.source, link.target) for link in links], rule))
+        return impair(self, links, rule, ports)
 
     monkeypatch.setattr(Network, "impair", spy)
     path = project.scenario("await s.wait(0.1)")

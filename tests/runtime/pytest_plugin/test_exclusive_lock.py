@@ -25,6 +25,7 @@ def scenario(number, tag, signs):
     """
 
 
+@pytest.mark.nightly
 def test_an_exclusive_scenario_has_no_neighbour(project, planc):
     kinds = [("exclusive", "[]"), ("other", "()")] * 2
     (project / "plans/notes.py").write_text(NOTE)

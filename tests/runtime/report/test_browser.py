@@ -272,6 +272,7 @@ def test_printing_uses_the_light_theme(page: Any, found: Path, tmp_path: Path) -
     assert page.locator("details.scenario:not([open])").count() == 1, "as it was before"
 
 
+@pytest.mark.nightly
 def test_a_hundred_thousand_operations_open_and_zoom(page: Any, tmp_path: Path) -> None:
     plot = open_page(page, many(tmp_path, MANY))
     before = plot.locator("canvas").screenshot()

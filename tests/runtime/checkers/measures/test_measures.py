@@ -297,7 +297,13 @@ def test_the_interval_of_a_slope_holds_the_true_one_as_often_as_it_says(alike: f
 def test_every_measure_is_available_by_name() -> None:
     readings = {"n1": [(float(t), 1.0) for t in range(10)]}
     timeline = Timeline(0, 10, [FaultWindow("crash", 4, 5)])
-    operations = [*steady(0, 10), op(1, "write", "x", "v", at=(1, 1.1))]
+    subscriber = {"workload": "load/subscribers"}
+    operations = [
+        *steady(0, 10),
+        op(2, "follow", at=(0, 0), extra={"kind": "connect"}, **subscriber),
+        op(1, "write", "x", "v", at=(1, 1.1)),
+        op(2, "follow", at=(1.2, 1.2), value="v", extra={"kind": "delivery"}, **subscriber),
+    ]
     for name in MEASURES:
         assert measured(name, operations, timeline, readings=readings).value is not None, name
     with pytest.raises(ValueError, match="there is no measure 'beauty'"):

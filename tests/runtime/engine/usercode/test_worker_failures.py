@@ -260,6 +260,7 @@ def test_a_status_function_that_raises_is_named_with_its_line(user_code: Any) ->
     assert "ValueError: the reason (own.py:3)" in json.dumps(summary.model_dump(mode="json"))
 
 
+@pytest.mark.nightly
 def test_an_overloaded_worker_is_not_blamed_on_the_system(user_code: Any) -> None:
     """Each response waits for the other clients' computation, not for the system."""
     module = """

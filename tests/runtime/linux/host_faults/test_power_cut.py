@@ -112,6 +112,7 @@ def drawn(seed: int) -> list[str]:
     return lines
 
 
+@pytest.mark.nightly
 def test_generated_scripts_end_alike_on_both(run: RunWatched, tmp_path: Path) -> None:
     scripts = {f"s{seed}": drawn(seed) for seed in range(60)}
 

@@ -182,6 +182,7 @@ int main(void) {
 """
 
 
+@pytest.mark.nightly
 def test_threads_that_read_the_clock_all_the_time_survive(run: Run, compiled: Compiled) -> None:
     async def main(stage: Stage) -> None:
         program = compiled(SPINNING)

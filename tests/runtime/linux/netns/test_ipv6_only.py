@@ -55,6 +55,7 @@ scenario "it serves" {{
 """
 
 
+@pytest.mark.nightly
 @pytest.mark.system
 @pytest.mark.usefixtures("lab")
 def test_a_service_of_ipv6_alone_is_tested_like_any_other(tmp_path: Path) -> None:
@@ -82,6 +83,7 @@ async def main(node):
 """
 
 
+@pytest.mark.nightly
 @pytest.mark.system
 @pytest.mark.usefixtures("lab")
 def test_a_python_service_can_choose_to_use_only_ipv6(tmp_path: Path) -> None:

@@ -93,6 +93,7 @@ def wait_until(done: Callable[[], bool], what: str) -> None:
         time.sleep(0.01)
 
 
+@pytest.mark.nightly
 def test_worlds_come_and_go_without_a_trace(mode: str, tmp_path: Path) -> None:
     from planc_runtime.backends.local.backend import LocalBackend
     from planc_runtime.interfaces.backend import Settings

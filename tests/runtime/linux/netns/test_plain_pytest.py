@@ -106,6 +106,7 @@ def verdicts(folder: Path) -> dict[str, str]:
 EXPECTED = {"first": "passed", "second": "passed", "third, which fails": "failed"}
 
 
+@pytest.mark.nightly
 def test_workers_of_xdist_do_not_see_each_other(project: Path) -> None:
     """Both scenarios have nodes of the same names, addresses and ports, and cut the same link."""
     ended = run_pytest(project, "-n", "2")
@@ -113,12 +114,14 @@ def test_workers_of_xdist_do_not_see_each_other(project: Path) -> None:
     assert verdicts(project) == EXPECTED, ended.stdout
 
 
+@pytest.mark.nightly
 def test_one_scenario_can_be_chosen(project: Path) -> None:
     ended = run_pytest(project, "-k", "second")
     assert ended.returncode == 0, ended.stdout
     assert verdicts(project) == {"second": "passed"}
 
 
+@pytest.mark.nightly
 def test_the_debugger_opens_where_a_scenario_failed(project: Path) -> None:
     ended = run_pytest(project, "-k", "third", "--pdb", typed="p 6 * 7\nc\n")
     assert "(Pdb)" in ended.stdout, ended.stdout
@@ -126,6 +129,7 @@ def test_the_debugger_opens_where_a_scenario_failed(project: Path) -> None:
     assert verdicts(project) == {"third, which fails": "failed"}
 
 
+@pytest.mark.nightly
 def test_nodes_are_measured_without_a_wrapper(project: Path) -> None:
     ended = run_pytest(project, "-k", "first", "--planc-coverage")
     assert ended.returncode == 0, ended.stdout

@@ -226,6 +226,7 @@ def test_threads_of_a_client_come_from_its_host(play: Play) -> None:
     play(main)
 
 
+@pytest.mark.nightly
 def test_worlds_come_and_go_without_a_trace(play: Play) -> None:
     async def main(scene: ClusterFixture) -> None:
         world: Any = scene.world
