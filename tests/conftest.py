@@ -46,7 +46,9 @@ def pytest_configure(config: pytest.Config) -> None:
         signal.signal(signal.SIGINT, signal.default_int_handler)
     # Child processes import the same modules, so write their bytecode during collection.
     sys.dont_write_bytecode = False
-    config.pluginmanager.register(host_overload)
+    # .ci/interpreters runs some tests without the extra `test`.
+    if config.pluginmanager.hasplugin("rerunfailures"):
+        config.pluginmanager.register(host_overload)
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -25,7 +25,14 @@ STORIES = {
     for page, blocks in pages().items()
     if any(block.language == "console" and block.is_run for block in blocks)
 }
-SLOW = {"docs/index.md", "docs/how-to/test-a-compose-stack.md", "docs/how-to/write-a-fault.md"}
+SLOW = {
+    "docs/index.md",
+    "docs/tutorial.md",
+    "docs/how-to/come-from-another-tool.md",
+    "docs/how-to/test-a-compose-stack.md",
+    "docs/how-to/test-a-go-server.md",
+    "docs/how-to/write-a-fault.md",
+}
 SCHEMAS = {"workflow": "vendor.github-workflows", ".gitlab-ci.yml": "vendor.gitlab-ci"}
 """The check-jsonschema schema for each kind of CI file, by a part of the file's name."""
 

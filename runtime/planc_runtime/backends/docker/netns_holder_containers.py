@@ -125,12 +125,12 @@ class NetworkHolders:
                 # A container that joins this network gets these names too.
                 "Hostname": settings.hostname or node,
                 "Domainname": settings.domainname or "",
-                "NetworkDisabled": True,
                 "HostConfig": {
                     "CapDrop": ["ALL"],
                     "IpcMode": "none",
                     "LogConfig": {"Type": "none"},
                     "Mounts": [host_image_builder.bind_mount(self._names, target=launcher.FOLDER)],
+                    # `NetworkDisabled` is faster, but leaves the node without statistics.
                     "NetworkMode": "none",
                     # Its program makes one system call.
                     "SecurityOpt": ["seccomp=unconfined"],

@@ -2,6 +2,7 @@
 
 import asyncio
 import errno
+import gc
 import os
 import resource
 import signal
@@ -29,8 +30,12 @@ async def _never(world: Any) -> None:
 def few_files() -> Iterator[None]:
     """Leave this process a handful of file descriptors."""
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    used = len(os.listdir("/proc/self/fd"))
-    resource.setrlimit(resource.RLIMIT_NOFILE, (used + 7, hard))
+    # The limit applies to the numbers of descriptors, and earlier tests leave gaps between those.
+    gc.collect()
+    free = [os.open(os.devnull, os.O_RDONLY) for _ in range(8)]
+    for descriptor in free:
+        os.close(descriptor)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (max(free) + 1, hard))
     yield
     resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard))
 
