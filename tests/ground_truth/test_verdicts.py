@@ -14,7 +14,9 @@ from .model import Cell
 
 pytestmark = pytest.mark.process
 
-SEED, SHAPES = 0, 1
+SEED, SHAPES = 0, 2
+LARGE = {"isolation", "register", "replicated", "sequential", "windows"}
+"""The families with so many behaviours that CI has time for only one shape of each."""
 NIGHTLY = {"stream-edge-cases"}
 MOST_INCONCLUSIVE = 1 / 3
 """The largest share of broken expectations that may be inconclusive instead of failed."""
@@ -28,10 +30,11 @@ MOST_INCONCLUSIVE = 1 / 3
     ],
 )
 def test_no_verdict_contradicts_the_truth(family, tmp_path):
+    shapes = 1 if family.name in LARGE else SHAPES
     found = {
         behaviour: [
             each
-            for cell in cells(family, behaviour, SEED, SHAPES)
+            for cell in cells(family, behaviour, SEED, shapes)
             for each in compare(cell, tmp_path)
         ]
         for behaviour in family.behaviours

@@ -133,16 +133,23 @@ while True:
 
 
 @pytest.mark.parametrize("drift", [0.5, -0.5])
-def test_a_drifting_clock_gains_or_loses_and_never_jumps(run: Run, drift: float) -> None:
+def test_a_drifting_clock_gains_or_loses_without_jumps_after_its_injection(
+    run: Run, drift: float
+) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.python("n1", DRIFTING)
+        began = time.monotonic()
         lease = await stage.world.set_clock("n1", ClockRule(drift=drift))
+        injection = time.monotonic() - began
         assert "timers are not affected" in lease.evidence.proof
         log = node.placement.log
-        after = len(lines(log)) + 1
+        after = len(lines(log)) + 2
         first = (await new_lines(log, after))[0]
         last = (await new_lines(log, after + 20))[0]
-        assert not [line for line in lines(log) if line.startswith("backwards")]
+        # The drift counts from the request, so a process gets the part until its patch in one step.
+        steps = [float(line.split()[1]) for line in lines(log) if line.startswith("backwards")]
+        assert len(steps) <= 1
+        assert sum(steps) <= max(0.0, -drift) * injection
         assert (float(last) - float(first)) / drift > 0.2
         await lease.heal()
         await eventually(lambda: abs(float(lines(log)[-1]) - truth()) < 0.2)
