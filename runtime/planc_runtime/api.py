@@ -239,6 +239,7 @@ from planc_runtime.plan.scenario import (
     for_values,
     scenario,
 )
+from planc_runtime.plan.target_builders import pods, release
 from planc_runtime.plan.upgrades import roll_back, upgrade, version
 
 
@@ -438,6 +439,7 @@ __all__ = [
     "pick",
     "plan",
     "plant",
+    "pods",
     "python",
     "quantity",
     "query",
@@ -448,6 +450,7 @@ __all__ = [
     "recovery",
     "redis",
     "refuse",
+    "release",
     "reorder",
     "repeat",
     "repeat_every",

@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from planc_runtime.interfaces.container import Container
+from planc_runtime.interfaces.targets import Pods, Release
 from planc_runtime.plan.compose_reference import ComposeReference
 from planc_runtime.plan.compound_expr import Either
 from planc_runtime.plan.entities import (
@@ -213,10 +214,23 @@ def cluster(
     after_ready: Callable[[Expr], Any] | None = None,
     depends: Sequence[Dependency] = (),
     aliases: Sequence[str] = (),
+    pods: Pods | None = None,
+    release: Release | None = None,
+    addresses: Sequence[Any] = (),
 ) -> Cluster:
     """Declare the nodes of a cluster. `set` overrides parameters of their services."""
     return Cluster(
-        name, members, set or {}, links, retransmit, after_ready, tuple(depends), tuple(aliases)
+        name,
+        members,
+        set or {},
+        links,
+        retransmit,
+        after_ready,
+        tuple(depends),
+        tuple(aliases),
+        pods,
+        release,
+        tuple(addresses),
     )
 
 

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.interfaces.container import Container
+from planc_runtime.interfaces.targets import Pods, Release
 from planc_runtime.plan.compose_reference import ComposeReference
 from planc_runtime.plan.expr import Expr
 from planc_runtime.plan.flows import Flow, FlowCall
@@ -172,6 +173,11 @@ class Cluster(Expr):
     depends: tuple[Dependency, ...] = ()
     aliases: tuple[str, ...] = ()
     """Additional DNS names that resolve to its nodes."""
+    pods: Pods | None = None
+    """The pods that are its nodes on the backend `kubernetes`."""
+    release: Release | None = None
+    addresses: tuple[Any, ...] = ()
+    """The running servers that are its nodes on the backend `external`."""
 
     def value(self, scope: Scope) -> NodeSet:
         return scope.system().cluster(self.name)

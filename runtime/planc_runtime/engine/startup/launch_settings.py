@@ -19,7 +19,6 @@ from planc_runtime.engine.nodes.program_lookup import (
 )
 from planc_runtime.engine.nodes.template_rendering import (
     number,
-    plain,
     render_argv,
     render_template,
     render_templates,
@@ -28,7 +27,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.container_rendering import render_container
 from planc_runtime.engine.startup.copied_file_reader import copies_of
 from planc_runtime.engine.startup.image_preparation import prepare_images
-from planc_runtime.engine.startup.planted_bug_selection import planted
+from planc_runtime.engine.startup.planted_bug_selection import parameters, planted
 from planc_runtime.engine.startup.run_as_user import as_user
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.time_limit import TimeLimit
@@ -81,7 +80,7 @@ class LaunchBuilder:
         peers: tuple[Peer, ...],
     ) -> Launch:
         plant = planted(service, self.config.options.plants)
-        params = _parameters(settings, service, plant, self.context.scope())
+        params = parameters(settings, service, plant, self.context.scope())
         info = NodeInfo(
             name=node.name,
             address=node.placement.address,
@@ -196,18 +195,6 @@ def _cwd(path: str, folder: Path, root: Path) -> Path:
     """Resolve a directory like other paths: from the service's file, then from the root."""
     from_root = not (folder / path).exists() and (root / path).is_dir()
     return (root if from_root else folder) / path
-
-
-def _parameters(
-    settings: Mapping[str, Any], service: Service, plant: PlantedBug | None, scope: Scope
-) -> dict[str, Any]:
-    """Return a service's parameters. A planted bug overrides the cluster, which overrides the
-    service.
-    """
-    chosen: dict[str, Any] = dict(service.params)
-    chosen.update({name: v for name, v in settings.items() if name in service.params})
-    chosen.update(plant.params if plant else {})
-    return {name: plain(value, scope) for name, value in chosen.items()}
 
 
 def template_variables(node: ClusterNode, info: NodeInfo) -> dict[str, Any]:

@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from planc_runtime.engine.nodes.template_rendering import plain
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.compound_expr import Text
 from planc_runtime.plan.entities import PlantedBug, Service
 from planc_runtime.plan.expr import describe
+from planc_runtime.plan.scope import Scope
 
 
 def planted(service: Service, wanted: Sequence[str]) -> PlantedBug | None:
@@ -37,6 +39,18 @@ def _merged(setting: str, by_bug: Mapping[str, Mapping[str, Any]]) -> dict[str, 
                     help="plant them in separate runs",
                 )
     return {name: value for name, (_, value) in first.items()}
+
+
+def parameters(
+    settings: Mapping[str, Any], service: Service, plant: PlantedBug | None, scope: Scope
+) -> dict[str, Any]:
+    """Return a service's parameters. A planted bug overrides the cluster, which overrides the
+    service.
+    """
+    chosen: dict[str, Any] = dict(service.params)
+    chosen.update({name: v for name, v in settings.items() if name in service.params})
+    chosen.update(plant.params if plant else {})
+    return {name: plain(value, scope) for name, value in chosen.items()}
 
 
 def check_plant(config: ScenarioConfig) -> None:
