@@ -122,6 +122,8 @@ def _accepting(function: Callable[..., Any], renames: Renames) -> Callable[..., 
     """Return a function that also accepts the former names of keyword parameters."""
 
     def wrapper(*args: Any, **keywords: Any) -> Any:
+        if not keywords:
+            return function(*args)
         return function(*args, **{renames.get(key, key): each for key, each in keywords.items()})
 
     vars(wrapper).update(__wrapped__=function, former_keywords=tuple(renames))

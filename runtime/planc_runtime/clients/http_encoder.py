@@ -80,6 +80,8 @@ class RequestEncoder:
         if method in ("HEAD", "CONNECT") or not set(varies) <= set(parameters):
             return None
         at = parameters.index(varies[0]) if len(varies) == 1 else None
+        constant = None if varies else ""
+        ending = b"" if body else _with_body(method, b"", b"")
 
         def to(host: str) -> Callable[[Arguments], bytes | None]:
             prefixes = template.prefixes.setdefault(host, {})
@@ -92,25 +94,21 @@ class RequestEncoder:
                 head, path = heads[0], template.path(scope)
                 if head.chunked or head.closes or _PATH.fullmatch(path) is None:
                     return None
-                begin = f"{method} {path} HTTP/1.1\r\n".encode() + head.lines
-                return begin if body else _with_body(method, begin, b"")
+                return f"{method} {path} HTTP/1.1\r\n".encode() + head.lines + ending
 
-            def begun(args: Arguments) -> bytes | None:
-                names = dict(zip(parameters, args, strict=True))
-                value = None if at is None else args[at]
-                if type(value) is not str:
-                    # Only strings are cached, because 1, 1.0 and true are the same dict key.
-                    return prefix(names)
+            def begun(key: str) -> bytes | None:
                 if len(prefixes) >= _MAX_CACHED_HEADS:
                     prefixes.clear()
-                begin = prefixes[value] = prefix(names)
+                begin = prefixes[key] = prefix({varies[0]: key} if varies else {})
                 return begin
 
             def request(args: Arguments) -> bytes | None:
-                if at is None or type(value := args[at]) is not str or value not in prefixes:
-                    begin = begun(args)
+                key = constant if at is None else args[at]
+                # Only strings are cached, because 1, 1.0 and true are the same dict key.
+                if type(key) is str:
+                    begin = prefixes[key] if key in prefixes else begun(key)
                 else:
-                    begin = prefixes[value]
+                    begin = prefix(dict(zip(parameters, args, strict=True)))
                 if begin is None or body is None:
                     return begin
                 body_bytes = body(args)

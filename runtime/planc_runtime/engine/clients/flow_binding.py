@@ -54,15 +54,23 @@ def _step(
     if step.until is not None:
         until, statuses = compile_expr(step.until, scope.view)[0], statuses_in(step.until)
         poll = Poll(until, statuses, float(step.every), float(step.within))
-    functions = [compile_expr(each, scope.view)[0] for each in step.arguments]
     return CallStep(
         step.operation,
-        lambda names: tuple([function(names) for function in functions]),
+        _arguments([compile_expr(each, scope.view)[0] for each in step.arguments]),
         step.name,
         client.operations[step.operation].meaning.verb not in READ_ONLY,
         poll,
         bool(_response_fields(client, step.until)),
     )
+
+
+def _arguments(
+    functions: list[Callable[[clients.Scope], Any]],
+) -> Callable[[clients.Scope], clients.Arguments]:
+    if len(functions) == 1:
+        (only,) = functions
+        return lambda names: (only(names),)
+    return lambda names: tuple([function(names) for function in functions])
 
 
 def _violation(condition: Any, scope: Scope) -> Callable[[clients.Scope], str | None]:
