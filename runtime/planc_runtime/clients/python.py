@@ -65,6 +65,7 @@ class PythonTransport:
         self._spec = spec
         self._threads = threads
         self._on_error = on_error
+        self._addresses: dict[str, str] = {}
         self._instances: dict[str, _Instance] = {}
         self._closing: set[asyncio.Task[None]] = set()
         self.sent = True
@@ -128,6 +129,11 @@ class PythonTransport:
 
         Raises ConstructorFailed or CannotRun.
         """
+        address = endpoint.address
+        if self._addresses.get(endpoint.node, address) != address:
+            # The node has been replaced, and its instance would keep using the old address.
+            await self.drop(endpoint)
+        self._addresses[endpoint.node] = address
         if endpoint.node not in self._instances:
             assert self._spec.python is not None
             instance = _Instance(self._spec.python, self._threads())

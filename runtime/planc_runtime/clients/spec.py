@@ -5,6 +5,7 @@ Plan expressions have become plain functions.
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
@@ -47,6 +48,18 @@ class Endpoint:
     @property
     def scheme(self) -> str:
         return "http" if self.tls is None else "https"
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class MovingEndpoint(Endpoint):
+    """An endpoint whose address is looked up at each use. See `Placement.address_link`."""
+
+    address_link: str = ""
+
+    def __getattribute__(self, name: str) -> Any:
+        if name == "address":
+            return os.readlink(self.address_link)
+        return object.__getattribute__(self, name)
 
 
 @dataclass(frozen=True, slots=True)

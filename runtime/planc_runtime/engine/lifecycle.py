@@ -28,6 +28,7 @@ from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.engine.statements.interpreter import Interpreter
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.verdicts.crash_loops import CrashLoops
+from planc_runtime.engine.verdicts.hand_back_check import check_hand_back
 from planc_runtime.engine.verdicts.scenario_verdict import (
     OutOfTime,
     ScenarioOutcome,
@@ -132,6 +133,7 @@ class Lifecycle:
         self.recorder.emit("scenario", phase="check")
         await self.interpreter.check_invariants()
         await self.crash_loops.check()
+        await check_hand_back(self.topology.world, self.config.declaration, self.recorder.summary)
         self.outcome.conclude()
         with writing(self.config.folder):
             await self.controls.finish()

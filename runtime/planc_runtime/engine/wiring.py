@@ -237,7 +237,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         certificates.for_probes,
         group_names.set_listed,
     )
-    placer = NodePlacer(topology, context, listener, config.folder.absolute() / "logs")
+    placer = NodePlacer(topology, context, listener, config.folder.absolute() / "logs", config)
     node_starter = NodeStarter(config, topology, context, commands, waiter)
     cluster_starter = ClusterStarter(topology, observer, injectors, node_starter)
     launcher = ClusterLauncher(

@@ -42,6 +42,9 @@ class Placement:
     """The log file, if the backend keeps it on this host. The engine uses only `Node.log`."""
     address6: str | None = None
     """An additional IPv6 address. None if the world lacks the capability `ipv6`."""
+    address_link: Path | None = None
+    """If the address can change: a local symbolic link whose target is the current address. Unlike
+    memory, it is shared with the processes that generate load."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -140,7 +140,10 @@ class ClientFactory:
             secured = client.tls is not None or uses_tls(node, client.port)
             tls_config = self.certificates.for_client(client, name) if secured else None
             place = node.name, node.host, port, node.ip6
-            found.append(clients.Endpoint(*place, leads, data, tls_config, **_settings(node)))
+            settings, kind = _settings(node), clients.Endpoint
+            if (link := node.placement.address_link) is not None:
+                settings["address_link"], kind = str(link), clients.MovingEndpoint
+            found.append(kind(*place, leads, data, tls_config, **settings))
         if not found:
             raise CannotRun(f"no node has the port {client.port!r} of client {client.name!r}")
         return found

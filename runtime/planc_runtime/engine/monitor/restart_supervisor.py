@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 from collections.abc import Callable, Sequence
 
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits, describe_exit
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.state.notifier import Notifier
 from planc_runtime.errors import CannotRun, PlancError
+from planc_runtime.interfaces.node import NodeState
+
+_RETRY = 0.1
 
 
 class RestartSupervisor:
@@ -25,8 +29,10 @@ class RestartSupervisor:
         """Supervise the incarnation that has just started."""
         node.restarts.since = self._now()
         self._restarted.notify_all()
-        if not self._closed and (node.service.job or node.service.restart.when != "no"):
-            task = asyncio.create_task(self._supervise(node), name=f"supervise {node.name}")
+        has_policy = node.service.job or node.service.restart.when != "no"
+        if not self._closed and (has_policy or node.external):
+            work = self._follow(node) if node.external else self._supervise(node)
+            task = asyncio.create_task(work, name=f"supervise {node.name}")
             node.restarts.waiting = task
             self._tasks.add(task)
             task.add_done_callback(self._tasks.discard)
@@ -47,6 +53,24 @@ class RestartSupervisor:
         for task in tasks:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
+
+    async def _follow(self, node: ClusterNode) -> None:
+        """Record the exit of an external node, and the start that its orchestrator then makes."""
+        incarnation = node.starts
+        status = await node.node.wait_exit()
+        crashed = node.state is NodeState.CRASHED
+        if node.starts != incarnation or node.killed:
+            return
+        self._exits.check(node)
+        if not crashed:
+            node.forget()
+            node.emit_state(f"{node.name} is being replaced")
+        reason = f"restarted by its orchestrator after {describe_exit(status)}" if crashed else ""
+        while node.starts == incarnation and not (node.killed or node.held_down):
+            # A start gives up after a while, but a fault may keep the node down for longer.
+            with contextlib.suppress(CannotRun):
+                await node.begin_incarnation(reason)
+            await asyncio.sleep(_RETRY)
 
     async def _supervise(self, node: ClusterNode) -> None:
         incarnation, restarts = node.starts, node.restarts

@@ -10,12 +10,15 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.interfaces.backend import World
+from planc_runtime.interfaces.external_nodes import ExitCause, ExternalNode
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.node import NodeState
 from planc_vocabulary.faults import FAULTS
 
 GRACE_PERIOD = 2.0
 """Seconds after a fault is healed in which it may still explain an exit."""
+PROBE_GRACE_PERIOD = 45.0
+"""The same for a liveness probe: its default period, and the default time to shut down."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,6 +88,12 @@ class UnexpectedExits:
         for fault in reversed(self._faults.all):
             if node in fault.nodes and _can_kill(fault, now):
                 return f"under `{fault.record.name}`"
+        if isinstance(node.node, ExternalNode) and node.node.exit_cause is ExitCause.PROBE:
+            # A probe may depend on other nodes, so a fault on any node can make it fail.
+            for record in reversed([fault.record for fault in self._faults.all]):
+                recent = record.end is None or now <= record.end + PROBE_GRACE_PERIOD
+                if recent and record.hold is not InjectionStatus.SKIPPED:
+                    return f"probably ended by its liveness probe under `{record.name}`"
         return ""
 
 

@@ -22,6 +22,7 @@ from planc_runtime.engine.nodes.picklable_snapshots import (
 from planc_runtime.engine.nodes.probe_client import ProbeClient, ProbeFailed
 from planc_runtime.engine.nodes.restart_state import Restarts
 from planc_runtime.errors import CannotRun
+from planc_runtime.interfaces.external_nodes import ExternalNode
 from planc_runtime.interfaces.fault_evidence import (
     Evidence,
     InjectionStatus,
@@ -85,6 +86,8 @@ class ClusterNode:
         """The name after `as`, which its replicas share."""
         self.service = service
         self.node = node
+        self.external = isinstance(node, ExternalNode)
+        """True if something other than planc starts and restarts its program."""
         self.launch: Launch | None = None
         self._listener = listener
         self.log_path = log_path
@@ -161,7 +164,7 @@ class ClusterNode:
     @property
     def restarting(self) -> bool:
         """True if it has exited by itself, and its restart policy will start it again."""
-        if self.state is not NodeState.CRASHED or self.killed or self.held_down:
+        if self.state is not NodeState.CRASHED or self.killed or self.held_down or self.external:
             return False
         return self.restarts.applies(self.service.restart, self.node.exit_status)
 
@@ -328,6 +331,8 @@ class ClusterNode:
             with contextlib.suppress(OSError):
                 self.logged_before = self.log.size()
         evidence = await self.node.start(launch)
+        if self.external and self.host != self.placement.address:
+            self.switch_address(self.placement.address)
         # Until now, an observer must see the previous incarnation as killed rather than crashed.
         self.killed = False
         if evidence.hold is not InjectionStatus.SKIPPED:

@@ -47,8 +47,7 @@ class ClusterLauncher:
         """Start clusters concurrently. Raises CannotRun or NotSupported."""
         world, placed = self.topology.world, self.topology.clusters
         depends = dependencies_of(clusters)
-        for cluster in clusters:
-            placed[cluster.name] = await self.placer.place_cluster(cluster)
+        await self.placer.place(clusters)
         for cluster in clusters:
             self.launch_builder.prepare_launches(cluster, placed[cluster.name])
         nodes = [node for cluster in clusters for node in placed[cluster.name]]

@@ -75,7 +75,7 @@ class GroupNames:
 
     def _world(self) -> ServesNames | None:
         world = self.topology.world
-        resolves = "fail_names" in world.capabilities
+        resolves = not world.capabilities.isdisjoint({"fail_names", "names"})
         return world if resolves and isinstance(world, ServesNames) else None
 
     def _not_supported(self) -> NotSupported:

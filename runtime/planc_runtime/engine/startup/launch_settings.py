@@ -54,7 +54,8 @@ class LaunchBuilder:
         programs.
         """
         peers = tuple(_peer(node) for node in nodes)
-        check_needs(dict.fromkeys(node.service for node in nodes), self.config, self.world)
+        services = dict.fromkeys(node.service for node in nodes if not node.external)
+        check_needs(services, self.config, self.world)
         for node in nodes:
             node.tls_files = self.certificates.paths(node)
             node.launch = self._launch(node, node.service, cluster.settings, peers)
@@ -62,14 +63,16 @@ class LaunchBuilder:
 
     async def prepare_images(self, launches: Iterable[tuple[ClusterNode, Launch | None]]) -> None:
         """Build and pull the images of launches, outside the scenario's timeout."""
-        by_host = {node.machine: launch for node, launch in launches if launch is not None}
+        by_host = {
+            node.machine: launch for node, launch in launches if launch and not node.external
+        }
         with self.time_limit.suspended():
             await prepare_images(by_host, self.config, self.world)
 
     def launch_of(self, node: ClusterNode, service: Service, settings: Mapping[str, Any]) -> Launch:
         """Return the launch of another version of a prepared node. Raises NotInstalled."""
         assert node.launch is not None
-        check_needs([service], self.config, self.world)
+        check_needs([] if node.external else [service], self.config, self.world)
         return self._launch(node, service, settings, node.launch.info.peers)
 
     def _launch(
@@ -98,6 +101,9 @@ class LaunchBuilder:
         tls_files = self.certificates.files(node)
         scope = self.context.scope().with_names(**template_variables(node, info))
         folder = self.config.root / service.folder
+        if node.external:
+            # Clients take their credentials from the environment that the plan states.
+            return Launch(info, env=render_templates(service.env, scope), service=service.name)
         argv = self._argv(service, plant, scope)
         return Launch(
             info=info,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -10,10 +10,14 @@ from typing import Any
 from planc_runtime.engine.nodes.node import ClusterNode, NodeListener
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import OBSERVER, TESTER, Topology
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.startup.target_rendering import render_target
 from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.backend import ReportsMissing, World
-from planc_runtime.interfaces.node import Placement
+from planc_runtime.interfaces.external_nodes import AttachesClusters
+from planc_runtime.interfaces.node import Node, Placement
 from planc_runtime.plan.entities import Cluster, Nodes
 from planc_runtime.plan.expr import ErrorExpr
 from planc_runtime.plan.scope import Scope
@@ -29,19 +33,30 @@ class NodePlacer:
     context: EvalContext
     listener: NodeListener
     log_folder: Path
+    config: ScenarioConfig
 
-    async def place_cluster(self, cluster: Cluster) -> list[ClusterNode]:
-        """Reserve an address and directories for every node of a cluster, including spare nodes."""
+    async def place(self, clusters: Sequence[Cluster]) -> None:
+        """Add clusters to the topology, with an address and directories for every node."""
+        if not isinstance(self.topology.world, AttachesClusters):
+            for cluster in clusters:
+                self.topology.clusters[cluster.name] = await self._place_cluster(cluster)
+            return
+        placed: dict[str, list[ClusterNode]] = {}
+
+        async def place_one(cluster: Cluster) -> None:
+            placed[cluster.name] = await self._place_cluster(cluster)
+
+        # A release may need another one in order to start.
+        await run_concurrently(map(place_one, clusters))
+        self.topology.clusters |= {cluster.name: placed[cluster.name] for cluster in clusters}
+
+    async def _place_cluster(self, cluster: Cluster) -> list[ClusterNode]:
+        named = list(_node_names(cluster, self.context.scope()))
+        machines = {self._reserve_host(name, cluster): members for name, members in named}
         placed: list[ClusterNode] = []
-        for name, members in _node_names(cluster, self.context.scope()):
-            taken = (
-                name in self.topology.node_hosts
-                or name in self.topology.hosts
-                or name in (OBSERVER, TESTER)
-            )
-            machine = f"{cluster.name}-{name}" if taken else name
-            self.topology.node_hosts.add(machine)
-            created = await self.topology.world.create_node(machine, dict(members.service.ports))
+        for (name, members), machine, created in zip(
+            named, machines, await self._create(cluster, machines), strict=True
+        ):
             node = ClusterNode(
                 name,
                 cluster.name,
@@ -58,6 +73,36 @@ class NodePlacer:
             node.settings = cluster.settings
             placed.append(node)
         return placed
+
+    def _reserve_host(self, name: str, cluster: Cluster) -> str:
+        taken = (
+            name in self.topology.node_hosts
+            or name in self.topology.hosts
+            or name in (OBSERVER, TESTER)
+        )
+        machine = f"{cluster.name}-{name}" if taken else name
+        self.topology.node_hosts.add(machine)
+        return machine
+
+    async def _create(self, cluster: Cluster, machines: Mapping[str, Nodes]) -> Sequence[Node]:
+        world = self.topology.world
+        created: dict[str, Node] = {}
+
+        async def create(machine: str) -> None:
+            created[machine] = await world.create_node(
+                machine, dict(machines[machine].service.ports)
+            )
+
+        if not isinstance(world, AttachesClusters):
+            for machine in machines:
+                await create(machine)
+            return list(created.values())
+        if cluster.pods is not None or cluster.addresses:
+            target = render_target(cluster, list(machines), self.config, self.context.scope())
+            if (attached := await world.attach(target)) is not None:
+                return attached
+        await run_concurrently(map(create, machines))
+        return [created[machine] for machine in machines]
 
 
 def _ip6(placement: Placement, world: World) -> Any:

@@ -72,7 +72,7 @@ class NodeStarter:
 
     async def _set_up(self, node: ClusterNode) -> None:
         """Run the service's set-up command, once, before the node's first start."""
-        if node.service.setup is None or node.launch is None or node.starts:
+        if node.service.setup is None or node.launch is None or node.starts or node.external:
             return
         if self.topology.world.name == "sim":
             if node.service.command is not None:
