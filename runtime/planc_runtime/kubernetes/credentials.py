@@ -1,0 +1,99 @@
+"""The address and credentials of an API server, from a kubeconfig context or a service account."""
+
+from __future__ import annotations
+
+import logging
+import os
+import ssl
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from planc_runtime.errors import CannotRun
+
+SERVICE_ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
+
+
+async def _anonymous() -> str | None:
+    return None
+
+
+@dataclass(frozen=True)
+class Credentials:
+    server: str
+    tls: ssl.SSLContext | None = None
+    authorization: Callable[[], Awaitable[str | None]] = field(default=_anonymous, repr=False)
+    """Returns the `Authorization` header. It is called per request, because tokens expire."""
+    tls_server_name: str | None = None
+    proxy: str | None = field(default=None, repr=False)
+
+
+def service_account_credentials() -> Credentials:
+    """Return the credentials of this pod, without the slow import of kubernetes_asyncio."""
+    host, port = os.environ["KUBERNETES_SERVICE_HOST"], os.environ["KUBERNETES_SERVICE_PORT"]
+
+    async def authorization() -> str:
+        return "Bearer " + (SERVICE_ACCOUNT / "token").read_text(encoding="ascii").strip()
+
+    return Credentials(
+        f"https://[{host}]:{port}" if ":" in host else f"https://{host}:{port}",
+        ssl.create_default_context(cafile=SERVICE_ACCOUNT / "ca.crt"),
+        authorization,
+    )
+
+
+async def context_credentials(context: str) -> Credentials:
+    """Return the credentials of a named context. The current context is never used."""
+    from kubernetes_asyncio.client import Configuration
+    from kubernetes_asyncio.config.kube_config import KubeConfigLoader, KubeConfigMerger
+
+    # The library's messages quote whole kubeconfig entries and the output of credential
+    # plug-ins, so neither its log nor the text of its exceptions is shown.
+    logging.getLogger("kubernetes_asyncio").setLevel(logging.CRITICAL)
+    paths = os.environ.get("KUBECONFIG") or "~/.kube/config"
+    try:
+        files = KubeConfigMerger(paths)
+        names = [each["name"] for each in files.config.value["contexts"]] if files.config else []
+    except Exception as error:
+        raise CannotRun(
+            f"cannot read the kubeconfig {paths} ({type(error).__name__})",
+            help="`kubectl config get-contexts` shows what is wrong with it",
+        ) from None
+    if context not in names:
+        raise CannotRun(
+            f"the kubeconfig {paths} has no context {context!r}",
+            help=f"its contexts are {', '.join(names)}" if names else "set KUBECONFIG to its path",
+        )
+
+    def unusable(error: Exception) -> CannotRun:
+        return CannotRun(
+            f"cannot load the credentials of context {context!r} ({type(error).__name__})",
+            help=f"`kubectl --context {context} version` shows what is wrong with them",
+        )
+
+    loaded = Configuration()
+    try:
+        loader = KubeConfigLoader(
+            files.config, context, config_base_path=None, config_persister=files.save_changes
+        )
+        await loader.load_and_set(loaded)
+        tls = ssl.create_default_context(cafile=loaded.ssl_ca_cert)
+        if loaded.cert_file:
+            tls.load_cert_chain(loaded.cert_file, loaded.key_file)
+    except Exception as error:
+        raise unusable(error) from None
+    # Python 3.13 rejects the certificate authorities of many clusters, which kubectl accepts.
+    tls.verify_flags &= ~ssl.VERIFY_X509_STRICT
+    if not loaded.verify_ssl:
+        tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
+
+    async def authorization() -> str | None:
+        if hasattr(loader, "exec_plugin_expiry") or loader.provider:
+            try:
+                await loader.load_and_set(loaded)
+            except Exception as error:
+                raise unusable(error) from None
+        token = loaded.api_key.get("BearerToken")
+        return str(token).strip() if token else None
+
+    return Credentials(loaded.host, tls, authorization, loaded.tls_server_name, loaded.proxy)
