@@ -15,11 +15,16 @@ from importlib.machinery import ModuleSpec, PathFinder
 from pathlib import Path
 
 DRIVER_EXTRAS = {
+    "aio_pika": "rabbitmq",
+    "aiokafka": "kafka",
     "nats": "nats",
     "psycopg": "sql",
+    "pymongo": "mongodb",
     "pymysql": "sql",
 }
 """The extra of planc that provides each driver of the bundled libraries."""
+_INSTALLERS = {"maven::kafka": "python -m planc_libraries.kafka_install"}
+"""The commands for servers that neither Debian nor conda-forge has."""
 _ELF_MAGIC = b"\x7fELF"
 
 
@@ -64,6 +69,8 @@ def _expand(folder: Path, path: str) -> list[Path]:
 
 def install_package(package: str) -> str:
     """Return the command that installs a system package. `CHANNEL::NAME` is a conda package."""
+    if package in _INSTALLERS:
+        return _INSTALLERS[package]
     return f"{'micromamba' if '::' in package else 'apt'} install {package}"
 
 

@@ -82,6 +82,19 @@ def of_redis(env: Mapping[str, str], command: Sequence[str]) -> Credentials:
     return Credentials(password=password)
 
 
+def of_mongodb(env: Mapping[str, str]) -> Credentials:
+    def variable(name: str) -> str:
+        return env.get(f"MONGO_INITDB_ROOT_{name}") or env.get(f"MONGODB_INITDB_ROOT_{name}", "")
+
+    return Credentials(variable("USERNAME"), variable("PASSWORD"))
+
+
+def of_rabbitmq(env: Mapping[str, str]) -> Credentials:
+    """The database is the virtual host."""
+    defaults = {"USER": "guest", "PASS": "guest", "VHOST": "/"}
+    return Credentials(*(env.get(f"RABBITMQ_DEFAULT_{k}") or v for k, v in defaults.items()))
+
+
 def of_driver(driver: str, env: Mapping[str, str]) -> Credentials:
     """Return the credentials for a SQL driver. They are empty if its database is not known."""
     name = driver.lower()
