@@ -46,3 +46,14 @@ class Inconclusive(PlancError):
 
 class StepFailed(PlancError):
     """A step failed, so the rest of the scenario cannot run."""
+
+
+class OverBudget(PlancError):
+    """The nodes exceeded the run's budget in a livelock or a message storm. This is a failure."""
+
+    def __init__(
+        self, message: str, evidence: list[str], data: dict[str, object], *, help: str
+    ) -> None:
+        super().__init__(message, help=help)
+        self.evidence = evidence
+        self.data = data

@@ -48,6 +48,7 @@ class Config:
         removed: Mapping[str, tuple[int, str]] | None = None,
         hunt: Mapping[str, Any] | None = None,
         pytest: str = "project",
+        budget: Mapping[str, float | str] | None = None,
     ) -> None:
         self.plans = plans
         self.generated = generated
@@ -63,6 +64,8 @@ class Config:
         """Deleted plans and plan directories, each with its line number and reason."""
         self.hunt = hunt or {}
         """`faults`, `without`, `down` and `vary`, which limit what a hunt may do."""
+        self.budget = budget or {}
+        """The limits of each simulated run that differ from the defaults."""
         self.lint = lint or {}
         """`select` and `ignore` list rule names. `plugins` lists entry points with more rules."""
 

@@ -7,7 +7,7 @@ from typing import Annotated, Any, Literal
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field
 
 from planc.config.percentage_type import Share
-from planc_vocabulary import limits
+from planc_vocabulary import limits, run_budget
 from planc_vocabulary.severities import SEVERITIES
 
 
@@ -148,6 +148,26 @@ class HuntSettings(Section):
     """Service parameters or `nodes`, each with a range such as `1..64`."""
 
 
+def _budget_amount(value: Any) -> float | str:
+    # YAML reads `off` as false.
+    if value is False or value == run_budget.OFF:
+        return run_budget.OFF
+    if isinstance(value, bool) or not isinstance(value, (int, float)) or not 0 < value < 1e18:
+        raise ValueError("must be a positive number, or `off`")
+    return value
+
+
+BudgetAmount = Annotated[Any, AfterValidator(_budget_amount)]
+
+
+class BudgetSettings(Section):
+    """The budget of each simulated run. `RunBudget` has the defaults."""
+
+    events: BudgetAmount = None
+    cpu_seconds: BudgetAmount = None
+    memory_mib: BudgetAmount = None
+
+
 class ComposeSettings(Section):
     allow: list[Annotated[str, AfterValidator(_host_access)]] = Field(default_factory=list)
     """The kinds of access to the host that Compose services may have."""
@@ -162,6 +182,7 @@ class File(RunSettings):
     backends: dict[NonEmptyString, dict[str, Any]] = Field(default_factory=dict)
     lint: Lint = Lint()
     hunt: HuntSettings = HuntSettings()
+    budget: BudgetSettings = BudgetSettings()
     compose: ComposeSettings = ComposeSettings()
     removed: dict[Removed, NonEmptyString] = Field(default_factory=dict)
     """Deleted plans or plan directories, each with the reason for deleting it."""

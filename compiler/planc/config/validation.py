@@ -11,6 +11,7 @@ from pydantic import BaseModel, ValidationError
 
 from planc.config import CONFIG, FOLDERS, PLAIN, ConfigError
 from planc.config.schema import (
+    BudgetSettings,
     ComposeSettings,
     File,
     Gates,
@@ -29,6 +30,7 @@ _UNKNOWN_KEY_MESSAGES: Mapping[type[BaseModel], str] = {
     Gates: "is not a gate",
     Lint: "is not a `planc lint` setting",
     ComposeSettings: "is not a Compose setting",
+    BudgetSettings: "is not a budget setting",
     HuntSettings: "is not a `planc hunt` setting",
 }
 
@@ -73,6 +75,8 @@ def _settings(
         settings["lint"] = validated.lint.model_dump()
     if "hunt" in data:
         settings["hunt"] = validated.hunt.model_dump()
+    if "budget" in data:
+        settings["budget"] = validated.budget.model_dump(by_alias=True, exclude_unset=True)
     if validated.removed:
         settings["removed"] = {
             path: [lines["removed", values], reason]
@@ -137,6 +141,7 @@ def _unknown_key_message(path: Path) -> str:
             "profiles": Profile,
             "lint": Lint,
             "hunt": HuntSettings,
+            "budget": BudgetSettings,
         }
         model = sections.get(path[0], File)
     known = [field.alias or name for name, field in model.model_fields.items()]
@@ -150,6 +155,7 @@ def _mapping_expected(path: Path, given: Any) -> str:
         ("profiles",): "must map profile names to their settings, such as `ci: {repeat: 5}`",
         ("lint",): "must contain lists of rules, such as `ignore: [RULE]`",
         ("hunt",): "must contain `planc hunt` settings, such as `without: [skew]`",
+        ("budget",): "must contain limits, such as `cpu-seconds: 60`",
         ("removed",): "must map deleted plans to reasons, such as `plans/old.plan: REASON`",
         ("weaker",): "must map weakened settings to reasons, such as `lint.ignore: REASON`",
     }

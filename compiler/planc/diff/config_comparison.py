@@ -26,6 +26,7 @@ from planc.diff.change import (
     by_size,
 )
 from planc.source.span import Span
+from planc_vocabulary.run_budget import RunBudget
 from planc_vocabulary.severities import SEVERITIES
 
 
@@ -166,6 +167,8 @@ def _verdict(name: str, old: Any, new: Any) -> Verdict:
         return NEUTRAL
     if setting in ("tags", "severity", "changed-since"):
         return DIFFERENT  # It selects other scenarios.
+    if name.startswith("budget."):
+        return by_size(_budget(setting, old), _budget(setting, new), WEAKER) or NEUTRAL
     if setting in _LISTS:
         return _compare_lists(setting, old or [], new or [])
     if old is None or new is None:
@@ -174,6 +177,11 @@ def _verdict(name: str, old: Any, new: Any) -> Verdict:
     if setting in _NUMBERS:
         return by_size(old, new, _NUMBERS[setting]) or NEUTRAL
     return DIFFERENT
+
+
+def _budget(setting: str, value: Any) -> float:
+    budget = RunBudget.decode("" if value is None else f"{setting}={value}")
+    return float(getattr(budget, setting.replace("-", "_")))
 
 
 def _compare_lists(setting: str, old: list[str], new: list[str]) -> Verdict:

@@ -140,7 +140,7 @@ def _affects_this_run(setting: Change, profile: str | None) -> bool:
     first, _, rest = setting.subject.strip("`").partition(".")
     if first == "profiles":
         return profile is not None and f"{rest}.".startswith(f"{profile}.")
-    return first in ("backend", "backends", "compose", "gates")
+    return first in ("backend", "backends", "budget", "compose", "gates")
 
 
 def _add_file_changes(

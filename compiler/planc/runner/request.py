@@ -9,6 +9,7 @@ from pathlib import Path
 
 from planc.config import load_config
 from planc_runtime.session_request import REQUEST_OPTION, SessionRequest
+from planc_vocabulary import run_budget
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -32,6 +33,8 @@ class RunRequest(SessionRequest):
         overrides = {"PYTHONHASHSEED": str(self.hash_seed), "PYTHONUNBUFFERED": "1"}
         overrides |= {"PLANC_TRACE": "1"} if self.trace else {}
         overrides |= {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"} if self.isolated else {}
+        if budget := load_config(self.root).budget:
+            overrides[run_budget.VARIABLE] = run_budget.encode(budget)
         if self.python_path:
             inherited = os.environ.get("PYTHONPATH", "")
             overrides["PYTHONPATH"] = os.pathsep.join(filter(None, (*self.python_path, inherited)))

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import os
 import time
 from collections.abc import Mapping
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -25,7 +27,7 @@ from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.engine.verdicts import scenario_verdict
 from planc_runtime.engine.verdicts.failure_message import ScenarioFailed
 from planc_runtime.engine.wiring import assemble
-from planc_runtime.errors import NotSupported
+from planc_runtime.errors import CannotRun, NotSupported
 from planc_runtime.faults.capability_checks import fault_kinds_in
 from planc_runtime.interfaces.backend import (
     Settings,
@@ -35,6 +37,7 @@ from planc_runtime.plan.entities import uses_compose
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.results.redaction import Redactor
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from planc_vocabulary import run_budget
 from planc_vocabulary.simulator_versions import CURRENT
 
 
@@ -60,6 +63,7 @@ def run_scenario(
         fault_kinds = frozenset(fault_kinds_in(declaration.body))
         simulator = summary.simulator or CURRENT
         settings = Settings(summary.seed, folder, options.coverage, fault_kinds, alias, simulator)
+        settings = replace(settings, budget=_budget())
         config = ScenarioConfig(declaration, options, summary.seed, folder)
         if uses_compose(declaration.clusters):
             # Imported late, because the YAML library would slow down every other scenario.
@@ -81,6 +85,17 @@ def run_scenario(
             remove_data(folder, alias)
         redactor.folder(folder)
     return (ScenarioSummary.read(folder) if redactor else summary), folder
+
+
+def _budget() -> run_budget.RunBudget:
+    text = os.environ.get(run_budget.VARIABLE, "")
+    try:
+        return run_budget.RunBudget.decode(text)
+    except ValueError:
+        raise CannotRun(
+            f"{run_budget.VARIABLE} has the invalid value {text!r}",
+            help="write positive numbers or `off`: events=5000000,cpu-seconds=off,memory-mib=4096",
+        ) from None
 
 
 async def _run_in_world(

@@ -29,6 +29,7 @@ from planc_runtime.interfaces.fault_rules import (
     ResourceRule,
 )
 from planc_runtime.interfaces.node import Launch, Node
+from planc_vocabulary.run_budget import RunBudget
 from planc_vocabulary.simulator_versions import CURRENT
 
 T = TypeVar("T")
@@ -63,6 +64,8 @@ class Settings:
     """
     simulator: int = CURRENT
     """The version of the simulator's behaviour. Other backends ignore it."""
+    budget: RunBudget = field(default_factory=RunBudget)
+    """The limits of a simulated run. The scenario's timeout bounds a run in real time."""
 
 
 class FaultHandle(Protocol):

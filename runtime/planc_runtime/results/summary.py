@@ -20,6 +20,8 @@ from planc_runtime.results.json_record import Record, find_record, read_record, 
 from planc_vocabulary.format_versions import SUMMARY
 
 FILE_NAME = "summary.json"
+WITHIN_BUDGET = "the run stays within its budget"
+"""The text of the implicit expectation that a livelock or a message storm violates."""
 
 
 class ScenarioVerdict(StrEnum):

@@ -19,6 +19,7 @@ from planc_runtime.backends.sim.garbage_collection import COLLECTION_POLICY
 from planc_runtime.backends.sim.halt_errors import Deadlock, NothingScheduled
 from planc_runtime.backends.sim.stdlib_patching import install
 from planc_runtime.backends.sim.watchdog import Watchdog
+from planc_runtime.errors import OverBudget
 from planc_runtime.interfaces.backend import Settings, World
 
 T = TypeVar("T")
@@ -34,7 +35,8 @@ class SimBackend:
         """Run `main(world)` in virtual time.
 
         Raises Deadlock if nothing is scheduled while `main` still waits; `main` is cancelled first
-        so that it can clean up. Raises Livelock if virtual time does not advance.
+        so that it can clean up. Raises OverBudget if the nodes exceed the run's budget, and
+        Livelock if the scenario itself keeps virtual time from advancing.
         """
         with install(), dataclasses_compiled_once(), COLLECTION_POLICY.manual_collection():
             return _execute(settings, main)
@@ -53,6 +55,11 @@ def _execute(settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
     try:
         with Watchdog(loop).watching():
             return loop.controller.context.copy().run(_run, loop, world, main)
+    except OverBudget:
+        if loop.refused:
+            # A service that retries an unsupported call forever has no livelock of its own.
+            raise loop.refused[0] from None
+        raise
     finally:
         loop.modules.switch(None)
         loop.controller.context.copy().run(_dispose, loop, world)
@@ -69,6 +76,9 @@ def _run(loop: SimLoop, world: SimWorld, main: Callable[[World], Awaitable[T]]) 
         except NothingScheduled:
             error = error or Deadlock(loop.now, loop.tasks_of())
         except BaseException as failure:
+            if isinstance(failure, KeyboardInterrupt) and (suspicion := loop.budget.suspicion()):
+                loop.background.remarks.append(f"interrupted in a suspected {suspicion.message}")
+                _pause_nodes(loop)
             if task.done():
                 raise error or loop.halted or failure from None
             error = error or loop.halted or failure
@@ -76,9 +86,18 @@ def _run(loop: SimLoop, world: SimWorld, main: Callable[[World], Awaitable[T]]) 
             if error is None:
                 return result
             break
+        if isinstance(error, OverBudget):
+            _pause_nodes(loop)
         task.cancel()
     assert error is not None
     raise error
+
+
+def _pause_nodes(loop: SimLoop) -> None:
+    """Pause runaway nodes, which would otherwise keep the scenario from cleaning up."""
+    for process in loop.processes:
+        if process.is_node:
+            process.pause()
 
 
 async def _in_world(world: SimWorld, main: Callable[[World], Awaitable[T]]) -> T:

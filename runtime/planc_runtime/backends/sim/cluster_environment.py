@@ -38,6 +38,7 @@ class SimWorld(FaultMixin):
         self.settings = settings
         self.loop = loop
         loop.behaviour = Behaviour.of(settings.simulator)
+        loop.set_budget(settings.budget)
         self.seed = f"{settings.seed}"
         self.network = loop.network = Network(loop, self.seed)
         self.incarnations: list[Incarnation] = []

@@ -13,6 +13,7 @@ from heapq import heappop
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backends.sim import failed_task_detection
+from planc_runtime.backends.sim.budget_meter import STRIDE, BudgetMeter
 from planc_runtime.backends.sim.callbacks import Callback
 from planc_runtime.backends.sim.deterministic_task_hashes import restart_numbering
 from planc_runtime.backends.sim.failed_task_detection import FailedTasks
@@ -30,7 +31,8 @@ from planc_runtime.backends.sim.loop_scheduling import SchedulingMixin
 from planc_runtime.backends.sim.loop_tasks import TaskMixin
 from planc_runtime.backends.sim.module_isolation import ModuleSwitch
 from planc_runtime.backends.sim.process import PROCESS, Process
-from planc_runtime.errors import NotSupported, PlancError
+from planc_runtime.errors import NotSupported, OverBudget, PlancError
+from planc_vocabulary.run_budget import RunBudget
 
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.network import Network
@@ -38,8 +40,6 @@ if TYPE_CHECKING:
 
 _NEVER_RETRIEVED = " exception was never retrieved"
 """The suffix of asyncio's message for a failed task that is garbage collected."""
-LIVELOCK = 5_000_000
-"""Number of callbacks at one virtual instant after which the simulation counts as livelocked."""
 COLLECT_EVERY = 5_000
 """Number of timers between two young-generation collections. Every tenth collection is full."""
 FULL_COLLECTION_EVERY = 10
@@ -67,7 +67,7 @@ class SimLoop(
         """The live processes, except for the kernel."""
         self.active: Process | None = None
         self.modules = ModuleSwitch()
-        self.livelock = LIVELOCK
+        self.set_budget(RunBudget())
         self.halted: PlancError | None = None
         """The error that ended the run from outside its callbacks."""
         self.refused: list[NotSupported] = []
@@ -82,10 +82,15 @@ class SimLoop(
         self._stop_wanted = False
         self.set_debug(False)
 
+    def set_budget(self, budget: RunBudget) -> None:
+        self.budget = BudgetMeter(self, budget)
+        self.livelock = self.budget.instant_limit
+        """Number of callbacks at one virtual instant after which the simulation is livelocked."""
+
     def _run_once(self) -> None:
         """Run due callbacks and advance virtual time until the loop is stopped."""
         due, timers, kernel = self._due, self._timers, self.kernel
-        spins = 0
+        spins, until_sample = 0, STRIDE
         while not self._stopping:
             if due:
                 handle = due.popleft()
@@ -109,6 +114,10 @@ class SimLoop(
                         due.append(next_timer)
             if handle.dropped:
                 continue
+            until_sample -= 1
+            if not until_sample:
+                until_sample = STRIDE
+                self.budget.sample(handle)
             process = handle.process
             if process.blocked:
                 process.hold(handle)
@@ -120,7 +129,7 @@ class SimLoop(
             except BaseException as error:
                 self._failed(handle, error)
             if spins > self.livelock:
-                raise Livelock(self.now, due)
+                raise self.budget.livelock() or Livelock(self.now, due)
 
     def run_nested(self, process: Process) -> None:
         """Run the other processes from inside a blocking call of one, until that call is due to
@@ -138,9 +147,9 @@ class SimLoop(
                     raise ProcessGone
                 self._stopping = False
                 self.controller.context.copy().run(self._run_once)
-        except (NothingScheduled, Livelock) as error:
+        except (NothingScheduled, Livelock, OverBudget) as error:
             # The error must not propagate through the node's code, which could catch it.
-            stuck = error if isinstance(error, Livelock) else None
+            stuck = error if isinstance(error, PlancError) else None
             self.halt(stuck or Deadlock(self.now, self.tasks_of()))
             raise ProcessGone from None
         finally:
@@ -219,10 +228,6 @@ class SimLoop(
         else:
             self._exception_handler = process.exception_handler
             process.context.copy().run(super().call_exception_handler, context)
-
-    def progress(self) -> object:
-        """Return a value that changes whenever the simulation makes progress."""
-        return self.now, self._sequence, self.active
 
     def halt(self, error: PlancError) -> None:
         """End the run with an error that callbacks cannot catch."""

@@ -5,10 +5,11 @@ from __future__ import annotations
 import asyncio
 import linecache
 from collections import Counter
-from collections.abc import Iterable
-from types import FrameType
+from collections.abc import Collection, Iterable
+from types import CodeType, FrameType
 from typing import TYPE_CHECKING, Any
 
+from planc_runtime.backends.sim.package_sharing_policy import is_installed
 from planc_runtime.errors import Inconclusive
 
 if TYPE_CHECKING:
@@ -61,13 +62,13 @@ class Livelock(Inconclusive):
 
 
 class Stalled(Inconclusive):
-    """One callback of a node has run for too long in real time."""
+    """One callback of a node has blocked for too long in real time."""
 
     def __init__(self, node: str, line: str, seconds: float) -> None:
         super().__init__(
-            f"the simulation is stalled: node {node!r} has spent {seconds:g} s at {line}",
-            help="on sim, nodes can wait only for clocks, locks, queues, threads and asyncio; "
-            "make the loop terminate, or run the plan with --on local",
+            f"the simulation is stalled: node {node!r} has blocked for {seconds:.0f} s at {line}",
+            help="on sim, nodes can wait only for clocks, locks, queues, threads and sockets; "
+            "run the plan with --on local",
         )
 
 
@@ -90,7 +91,7 @@ def waiting_at(coroutine: Any) -> tuple[str, int]:
         if frame is None:
             break
         path = frame.f_code.co_filename
-        if place == ("?", 0) or not path.startswith(_LIBRARY):
+        if place == ("?", 0) or _is_program_file(path):
             place = (path, frame.f_lineno)
         coroutine = getattr(coroutine, "cr_await", None) or getattr(coroutine, "gi_yieldfrom", None)
     return place
@@ -98,18 +99,44 @@ def waiting_at(coroutine: Any) -> tuple[str, int]:
 
 def is_program_frame(frame: FrameType) -> bool:
     """Return whether a frame is in program code, as opposed to the standard library or planc."""
-    return not frame.f_code.co_filename.startswith((_LIBRARY, _RUNTIME_DIR, "<frozen"))
+    return _is_program_file(frame.f_code.co_filename)
 
 
-def program_line(frame: FrameType | None) -> str:
-    """Describe the innermost line of program code in a stack."""
-    while frame is not None:
+def _is_program_file(path: str) -> bool:
+    is_library = path.startswith((_LIBRARY, "<frozen")) and not is_installed(path)
+    return not (is_library or path.startswith(_RUNTIME_DIR))
+
+
+def _source_line(path: str, number: int) -> str:
+    return f"{path}:{number}  {linecache.getline(path, number).strip()}"
+
+
+def program_line(frame: FrameType | None, stop: Collection[CodeType] = ()) -> str:
+    """Describe the innermost line of program code in a stack, inside the functions `stop`."""
+    while frame is not None and frame.f_code not in stop:
         if is_program_frame(frame):
-            path = frame.f_code.co_filename
-            line = linecache.getline(path, frame.f_lineno).strip()
-            return f"{path}:{frame.f_lineno}  {line}"
+            return _source_line(frame.f_code.co_filename, frame.f_lineno or 0)
         frame = frame.f_back
     return "?"
+
+
+def callback_line(callback: Callback) -> tuple[str, str] | None:
+    """Return the node of a callback and the line of program code at which it will continue."""
+    function: Any = callback.call
+    owner: Any = getattr(function, "__self__", None)
+    name = callback.process.name
+    if isinstance(owner, asyncio.Task):
+        path, number = waiting_at(owner.get_coro())
+        return (name, _source_line(path, number)) if number else None
+    if hasattr(owner, "suspended_frame"):
+        return owner.process.name, program_line(owner.suspended_frame())
+    if isinstance(owner, asyncio.BaseTransport):
+        protocol = owner.get_protocol()
+        function = getattr(protocol, "data_received", getattr(protocol, "datagram_received", None))
+    code = getattr(function, "__code__", None)
+    if code is None or not _is_program_file(code.co_filename):
+        return None
+    return name, _source_line(code.co_filename, code.co_firstlineno)
 
 
 def name_of(callback: Callback) -> str:

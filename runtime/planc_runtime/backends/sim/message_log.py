@@ -81,6 +81,10 @@ class MessageLog:
             if in_flight and (message.source, message.target) in links:
                 message.arrived = None
 
+    def since(self, time: float) -> list[Message]:
+        """Return the messages that were sent at or after a time. Any thread may call this."""
+        return [message for message in list(self._messages) if message.sent >= time]
+
     def rows(self) -> Iterator[dict[str, Any]]:
         """Yield the messages in the order in which they were sent."""
         for message in sorted(self._messages, key=lambda each: each.sent):

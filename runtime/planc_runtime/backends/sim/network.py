@@ -52,6 +52,13 @@ class Network:
         """Return the number of packets that have been sent over all links."""
         return sum(part.counts["sent"] for link in self._links.values() for part in link.parts())
 
+    def traffic(self) -> list[tuple[str, str, int]]:
+        """Return the source, target and packet count of each link. Any thread may call this."""
+        return [
+            (link.source, link.target, sum(part.counts["sent"] for part in link.parts()))
+            for link in list(self._links.values())
+        ]
+
     def send_segment(
         self,
         sender: StreamTransport,

@@ -17,6 +17,7 @@ import sys
 import threading
 from collections import deque
 from collections.abc import Callable
+from types import FrameType
 from typing import Any
 
 from planc_runtime.backends.sim import blocking_retry_loops
@@ -65,6 +66,9 @@ class SimThread:
         self._cancel_wakeup()
         self.due = due
         self._wakeup = self.process.loop.kernel_at(due, self._resume)
+
+    def suspended_frame(self) -> FrameType | None:
+        return sys._current_frames().get(self.real)
 
     def _cancel_wakeup(self) -> None:
         self.due = None

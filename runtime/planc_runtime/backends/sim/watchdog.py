@@ -1,9 +1,9 @@
-"""Real-time watchdog that ends a simulation whose node code never yields.
+"""Watchdog that measures the CPU time and memory of nodes, and ends a callback that never returns.
 
 Code that computes forever, or that blocks in a way that the simulator does not model, stops virtual
-time, so no timeout of the plan would fire. A thread periodically checks for progress. If there is
-none, a signal makes the main thread inspect the running callback. If the same node callback runs
-for too long, the scenario ends with an error that names the line.
+time, so no timeout of the plan would fire. A thread samples the running node and charges its usage
+to the run's budget. If the budget is exceeded or no event runs, a signal makes the main thread
+inspect the running callback.
 """
 
 from __future__ import annotations
@@ -14,18 +14,26 @@ import sys
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
-from time import monotonic
+from contextvars import Context
+from time import monotonic, process_time, thread_time
 from types import CodeType, FrameType
 from typing import Any
 
+from planc_runtime.backends.sim.budget_meter import COMPUTATION_SHARE
 from planc_runtime.backends.sim.event_loop import SimLoop
 from planc_runtime.backends.sim.halt_errors import ProcessGone, Stalled, program_line
 from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.checkers.budget import resident_mebibytes
+from planc_runtime.errors import PlancError
 
 CALLBACK_TIMEOUT = 20.0
-"""Real seconds that one callback of a node may take."""
-CHECK_INTERVAL = 1.0
-"""Real seconds between two checks."""
+"""Real seconds for which one callback of a node may block without using the CPU."""
+CHECK_INTERVAL = 0.05
+"""Real seconds between two samples."""
+_IDLE_CHECKS = 10
+"""The number of samples without an event after which the running callback is inspected."""
+_BLOCKED_SHARE = 0.01
+"""A callback that gets less of a CPU is blocked. Even an overloaded host gives it more."""
 
 _SIGNAL_OFFSET = 3
 """Offset of the signal from SIGRTMAX. Other libraries use the first and last real-time signals."""
@@ -36,7 +44,10 @@ class Watchdog:
         self._loop = loop
         self._finished = threading.Event()
         self._callback: Any = None
-        self._since = 0.0
+        self._since = self._cpu_since = 0.0
+        """The real time and the CPU time at which `_callback` was first seen."""
+        self._own_cpu = 0.0
+        self._exceeded: PlancError | None = None
         self._main = threading.get_ident()
         self._signal = signal.SIGRTMAX - _SIGNAL_OFFSET
         self._places: tuple[CodeType, ...] = (
@@ -51,7 +62,9 @@ class Watchdog:
             yield
             return
         before = signal.signal(self._signal, self._inspect)
-        thread = threading.Thread(target=self._watch, name="planc-watchdog", daemon=True)
+        thread = threading.Thread(
+            target=Context().run, args=(self._watch,), name="planc-watchdog", daemon=True
+        )
         thread.start()
         try:
             yield
@@ -61,27 +74,52 @@ class Watchdog:
             signal.signal(self._signal, before)
 
     def _watch(self) -> None:
-        seen = None
+        loop, meter = self._loop, self._loop.budget
+        samples, cpu, memory, idle = meter.samples, process_time(), resident_mebibytes(), 0
         while not self._finished.wait(CHECK_INTERVAL):
-            now = self._loop.progress()
-            if now == seen:
+            process = loop.active
+            place = self._place(process) if process is not None and process.is_node else None
+            idle = idle + 1 if samples == meter.samples else 0
+            spent, grown = process_time() - cpu, resident_mebibytes() - memory
+            samples, cpu, memory = meter.samples, cpu + spent, memory + grown
+            if place is None:
+                meter.freed(max(0.0, -grown))
+            elif self._exceeded is None:
+                share = COMPUTATION_SHARE if idle else 1.0
+                self._exceeded = meter.charge(spent * share, grown, place)
+            is_due = self._exceeded is not None and (loop.halted is None or idle)
+            if is_due or (idle and idle % _IDLE_CHECKS == 0):
                 signal.pthread_kill(self._main, self._signal)
-            seen = now
+            self._own_cpu = thread_time()
+
+    def _place(self, process: Process) -> tuple[str, str]:
+        """Return the name of a running node and its current line."""
+        worker = process.threads.running if process.has_threads else None
+        frame = sys._current_frames().get(self._main if worker is None else worker.real)
+        return process.name, program_line(frame, stop=self._places)
 
     def _inspect(self, number: int, frame: FrameType | None) -> None:
-        """Inspect the main thread, and raise ProcessGone in it if one callback has run too long."""
-        callback = self._running(frame)
-        if callback is not self._callback:
-            self._callback, self._since = callback, monotonic()
+        """Halt the run if it must end, and raise ProcessGone in a callback that does not return."""
+        callback, cpu = self._running(frame), process_time() - self._own_cpu
+        is_new = callback is not self._callback
+        if is_new:
+            self._callback, self._since, self._cpu_since = callback, monotonic(), cpu
+        if self._exceeded is not None and self._loop.halted is None:
+            self._loop.halt(self._exceeded)
         process = PROCESS.get()
         if process is self._loop.kernel:
             process = self._loop.active
-        if callback is None or process is None or not process.is_node:
+        if is_new or callback is None or process is None or not process.is_node:
             return
+        waited, used = monotonic() - self._since, cpu - self._cpu_since
         if _is_debugged(frame):
             self._callback = None
-        elif monotonic() - self._since >= CALLBACK_TIMEOUT:
-            self._end(process, frame)
+        elif self._loop.halted is not None:
+            self._end(process, self._loop.halted)
+        elif used >= self._loop.budget.cpu.limit:
+            self._end(process, self._loop.budget.endless_callback(self._place(process)))
+        elif waited >= CALLBACK_TIMEOUT and used < waited * _BLOCKED_SHARE:
+            self._end(process, Stalled(*self._place(process), waited))
 
     def _running(self, frame: FrameType | None) -> Any:
         while frame is not None:
@@ -90,15 +128,14 @@ class Watchdog:
             frame = frame.f_back
         return None
 
-    def _end(self, process: Process, frame: FrameType | None) -> None:
+    def _end(self, process: Process, error: PlancError) -> None:
         worker = process.threads.running
         if worker is not None:
-            frame = sys._current_frames().get(worker.real)
             worker.lost = True
             ctypes.pythonapi.PyThreadState_SetAsyncExc(
                 ctypes.c_ulong(worker.real), ctypes.py_object(ProcessGone)
             )
-        self._loop.halt(Stalled(process.name, program_line(frame), CALLBACK_TIMEOUT))
+        self._loop.halt(error)
         raise ProcessGone
 
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+import re
 import traceback
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -27,6 +29,7 @@ from planc_runtime.errors import (
     Inconclusive,
     NotInstalled,
     NotSupported,
+    OverBudget,
     PlancError,
     StepFailed,
 )
@@ -40,6 +43,7 @@ from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.sourcemap import PlanLine, locate, statements_after, statements_of
 from planc_runtime.results.summary import (
+    WITHIN_BUDGET,
     ExpectationSummary,
     NodeSummary,
     OmissionSummary,
@@ -132,6 +136,8 @@ def record_error(
             _skip(summary, error, _refusal(error))
         case NotSupported():
             _skip(summary, error, error.message)
+        case OverBudget():
+            _over_budget(summary, error, declaration)
         case Inconclusive() | StepFailed() | Missing():
             _ended_step(summary, error, where or locate_scenario(declaration))
         case CannotRun() | PlancError():
@@ -180,6 +186,29 @@ def _ended_step(summary: ScenarioSummary, error: PlancError, line: PlanLine) -> 
             evidence=[error.help] if error.help else [],
         )
     )
+
+
+def _over_budget(
+    summary: ScenarioSummary, error: OverBudget, declaration: ScenarioDeclaration
+) -> None:
+    """Record a livelock or a message storm as the violation of an implicit expectation."""
+    violation = ExpectationSummary(
+        line=str(locate_scenario(declaration)),
+        text=WITHIN_BUDGET,
+        result=Result.FAILED,
+        concern=Concern.LIVENESS,
+        measured=_short_paths(error.message),
+        wanted=f"no livelock, message storm or unbounded allocation; {error.help}",
+        evidence=[_short_paths(line) for line in error.evidence],
+        data=error.data | {"line": _short_paths(str(error.data["line"]))},
+    )
+    summary.expectations.insert(0, violation)
+    summary.verdict, summary.because = ScenarioVerdict.FAILED, _because([violation])
+
+
+def _short_paths(text: str) -> str:
+    """Make the paths in a text relative to the working directory or to the installed packages."""
+    return re.sub(rf"\S*/(site|dist)-packages/|(?<!\S){re.escape(os.getcwd())}/", "", text)
 
 
 def _body_location(error: BaseException, declaration: ScenarioDeclaration) -> SourceLocation | None:

@@ -15,6 +15,7 @@ from planc_runtime.backends.sim.cluster_environment import SimWorld
 from planc_runtime.backends.sim.node import SimNode
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Launch, NodeInfo, StopPolicy
+from planc_vocabulary.run_budget import RunBudget
 from planc_vocabulary.simulator_versions import CURRENT
 
 T = TypeVar("T")
@@ -43,6 +44,7 @@ class Stage:
         self.programs = folder / "programs"
         self.programs.mkdir()
         self.runs = 0
+        self.budget = RunBudget()
 
     def program(self, name: str, source: str) -> str:
         """Write a module; returns the entry that runs its main."""
@@ -60,7 +62,8 @@ class Stage:
             return await scenario()
 
         directory = self.folder / f"run{self.runs}"
-        return SimBackend().execute(Settings(seed, directory, simulator=simulator), main)
+        settings = Settings(seed, directory, simulator=simulator, budget=self.budget)
+        return SimBackend().execute(settings, main)
 
     def node(self, name: str) -> SimNode:
         if name not in self.world.network.hosts:

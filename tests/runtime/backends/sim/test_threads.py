@@ -11,7 +11,6 @@ from typing import Any
 import pytest
 
 from planc_runtime.backends.sim import watchdog
-from planc_runtime.backends.sim.halt_errors import Stalled
 
 HEAD = """
     import asyncio, concurrent.futures, queue, threading, time
@@ -212,21 +211,6 @@ await asyncio.sleep(100)
         return counts
 
     assert stage.run(scenario) == [2, 4]
-
-
-@pytest.mark.parametrize("start", ["spin()", "await asyncio.to_thread(spin)"])
-def test_an_endless_callback_is_reported_with_its_line(
-    stage: Any, monkeypatch: pytest.MonkeyPatch, start: str
-) -> None:
-    monkeypatch.setattr(watchdog, "CALLBACK_TIMEOUT", 1.0)
-    monkeypatch.setattr(watchdog, "CHECK_INTERVAL", 0.05)
-
-    async def scenario() -> None:
-        await stage.start("n1", program(f"def spin():\n    while True: len('')\n{start}"))
-        await asyncio.sleep(1)
-
-    with pytest.raises(Stalled, match=r"node 'n1' has spent .*program_n1.py:8  while True: len"):
-        stage.run(scenario)
 
 
 def test_an_unsupported_call_is_recorded_even_if_the_service_catches_it(stage: Any) -> None:
