@@ -17,6 +17,7 @@ import argparse
 import contextlib
 import hashlib
 import io
+import json
 import os
 import re
 import shutil
@@ -71,6 +72,42 @@ def import_image(
     if docker.returncode:
         raise RuntimeError(f"docker import of {name} exited with {docker.returncode}")
     return name
+
+
+def save_image(
+    target: Path,
+    name: str,
+    programs: Sequence[str] = (),
+    *,
+    paths: Sequence[str | Path] = (),
+    files: Mapping[str, str] | None = None,
+    config: Mapping[str, object] | None = None,
+) -> None:
+    """Write an image to a file in the format of `docker save`, without a container engine.
+
+    `config` has the image's settings by their names in that format, such as `Entrypoint`.
+    """
+    members = _members([*map(_program, (*UTILITIES, *programs)), *map(Path, paths)])
+    layer = io.BytesIO()
+    with tarfile.open(fileobj=layer, mode="w") as archive:
+        _fill(archive, members, {**_accounts({}), **(files or {})})
+    digest = hashlib.sha256(layer.getbuffer()).hexdigest()
+    settings = {
+        "architecture": {"x86_64": "amd64", "aarch64": "arm64"}[os.uname().machine],
+        "os": "linux",
+        "config": {"Env": [f"PATH={PATH}"], **(config or {})},
+        "rootfs": {"type": "layers", "diff_ids": [f"sha256:{digest}"]},
+    }
+    manifest = [{"Config": "config.json", "RepoTags": [name], "Layers": ["layer.tar"]}]
+    with tarfile.open(target, "w") as archive:
+        for path, content in (
+            ("layer.tar", layer.getvalue()),
+            ("config.json", json.dumps(settings).encode()),
+            ("manifest.json", json.dumps(manifest).encode()),
+        ):
+            entry = tarfile.TarInfo(path)
+            entry.size = len(content)
+            archive.addfile(entry, io.BytesIO(content))
 
 
 def _program(name: str) -> Path:
