@@ -5,10 +5,10 @@ Every invocation imports this module, so it imports almost nothing itself.
 
 from __future__ import annotations
 
-import gc
 import sys
 
 from planc.exit_status import CANNOT_RUN, CLEAN
+from planc_vocabulary import startup_tuning
 
 _GROUPS = {
     "write plans": {
@@ -58,9 +58,8 @@ exit status:
 
 def main(arguments: list[str] | None = None) -> int:
     """Run one command line and return its exit status. This function never raises."""
-    if arguments is None and sys.argv[1:2] == ["check"]:
-        # Loading the compiler creates no garbage, and collecting meanwhile costs 15 % of the time.
-        gc.set_threshold(200_000)
+    if arguments is None:
+        _tune_startup(sys.argv[1] if sys.argv[1:] else "")
     arguments = sys.argv[1:] if arguments is None else arguments
     from planc.errors import UsageError
 
@@ -80,6 +79,15 @@ def main(arguments: list[str] | None = None) -> int:
         return _pipe_closed()
     except Exception as error:
         return _unexpected(error, arguments)
+
+
+def _tune_startup(verb: str) -> None:
+    # The language server must respond without long pauses.
+    if verb != "lsp":
+        startup_tuning.postpone_collections()
+    # Checking an unchanged plan never imports `dataclasses`.
+    if verb in VERBS and verb != "check":
+        startup_tuning.defer_dataclass_methods()
 
 
 def _dispatch(arguments: list[str]) -> int:

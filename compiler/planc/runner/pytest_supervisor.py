@@ -25,7 +25,7 @@ TICK = 0.2
 """Seconds between two calls of the observer while the process writes nothing."""
 KILL_AFTER_STOPS = 3
 """The number of the stop request that sends SIGKILL instead of SIGINT."""
-PYTEST = (sys.executable, "-m", "pytest")
+PYTEST = (sys.executable, "-m", "planc.runner.pytest_main")
 
 Process = subprocess.Popen[bytes] | ForkedProcess
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import hashlib
 import os
-import re
 import shutil
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
@@ -14,15 +13,11 @@ from planc_runtime.engine.options import Options, Test
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.entities import Plan
 from planc_runtime.plan.sourcemap import project_root
+from planc_runtime.results.file_names import file_name
 
 FILES = "files"
 FILES_VARIABLE = "PLANC_FILES"
 """The environment variable that gives user code the path of the `files` folder."""
-_MAX_NAME_LENGTH = 100
-_PORTABLE_NAME = re.compile(
-    r"([A-Za-z_][A-Za-z0-9_]*)(?:\[([A-Za-z0-9_.-]+)\])?((?:\+[A-Za-z0-9_-]+)*)"
-)
-"""A test name that is safe on all file systems, with an optional case and variant suffixes."""
 
 
 def scenario_folder(plan_key: str, test: Test, options: Options) -> Path:
@@ -31,16 +26,6 @@ def scenario_folder(plan_key: str, test: Test, options: Options) -> Path:
     parts += [f"plant-{bug}" for bug in options.plants]
     parts += [f"control-{options.control.partition(':')[0]}"] if options.control else []
     return options.reports / plan_key / "scenarios" / file_name("+".join(parts))
-
-
-def file_name(name: str) -> str:
-    """Return a portable file name. A long or unusual name gets a digest as its suffix."""
-    if len(name) <= _MAX_NAME_LENGTH and (simple := _PORTABLE_NAME.fullmatch(name)):
-        function, case, variant = simple.groups()
-        return f"{function}-{case}{variant}" if case else f"{function}{variant}"
-    sanitized = re.sub(r"[^A-Za-z0-9_.-]+", "-", name).strip("-.") or "scenario"
-    digest = hashlib.sha256(name.encode("utf-8", "surrogatepass")).hexdigest()[:8]
-    return f"{sanitized[:_MAX_NAME_LENGTH]}-{digest}"
 
 
 @contextmanager

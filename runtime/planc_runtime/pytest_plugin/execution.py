@@ -15,6 +15,7 @@ from planc_runtime.pytest_plugin.scenario_items import REPEAT, declaration_of, t
 from planc_runtime.pytest_plugin.session import RESULT_ATTRIBUTE, SESSION, Session, request_of
 from planc_runtime.results.progress_messages import ScenarioResult, encode
 from planc_vocabulary.controls.argument_parser import SURVEY
+from planc_vocabulary.startup_tuning import resume_collections
 
 if TYPE_CHECKING:
     from planc_runtime.plan.scenario import ScenarioDeclaration
@@ -46,6 +47,7 @@ def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSum
     from planc_runtime.errors import PlancError
     from planc_runtime.plan.entities import uses_compose
 
+    resume_collections()
     session = item.config.pluginmanager.get_plugin(SESSION)
     assert isinstance(session, Session)
     request = request_of(item.config)

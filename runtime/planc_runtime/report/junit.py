@@ -15,9 +15,9 @@ from itertools import chain, count
 
 from junit_xml import TestCase, TestSuite
 
-from planc_runtime.detection_power import power_of
 from planc_runtime.report.model import PlanReport, ScenarioReport
 from planc_runtime.report.plain_text import describe, in_short
+from planc_runtime.results.detection_power import power_of
 from planc_runtime.results.junit_xml_serializer import junit_document, suite_element
 from planc_runtime.results.manifest import DID_NOT_RUN
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import gzip
 import zlib
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
@@ -46,6 +45,8 @@ DEFAULT_INTERVAL = 1.0
 """The default number of seconds between two scrapes."""
 SCRAPE_TIMEOUT = 2.0
 """The timeout of a scrape in seconds. A slower scrape is a gap in the series."""
+_GZIP = 31
+"""The value of zlib's `wbits` for the gzip format, whose members can be concatenated."""
 _MAX_BYTES = 32 * 1024 * 1024
 """The maximum size of a node's compressed pages, after which scraping stops."""
 
@@ -61,7 +62,7 @@ class Reading:
 
     @property
     def text(self) -> str:
-        return zlib.decompress(self.page).decode("utf-8", "replace") if self.page else ""
+        return zlib.decompress(self.page, _GZIP).decode("utf-8", "replace") if self.page else ""
 
 
 @dataclass(slots=True)
@@ -128,11 +129,12 @@ class MetricsScraper:
             with writing(folder):
                 folder.mkdir(exist_ok=True)
                 path = folder / f"{node.machine}.txt.gz"
-                with path.open("wb") as raw, gzip.GzipFile("", "wb", 6, raw, mtime=0) as file:
+                with path.open("wb") as file:
                     for reading in readings.all:
                         note = f" no answer: {reading.reason}" if reading.page is None else ""
-                        file.write(f"# read at {reading.moment:.6f} s{note}\n".encode())
-                        file.write(reading.text.encode())
+                        comment = f"# read at {reading.moment:.6f} s{note}\n"
+                        file.write(zlib.compress(comment.encode(), 1, _GZIP))
+                        file.write(reading.page or b"")
 
     def scraped(
         self, nodes: Iterable[ClusterNode], name: str, labels: Mapping[str, str]
@@ -195,7 +197,7 @@ class MetricsScraper:
         try:
             if not node.running:
                 raise ProbeFailed(f"it is {node.state.value}")
-            page = zlib.compress((await self.page(node)).encode(), 1)
+            page = zlib.compress((await self.page(node)).encode(), 1, _GZIP)
         except (ProbeFailed, Missing, OSError) as failure:
             readings.add(Reading(moment, None, str(failure)))
             return

@@ -37,6 +37,8 @@ NETWORK_CAPABILITIES = frozenset(
     | {"fail_names", "retransmit", "ipv6", "multicast"}
 )
 """All capabilities that depend on the network mode."""
+_KERNEL_FEATURES = frozenset({"retransmit", "ipv6"})
+"""The capabilities that a user namespace lacks too if root lacks them."""
 
 PROXY_CAPABILITIES = frozenset({"partition", "slow", "limit", "refuse", "cut"})
 """The capabilities that the proxy provides."""
@@ -106,6 +108,8 @@ def _missing_privilege() -> str:
 @functools.cache
 def _best() -> NetworkMode:
     order = (ROOT, USERNS) if namespaces.has_sys_admin() else (USERNS,)
+    if order[0] == ROOT and probe(ROOT).missing.keys() <= _KERNEL_FEATURES:
+        return probe(ROOT)
     modes = [probe(name) for name in order]
     available = [mode for mode in modes if mode.capabilities]
     if available:

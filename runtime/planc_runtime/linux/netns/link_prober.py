@@ -17,18 +17,9 @@ import time
 from collections import Counter
 from dataclasses import dataclass
 
-ETHERTYPE = 0x88B5
-"""The first IEEE 802 EtherType for local experiments."""
+from planc_runtime.linux.netns.probe_socket import ETHERTYPE
+
 _FRAME = struct.Struct("!6s6sHQ")
-_SOL_PACKET, _IGNORE_OUTGOING = 263, 23
-
-
-def open_probe_socket(interface: str) -> socket.socket:
-    """Open a probe socket on an interface of this thread's network namespace."""
-    probes = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, 0)
-    probes.setsockopt(_SOL_PACKET, _IGNORE_OUTGOING, 1)
-    probes.bind((interface, ETHERTYPE))
-    return probes
 
 
 @dataclass(slots=True)

@@ -19,9 +19,9 @@ from typing import Any
 from planc_runtime.interfaces.name_table import NameTable
 from planc_runtime.linux.netns import dns_server, hosts_files, namespaces, tcp_reset
 from planc_runtime.linux.netns.bridge import INTERFACE, Bridge, Pair
-from planc_runtime.linux.netns.link_prober import open_probe_socket
 from planc_runtime.linux.netns.native_socket_redirection import NativeSocketHandler
 from planc_runtime.linux.netns.port_filter import Entry, PortFilter
+from planc_runtime.linux.netns.probe_socket import open_probe_socket
 from planc_runtime.linux.netns.traffic_steering import PortLink, Steering
 
 USERNS, ROOT, REDIRECT, LOOPBACK = "userns", "root", "redirect", "loopback"

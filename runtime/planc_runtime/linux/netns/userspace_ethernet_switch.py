@@ -20,7 +20,7 @@ from typing import Any
 
 from planc_runtime.linux.netns import ethernet_frames
 from planc_runtime.linux.netns.link_impairment import Departures, Link
-from planc_runtime.linux.netns.link_prober import ETHERTYPE
+from planc_runtime.linux.netns.probe_socket import ETHERTYPE
 
 _SOL_PACKET = 263
 _STATISTICS, _VNET_HEADER, _QDISC_BYPASS, _IGNORE_OUTGOING = 6, 15, 20, 23

@@ -65,7 +65,8 @@ class NodeSupervisor:
                 ready = {key.fileobj for key, _ in selector.select(self._timeout())}
                 if self._channel in ready and not self._receive():
                     return
-                self._children.drain()
+                if self._children in ready:
+                    self._children.drain()
                 if self._flusher is not None:
                     self._flusher.drain()
                 self._injector.process_events(ready)
