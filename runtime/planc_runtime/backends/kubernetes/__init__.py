@@ -1,0 +1,1 @@
+"""The `kubernetes` backend, which runs in the runner pod and whose nodes are pods."""
