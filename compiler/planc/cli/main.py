@@ -33,6 +33,7 @@ _GROUPS = {
     },
     "other": {
         "eject": "convert a scenario to a standalone pytest module",
+        "kubernetes": "build the runner image, print the Role, or clean up a namespace",
         "lsp": "run the language server",
         "doctor": "show which backends are available on this host",
     },
