@@ -51,6 +51,8 @@ class SessionRequest:
     """False if the caller renders the reports itself, or does not need them."""
     direct: bool = False
     """Allows a fork server to run the only scenario without pytest, for its verdict alone."""
+    stop_at: int | None = None
+    """A line of the plan. The scenario ends as soon as the check on that line has failed."""
     progress: str | None = None
     """The file that receives progress lines, or `-` for pytest's own output."""
     watchdog_fd: int | None = None

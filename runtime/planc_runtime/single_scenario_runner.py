@@ -8,6 +8,7 @@ same progress line that the plug-in writes.
 from __future__ import annotations
 
 import os
+from contextlib import nullcontext
 from pathlib import Path
 from typing import NoReturn
 
@@ -16,6 +17,7 @@ from planc_runtime.engine.run import run_scenario
 from planc_runtime.parent_watchdog import start_watchdog
 from planc_runtime.plan.scenario import DECLARATION
 from planc_runtime.pytest_plugin.collection import import_generated
+from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE, host_lock
 from planc_runtime.results.progress_messages import ScenarioResult, encode
 from planc_runtime.session_request import SessionRequest
 
@@ -26,12 +28,18 @@ def run_direct(request: SessionRequest, module_path: Path) -> NoReturn:
     assert request.progress is not None
     start_watchdog(request.watchdog_fd)
     options = Options(
-        backend=request.backend, reports=request.reports, plant=request.plant, verdict_only=True
+        backend=request.backend,
+        reports=request.reports,
+        plant=request.plant,
+        verdict_only=True,
+        stop_at=request.stop_at,
     )
     module = import_generated(module_path.resolve())
     name = [each for each in vars(module) if each.startswith("test_")][-1]
     declaration = getattr(getattr(module, name), DECLARATION)
-    summary, folder = run_scenario(declaration, {}, options, Test(name))
+    exclusive = EXCLUSIVE in (*declaration.plan.tags, *declaration.tags)
+    with nullcontext() if request.backend == "sim" else host_lock(Path(), exclusive=exclusive):
+        summary, folder = run_scenario(declaration, {}, options, Test(name))
     result = ScenarioResult.of(name, summary, folder.relative_to(request.reports).as_posix())
     Path(request.progress).write_text(encode(result) + "\n", encoding="utf-8", errors="replace")
     os._exit(0)

@@ -111,7 +111,7 @@ class Lifecycle:
         try:
             async with asyncio.timeout(seconds) as time_limit:
                 self.time_limit.timeout = time_limit
-                await declaration.body(self.interpreter, **bound(declaration, parameters))
+                await self._run_body(parameters)
         except TimeoutError as expired:
             if not time_limit.expired():
                 raise
@@ -122,6 +122,19 @@ class Lifecycle:
             raise timeout_error.with_traceback(expired.__traceback__) from expired
         finally:
             self.time_limit.timeout = None
+
+    async def _run_body(self, parameters: Mapping[str, Any]) -> None:
+        """Execute the body until it returns, or until the check in `Options.stop_at` fails."""
+        declaration, early_end = self.config.declaration, asyncio.timeout(None)
+        try:
+            async with early_end:
+                self.recorder.end_scenario = lambda: early_end.reschedule(0)
+                await declaration.body(self.interpreter, **bound(declaration, parameters))
+        except TimeoutError:
+            if not early_end.expired():
+                raise
+        finally:
+            self.recorder.end_scenario = None
 
     async def _heal(self) -> None:
         """Heal all faults that are still active."""

@@ -36,6 +36,8 @@ class Options:
     """True in every run of `planc mutate --controls`, with or without a control."""
     run_id: str = ""
     """The identity of the session, whose scenarios share their builds and pulls."""
+    stop_at: int | None = None
+    """A line of the plan. The scenario ends as soon as the check on that line has failed."""
 
     @property
     def plants(self) -> list[str]:

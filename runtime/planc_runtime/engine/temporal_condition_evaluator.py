@@ -288,6 +288,7 @@ class InvariantMonitor:
         self.samples += 1
         if sample.holds is not self.wanted and self.violation is None:
             self.violation, self.violated_at = sample, self.context.now()
+            self.recorder.check_failed(self.location)
 
     def verdict(self, wanted: str = "") -> Verdict:
         keyword = "always" if self.wanted else "never"

@@ -65,6 +65,7 @@ def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSum
         new_baseline=request.new_baseline,
         progress=session.listener(item.nodeid),
         run_id=session.run_id,
+        stop_at=request.stop_at,
         debug=bool(item.config.getoption("usepdb", False)),
     )
     names = [name for columns, _ in declaration.parameters for name in columns]

@@ -105,6 +105,10 @@ class MetricsScraper:
     def watch(self, nodes: Iterable[ClusterNode]) -> None:
         """Start scraping the nodes that are not being scraped yet."""
         required = REQUIRED_BY in requirements_of(self._config.declaration.body).words
+        options = self._config.options
+        # Nobody reads the pages of such a run. On `sim`, the requests are part of a seed's run.
+        if options.verdict_only and options.backend != "sim" and not required:
+            return
         for node in nodes:
             if node not in self._tasks and (required or node.service.metrics is not None):
                 self._readings[node] = Readings()

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import sys
 import traceback
+from collections.abc import Callable
+from pathlib import PurePosixPath
 from typing import Any
 
 from planc_runtime.debugger import inspect_frame
@@ -26,6 +28,8 @@ class Recorder:
         """Notifies at each fault and mark, where a window of the run begins or ends."""
         self.quiet = False
         """True to suppress the events of steps and expectations, as during many small trials."""
+        self.end_scenario: Callable[[], None] | None = None
+        """Ends the scenario's body early. It is set while the body runs."""
 
     def emit(self, kind: str, **fields: Any) -> None:
         if self.quiet and kind in ("step", "expectation"):
@@ -43,6 +47,16 @@ class Recorder:
 
     def close(self) -> None:
         self._events.close()
+
+    def check_failed(self, location: SourceLocation | None) -> None:
+        """End the scenario if the caller only asked whether this check fails."""
+        wanted, end = self._config.options.stop_at, self.end_scenario
+        if wanted is None or end is None or self.quiet:
+            return
+        line, plan = self._config.line(location), self._config.declaration.plan.source
+        if line.number == wanted and PurePosixPath(line.file).name == PurePosixPath(plan).name:
+            self.end_scenario = None
+            end()
 
     def record_expectation(
         self,
@@ -72,6 +86,8 @@ class Recorder:
             result=verdict.result.value,
             measured=verdict.measured,
         )
+        if verdict.result is Result.FAILED:
+            self.check_failed(location)
         if self._config.options.debug and verdict.result is Result.FAILED and not self.quiet:
             self._debug_here(f"{line}: {line.text or text}: {verdict.measured}")
 
