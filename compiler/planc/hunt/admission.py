@@ -1,0 +1,143 @@
+"""Admission control for the runs of `planc hunt` on real servers.
+
+A cluster mostly waits for timers, so a host can run more clusters than it has cores. Another run
+starts only while the measured idle time leaves room for it. A run that must be alone waits for
+the others to end, and keeps new ones from starting.
+"""
+
+from __future__ import annotations
+
+import os
+import threading
+from collections import deque
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+
+from planc.hunt.host_load import Reading
+
+PERIOD = 0.25
+"""Seconds between two readings."""
+SPACING = 1.5
+"""Seconds between two admissions, so that the readings include the load of the previous run."""
+_WINDOW = 4.0
+"""The seconds over which the load is averaged."""
+_MAX_BUSY = 0.85
+"""The highest share of the CPUs that the host is expected to use after an admission."""
+_SATURATED = 0.95
+_MAX_SATURATED_SHARE = 0.25
+"""The share of a run's readings in which the CPUs may be saturated."""
+_MEMORY_RESERVE = 256 << 20
+_RUNS_PER_CORE = 3
+_SEPARATE_CLUSTERS = ("local", "docker")
+"""The backends that start a separate cluster on this host for each run."""
+
+
+@dataclass(eq=False)
+class Slot:
+    """One run's permission to execute."""
+
+    alone: bool
+    shared: bool = False
+    """True if another run has executed at the same time."""
+    readings: int = 0
+    saturated_readings: int = 0
+
+    @property
+    def saturated(self) -> bool:
+        """True if the host had no idle time during a large part of the run."""
+        return self.saturated_readings > _MAX_SATURATED_SHARE * self.readings
+
+
+class Admission:
+    """First-come queue of runs. Without `by_load`, only runs that must be alone cause waits."""
+
+    def __init__(self, read: Callable[[], Reading], *, by_load: bool = True) -> None:
+        self._read = read
+        self._by_load = by_load
+        self._changed = threading.Condition()
+        self._readings = deque([read()])
+        self._waiting: list[Slot] = []
+        self._running: list[Slot] = []
+        self._last_admission = self._readings[0]
+        self._memory_without_runs = self._readings[0].memory
+
+    @contextmanager
+    def slot(self, *, alone: bool, cancelled: Callable[[], bool]) -> Iterator[Slot | None]:
+        """Wait for a run's turn. Yield None if it is cancelled first."""
+        slot = Slot(alone)
+        try:
+            yield slot if self._wait(slot, cancelled) else None
+        finally:
+            with self._changed:
+                for slots in (self._waiting, self._running):
+                    if slot in slots:
+                        slots.remove(slot)
+                self._changed.notify_all()
+
+    def sample(self) -> None:
+        """Take a reading if one is due. Running and waiting runs call this regularly."""
+        with self._changed:
+            last, now = self._readings[-1], self._read()
+            if now.time - last.time < PERIOD:
+                return
+            self._readings.append(now)
+            while now.time - self._readings[1].time >= _WINDOW:
+                self._readings.popleft()
+            for slot in self._running:
+                slot.readings += 1
+                slot.saturated_readings += _busy_share(last, now) >= _SATURATED
+
+    def _wait(self, slot: Slot, cancelled: Callable[[], bool]) -> bool:
+        with self._changed:
+            self._waiting.append(slot)
+            # Replays go first, or each would wait for a whole round of new schedules.
+            self._waiting.sort(key=lambda each: not each.alone)
+        while not cancelled():
+            with self._changed:
+                if self._waiting[0] is slot:
+                    self.sample()
+                    if self._has_room(slot):
+                        self._admit(slot)
+                        return True
+                self._changed.wait(PERIOD)
+        return False
+
+    def _admit(self, slot: Slot) -> None:
+        self._last_admission = self._readings[-1]
+        if not self._running:
+            self._memory_without_runs = self._last_admission.memory
+        self._running.append(self._waiting.pop(0))
+        for each in self._running if len(self._running) > 1 else ():
+            each.shared = True
+        self._changed.notify_all()
+
+    def _has_room(self, slot: Slot) -> bool:
+        running, now = len(self._running), self._readings[-1]
+        if not running:
+            return True
+        if slot.alone or self._running[0].alone:
+            return False
+        if not self._by_load:
+            return True
+        if now.time - self._last_admission.time < SPACING:
+            return False
+        # The load of other programs counts as the runs' own, which errs towards fewer runs.
+        recent = next(each for each in self._readings if now.time - each.time <= SPACING)
+        busy = max(_busy_share(self._readings[0], now), _busy_share(recent, now))
+        memory_per_run = max(0.0, self._memory_without_runs - now.memory) / running
+        has_memory = now.memory >= _MEMORY_RESERVE + 2 * memory_per_run
+        return has_memory and busy * (running + 1) / running <= _MAX_BUSY
+
+
+def default_workers(backend: str) -> int:
+    """Return the largest number of concurrent runs of a hunt."""
+    cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count()
+    if backend == "sim":
+        return cores or 1
+    return _RUNS_PER_CORE * (cores or 1) if backend in _SEPARATE_CLUSTERS else 1
+
+
+def _busy_share(earlier: Reading, later: Reading) -> float:
+    elapsed = later.time - earlier.time
+    return (later.busy - earlier.busy) / elapsed if elapsed else 0.0
