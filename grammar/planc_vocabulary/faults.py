@@ -8,24 +8,28 @@ in `planc_runtime.faults` and in the backends.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from typing import Literal
 
-Amount = Literal["duration", "percent", "bandwidth", "number", "size", "signal"]
-Family = Literal["node", "link", "clock", "disk", "resources", "names", "byzantine"]
+Amount = Literal["duration", "percent", "bandwidth", "number", "size", "signal", "hook"]
+Family = Literal["node", "pod", "link", "clock", "disk", "resources", "names", "byzantine"]
 
 SENDABLE_SIGNALS = ("HUP", "USR1", "USR2", "WINCH")
 """The signals that `send` accepts. Programs usually handle them and keep running."""
 HOOKS = "hooks"
 """The pseudo-capability of faults that the service implements itself through a hook."""
+HOOKED_FAULTS = ("crash", "stop", "restart", "pause")
+"""The faults that a hook of the same name implements on the backend `external`."""
+VERSION_CHANGES = ("upgrade", "roll_back", "rollout")
+"""The statements that replace nodes and end when the new ones are ready."""
 ON_PORT = "on_port"
 """The capability to limit a link fault to one port. The fault's own capability is needed too."""
 _SLOT = re.compile(r"\{(\w+)\}")
 _PART = re.compile(r"\[(?P<optional>.*?)\] ?|\{(?P<slot>\w+)\}")
 _LETTERS = {
     "nodes": "T", "links": "LINKS", "pattern": "S", "delay": "D", "period": "D", "share": "P%",
-    "rate": "R", "size": "SIZE", "count": "N", "signal": "SIGNAL",
+    "rate": "R", "size": "SIZE", "count": "N", "signal": "SIGNAL", "hook": "HOOK",
 }  # fmt: skip
 
 
@@ -80,6 +84,12 @@ class FaultDefinition:
         return _PART.sub(part, self.sentence).rstrip()
 
 
+def hook_for(kind: str, hooks: Collection[str]) -> str | None:
+    """Return the hook that implements one of HOOKED_FAULTS. A restart can use the hook `stop`."""
+    candidates = ("restart", "stop") if kind == "restart" else (kind,)
+    return next((name for name in candidates if name in hooks), None)
+
+
 def _node(kind: str, capability: str, *, lasts: bool = True) -> FaultDefinition:
     return FaultDefinition(
         kind, f"{kind} {{nodes}}", "node", capability, lasts=lasts, function=True
@@ -122,6 +132,15 @@ FAULTS: dict[str, FaultDefinition] = {
         ),
         FaultDefinition(
             "signal", "send {signal} to {nodes}", "node", "signal", "signal", lasts=False
+        ),
+        FaultDefinition("inject_hook", "inject {hook} into {nodes}", "node", HOOKS, "hook"),
+        FaultDefinition(
+            "delete_pod", "delete pod of {nodes}", "pod", "delete_pod", ends_itself=True
+        ),
+        FaultDefinition("evict", "evict {nodes}", "pod", "evict", ends_itself=True),
+        FaultDefinition("drain", "drain node of {nodes}", "pod", "drain"),
+        FaultDefinition(
+            "rollout", "roll out {nodes}", "pod", "rollout", ends_itself=True, function=True
         ),
         _link("partition", "partition {nodes} | {nodes}"),
         _link("partition_one_way", "partition {nodes} -> {nodes}", "partition"),

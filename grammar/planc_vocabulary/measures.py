@@ -273,3 +273,6 @@ PERCENTILE_KEYWORDS = tuple(
 """The keywords before which a word such as `p99` is a percentile and not a name."""
 PERCENTILE_LOOKAHEAD = rf"(?=[ \t]+(?:{'|'.join(PERCENTILE_KEYWORDS)})\b)"
 """The same condition as a regular expression."""
+
+LIVE_MEASURES = ("latency", "throughput", "goodput", "error rate", "availability", METRIC)
+"""The measures that have a value over a few seconds, so that `abort when` can watch them."""

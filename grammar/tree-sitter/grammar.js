@@ -109,6 +109,7 @@ module.exports = grammar({
       $.restart_policy,
       $.plant,
       $.hook,
+      $.hook_with_undo,
       $.after_ready,
     ),
 
@@ -168,10 +169,13 @@ module.exports = grammar({
 
     hook: $ => seq('hook', $.name, $._request),
 
+    hook_with_undo: $ => seq('hook', $.name, $._request, 'undo', choice($._request, 'nothing')),
+
     extend: $ => seq('extend', $.dotted, optional(seq('like', $.dotted)), '{', items($, $._extend_item), '}'),
 
     _extend_item: $ => choice(
       $._service_item,
+      $._target_item,
       $.setting_replicas,
     ),
 
@@ -250,6 +254,7 @@ module.exports = grammar({
       $.setting_retransmit,
       $.depends,
       $.setting_alias,
+      $._target_item,
       $.after_ready,
     ),
 
@@ -268,6 +273,33 @@ module.exports = grammar({
     setting_alias: $ => seq('alias', list($.text)),
 
     dependency: $ => seq($.dotted, optional($.name)),
+
+    _target_item: $ => choice(
+      $.setting_statefulset,
+      $.setting_deployment,
+      $.setting_selector,
+      $.setting_chart,
+      $.setting_values_files,
+      $.setting_values,
+      $.setting_manifests,
+      $.setting_addresses,
+    ),
+
+    setting_statefulset: $ => seq('statefulset', $.text, optional(seq('container', $.text))),
+
+    setting_deployment: $ => seq('deployment', $.text, optional(seq('container', $.text))),
+
+    setting_selector: $ => seq('selector', $.text, optional(seq('container', $.text))),
+
+    setting_chart: $ => seq('chart', $.text, optional(seq('as', $.text))),
+
+    setting_values_files: $ => seq('values', list($.text)),
+
+    setting_values: $ => seq('values', $.record),
+
+    setting_manifests: $ => seq('manifests', list($.text)),
+
+    setting_addresses: $ => seq('addresses', list($.text)),
 
     after_ready: $ => seq('after', 'ready', $.block),
 
@@ -599,12 +631,14 @@ module.exports = grammar({
       $.never,
       $.stays,
       $.expect,
+      $.abort,
       $.explore,
       $.play,
       $.heal,
       $.fault,
       $.upgrade,
       $.roll_back,
+      $.rollout,
       $.fault_call,
     ),
 
@@ -654,6 +688,8 @@ module.exports = grammar({
 
     expect: $ => seq('expect', $._expectation),
 
+    abort: $ => seq('abort', 'when', $._expectation),
+
     explore: $ => seq('explore', $.plain, 'for', $._expr, 'steps'),
 
     play: $ => seq('play', $.plain, 'over', $.plain, optional(seq('at', $._expr)), optional(seq('showing', $._expr))),
@@ -663,6 +699,8 @@ module.exports = grammar({
     upgrade: $ => seq('upgrade', $.targets, optional(seq('to', $._new_version)), optional(seq('with', list($._version_setting))), optional(seq('as', $.text)), optional($._pace), optional(seq('every', $._expr))),
 
     roll_back: $ => seq('roll', 'back', $.targets, optional($._pace), optional(seq('every', $._expr))),
+
+    rollout: $ => seq('roll', 'out', $.targets),
 
     fault_call: $ => seq($.dotted, '(', optional($.arguments), ')', optional(seq('for', $._expr))),
 
@@ -774,6 +812,10 @@ module.exports = grammar({
       $.resume,
       $.start,
       $.signal,
+      $.delete_pod,
+      $.evict,
+      $.drain,
+      $.inject_hook,
       $.partition,
       $.partition_one_way,
       $.bridge,
@@ -821,6 +863,14 @@ module.exports = grammar({
     start: $ => seq('start', $.targets),
 
     signal: $ => seq('send', $.name, 'to', $.targets),
+
+    delete_pod: $ => seq('delete', 'pod', 'of', $.targets),
+
+    evict: $ => seq('evict', $.targets),
+
+    drain: $ => seq('drain', 'node', 'of', $.targets),
+
+    inject_hook: $ => seq('inject', $.name, 'into', $.targets),
 
     partition: $ => seq('partition', $.targets, repeat(seq('|', $.targets))),
 

@@ -95,6 +95,7 @@ from planc_runtime.plan.declaration_builders import (
     client,
     cluster,
     generated,
+    hook,
     interleaving,
     keys,
     links,
@@ -240,7 +241,7 @@ from planc_runtime.plan.scenario import (
     scenario,
 )
 from planc_runtime.plan.target_builders import pods, release
-from planc_runtime.plan.upgrades import roll_back, upgrade, version
+from planc_runtime.plan.upgrades import roll_back, rollout, upgrade, version
 
 
 def _run(declaration: ScenarioDeclaration, parameters: Mapping[str, Any]) -> None:
@@ -364,6 +365,7 @@ __all__ = [
     "group",
     "heal",
     "history",
+    "hook",
     "http",
     "if_else",
     "image_build",
@@ -462,6 +464,7 @@ __all__ = [
     "resume",
     "role",
     "roll_back",
+    "rollout",
     "route",
     "running",
     "same",

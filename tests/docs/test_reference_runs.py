@@ -76,6 +76,10 @@ ELSEWHERE = {
     "appears": "two services: plans/guarantees",
     "agrees": "two services: plans/guarantees",
     "byzantine faults": "nodes with hooks: plans/faults",
+    "faults of pods": "pods: tests/lifecycle/test_pod_faults.py",
+    "roll out": "pods: tests/lifecycle/test_pod_faults.py",
+    "inject": "nodes with hooks: tests/external",
+    "abort when": "it ends a scenario: tests/lifecycle/test_abort.py",
     "generated values": "a service that takes orders: plans/gateway, plans/models",
 }
 """Entries whose examples are tested in separate plans, with the location."""

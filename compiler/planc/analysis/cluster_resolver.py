@@ -11,6 +11,7 @@ from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.lifecycle_resolver import aliases, dependencies
 from planc.analysis.scope import Scope
 from planc.analysis.settings_reader import SettingsBlock
+from planc.analysis.target_resolver import with_target
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc_vocabulary.limits import NODES
@@ -74,6 +75,7 @@ class _ClusterResolver:
             node_services=tuple(self.services[name] for name in self.names),
             counted=self.counted,
         )
+        cluster = with_target(cluster, self.body, self.scope)
         return cluster.changed(after_ready=self.after_ready(cluster))
 
     def after_ready(self, cluster: m.Cluster) -> m.AfterReady | None:

@@ -17,6 +17,7 @@ from planc.analysis.service_resolver import service
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.stack_resolver import node_names, reference_to
 from planc.analysis.symbol_tables import FileSymbols, Symbol
+from planc.analysis.target_resolver import with_target
 from planc.model.base import Part, fields
 from planc.syntax import nodes as n
 from planc_vocabulary.limits import LOCAL_NODES
@@ -125,13 +126,14 @@ class _Extension:
             members = (members[0].changed(count=count),)
             label = members[0].label
             names = node_names(label, value) if label else tuple(f"n{i + 1}" for i in range(value))
-        return base.changed(
+        cluster = base.changed(
             span=self.node.span,
             key=symbol.key,
             members=members,
             node_names=names,
             node_services=(new_service.key,) * len(names),
         )
+        return with_target(cluster, self.body, Scope(symbol.file))
 
     def replicas(self, base: m.Cluster, scope: Scope) -> m.Expression | None:
         node, problems = self.body.setting("replicas"), self.resolver.problems

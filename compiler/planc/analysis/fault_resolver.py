@@ -11,9 +11,10 @@ from planc.analysis.scope import Scope
 from planc.analysis.statement_placement_rules import StatementContext
 from planc.analysis.type_compatibility import fits
 from planc.analysis.upgrade_resolver import upgrade
+from planc.diagnostics import did_you_mean
 from planc.syntax import nodes as n
 from planc.vocabulary import FAULTS, FaultDefinition
-from planc_vocabulary.faults import SENDABLE_SIGNALS
+from planc_vocabulary.faults import SENDABLE_SIGNALS, VERSION_CHANGES
 
 FOR_GOOD = "good"
 """`for good` makes a fault outlast its block, unless the plan has a duration named `good`."""
@@ -32,7 +33,7 @@ class FaultResolver:
     def injection(self, node: n.Fault, scope: Scope) -> m.FaultInjection:
         """Resolve the injection of a built-in fault."""
         definition = FAULTS[node.kind]
-        if definition.ends_itself:
+        if node.kind in VERSION_CHANGES:
             return upgrade(self.resolver, node, scope)
         scope = scope.with_sides() if has_sides(node) else scope
         resolve = (
@@ -91,6 +92,8 @@ class FaultResolver:
             return None
         if definition.amount == "signal":
             return self.signal(node.amount)
+        if definition.amount == "hook":
+            return m.Constant(span=node.amount.span, type="text", value=_hook_name(node))
         what = f"the amount of `{definition.form}`"
         if isinstance(node.amount, n.Spread) and not definition.spread:
             message = f"`{definition.form}` does not accept `+/-`"
@@ -132,7 +135,10 @@ class FaultResolver:
     ) -> m.Expression | None:
         if node.duration is None:
             return None
-        if not definition.lasts:
+        if definition.ends_itself:
+            message = f"`{definition.form}` ends when the new pod runs, so it has no duration"
+            self.problems.report("cannot-last", node.duration.span, message, help="remove `for`")
+        elif not definition.lasts:
             self.problems.report(
                 "cannot-last",
                 node.duration.span,
@@ -218,6 +224,9 @@ class FaultResolver:
             return
         for target in targets:
             services = self.resolver.names.services(target)
+            if node.kind == "inject_hook":
+                self.check_injected_hook(node, services)
+                continue
             offered = {hook.name for service in services for hook in service.hooks}
             if services and definition.kind not in offered:
                 self.problems.report(
@@ -227,6 +236,21 @@ class FaultResolver:
                     f"`{definition.form}` needs",
                     help=f"declare it in the service: hook {definition.kind} ...",
                 )
+
+    def check_injected_hook(self, node: n.Fault, services: list[m.Service]) -> None:
+        name, complete = _hook_name(node), self.resolver.names.is_complete
+        offered = {hook.name: hook for each in services for hook in each.hooks if hook.has_undo}
+        if name not in offered and services and all(complete(each.key) for each in services):
+            self.problems.report(
+                "no-such-hook",
+                (node.amount or node).span,
+                f"the service `{services[0].name}` has no hook `{name}` with an `undo`",
+                help=did_you_mean(name, offered)
+                or f'declare it in the service: hook {name} exec "..." undo exec "..."',
+            )
+        elif name in offered and offered[name].undo is None and node.duration is not None:
+            message = f"the hook `{name}` has nothing to undo, so it cannot have a duration"
+            self.problems.report("cannot-last", node.duration.span, message, help="remove `for`")
 
     # --- declared faults ------------------------------------------------------------------------
 
@@ -304,6 +328,10 @@ class FaultResolver:
             if not fits(given.type, want):
                 what = f"the parameter `{name}` of `{model.name}`"
                 self.resolver.mismatch(written, given.type, want, what)
+
+
+def _hook_name(node: n.Fault) -> str:
+    return "".join(map(str, node.amount.parts)) if isinstance(node.amount, n.Text) else ""
 
 
 def _may_have_sides(declaration: n.Node) -> bool:

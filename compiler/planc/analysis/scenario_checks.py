@@ -8,6 +8,7 @@ from planc import model as m
 from planc.analysis import constant_folding
 from planc.analysis.cross_service_resolver import check_selections
 from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.image_resolver import has_configured_image
 from planc.analysis.scenario_dependencies import dependencies_of
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.symbol_tables import FileSymbols
@@ -64,6 +65,7 @@ class _ScenarioChecker:
             )
         clusters = self.with_stacks(self.clusters())
         if not self.has_syntax_errors:
+            self.check_programs(clusters)
             self.check_catches(clusters)
             self.check_time()
             self.check_marks()
@@ -136,6 +138,23 @@ class _ScenarioChecker:
                     stack = (each for each in file.groups.values() if each.stack == symbol.stack)
                     pending[:0] = reversed([each for each in stack if each.key not in found])
         return list(found.values())
+
+    def check_programs(self, clusters: list[m.Cluster]) -> None:
+        """Report a service without a program that a cluster would have to start."""
+        names = self.resolver.names
+        started = (each for each in clusters if each.pods is None and not each.addresses)
+        for key in (nodes.service.key for each in started for nodes in each.members):
+            service = names.model(key)
+            if not isinstance(service, m.Service) or service.has_program or not service.ports:
+                continue
+            if names.is_complete(key) and not has_configured_image(self.body, service.name):
+                self.problems.report(
+                    "no-program",
+                    names.registry[key].span,
+                    f"the service `{service.name}` does not declare a program to run",
+                    help='add `command "..."`, `python "module:function"` or `image "NAME"`, or '
+                    "give its cluster pods or `addresses`",
+                )
 
     def calls(self) -> list[m.ClientCall]:
         """Return the calls that need a target node."""

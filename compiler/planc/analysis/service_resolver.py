@@ -8,6 +8,7 @@ from planc import model as m
 from planc.analysis.after_ready_resolver import after_ready
 from planc.analysis.call_resolver import CallResolver, with_words
 from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.hook_resolver import hooks
 from planc.analysis.image_resolver import has_configured_image, image
 from planc.analysis.lifecycle_resolver import job, restart_policy
 from planc.analysis.node_file_resolver import node_files
@@ -18,7 +19,7 @@ from planc.analysis.settings_reader import SettingsBlock, key_of
 from planc.analysis.symbol_tables import Symbol
 from planc.analysis.tls_settings_resolver import tls_words
 from planc.syntax import nodes as n
-from planc.vocabulary import HOOKS, SIGNALS
+from planc.vocabulary import SIGNALS
 from planc_vocabulary.protocols import PROTOCOLS
 
 NODE_WORDS = ("name", "ip", "ip6", "data", "index", "zone", "cluster", "log")
@@ -93,7 +94,7 @@ class _ServiceResolver:
             roles=self.roles(),
             stop=self.stop(),
             plants=self.plants(),
-            hooks=self.hooks(),
+            hooks=hooks(body, self.calls, self.scope, self.port_names),
             after_ready=after_ready(body, Scope(self.symbol.file)),
             image=image(body, self.scope, self.pairs("arg", body.settings("arg"))),
             entrypoint=self.text("entrypoint"),
@@ -115,7 +116,8 @@ class _ServiceResolver:
             message = f"`entrypoint` replaces that of an image, but {self.body.what} has none"
             help = 'add `image "NAME"`, or write `command`'
             self.body.missing("bad-image", entrypoint.span, message, help)
-        else:
+        elif not self.declared:
+            # With ports, it may describe pods or running servers. Its scenarios check that.
             self.body.missing(
                 "no-program",
                 self.node.name.span,
@@ -287,7 +289,7 @@ class _ServiceResolver:
             for line in lines
         )
 
-    # --- planted bugs and hooks -------------------------------------------------------------------
+    # --- planted bugs -----------------------------------------------------------------------------
 
     def plants(self) -> tuple[m.PlantedBug, ...]:
         lines = self.body.every(n.Plant)
@@ -329,24 +331,3 @@ class _ServiceResolver:
                 sorted(declared),
             )
         return self.resolver.analyse(value, self.scope)
-
-    def hooks(self) -> tuple[m.Hook, ...]:
-        lines = self.body.every(n.Hook)
-        self.body.unique([line.name for line in lines], f"{self.body.what} declares the hook")
-        for line in lines:
-            if line.name.id not in HOOKS:
-                self.problems.unknown(
-                    "unknown-hook",
-                    line.name.span,
-                    f"no fault uses a hook `{line.name.id}`",
-                    line.name.id,
-                    HOOKS,
-                )
-        return tuple(
-            m.Hook(
-                span=line.span,
-                name=line.name.id,
-                request=self.calls.request(line.request, self.scope, self.port_names),
-            )
-            for line in lines
-        )

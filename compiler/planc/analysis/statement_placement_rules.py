@@ -71,6 +71,9 @@ def misplaced(node: n.Node, context: StatementContext) -> tuple[str, str, str] |
     if isinstance(node, n.For) and node.generated:
         message = f"`values {node.generated.form}` is not allowed inside `{context.block}`"
         return "misplaced-step", message, f"put it before or after the {context.block} block"
+    if isinstance(node, n.Abort):
+        message = f"`abort when` is not allowed inside `{context.block}`"
+        return "misplaced-step", message, "put it directly in the scenario, before the block"
     if isinstance(node, n.Let):
         return "misplaced-step", f"`let` is not allowed inside `{context.block}`", _let_help(node)
     for kind, keyword in _TOP_LEVEL_ONLY:

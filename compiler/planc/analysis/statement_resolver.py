@@ -16,6 +16,7 @@ from planc.analysis.sql_interleaving_resolver import play
 from planc.analysis.statement_placement_rules import ENDLESS, StatementContext, misplaced
 from planc.analysis.type_compatibility import COMPUTABLE, describe_type, fits
 from planc.syntax import nodes as n
+from planc_vocabulary.measures import LIVE_MEASURES
 
 Body = tuple[m.Statement, ...]
 _SIMPLE_TYPES = ("number", "duration", "size", "rate", "bandwidth", "percent", "text", "bool")
@@ -56,6 +57,8 @@ class StatementResolver:
             case n.Expect(expectation=expectation):
                 wanted = self.expectations.expectation(expectation, scope)
                 return m.Expect(span=node.span, expectation=wanted)
+            case n.Abort():
+                return self.abort(node, scope)
             case n.Run() | n.Over() | n.At():
                 return self.timed(node, scope, context)
             case n.Wait() | n.WaitUntil() | n.Eventually() | n.Always() | n.Never() | n.Stays():
@@ -121,6 +124,13 @@ class StatementResolver:
                     span=span, duration=limit, condition=self.monitored_condition(test, scope)
                 )
         raise TypeError(f"not a statement: {type(node).__name__}")
+
+    def abort(self, node: n.Abort, scope: Scope) -> m.Abort:
+        found = self.expectations.expectation(node.condition, scope)
+        if problem := _unwatchable(found):
+            help = "write a condition, a call, or a limit such as `error rate > 20%`"
+            self.problems.report("bad-abort", node.condition.span, problem, help=help)
+        return m.Abort(span=node.span, condition=found)
 
     def monitored_condition(self, node: n.Expr, scope: Scope) -> m.Expression:
         return condition(self.resolver, node, scope, "the condition")
@@ -339,3 +349,19 @@ def element_type(values: m.Expression) -> str:
         if len(kinds) == 1 and (kind := kinds.pop()) in (*_SIMPLE_TYPES, "nodes"):
             return kind
     return "any"
+
+
+def _unwatchable(condition: m.Expectation) -> str:
+    """Return why a condition cannot be evaluated while the scenario runs, or ""."""
+    is_limit = isinstance(condition, m.ExpectMeasure) and condition.form in ("<", "<=", ">", ">=")
+    if not is_limit and not isinstance(condition, m.ExpectCondition):
+        return "this is checked after the load, so it cannot abort a run"
+    parts = list(m.walk(condition))
+    if any(isinstance(part, m.Window) for part in parts):
+        return "`abort when` watches the present, so it takes no time window"
+    measures = [part for part in parts if isinstance(part, m.Measure)]
+    if len(measures) > is_limit:
+        return "`abort when` compares one measure with a fixed limit"
+    if measures and measures[0].name not in LIVE_MEASURES:
+        return f"`abort when` can watch only these measures: {', '.join(LIVE_MEASURES)}"
+    return ""

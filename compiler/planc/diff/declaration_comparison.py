@@ -101,6 +101,9 @@ def compare_clusters(differ: Differ, old: m.Cluster, new: m.Cluster, scope: Scop
         _add_if_different(differ, f"`depends on` of {name}", old, new, *waits)
     aliases = (_listed(each.aliases) for each in (old, new))
     _add_if_different(differ, f"`alias` of {name}", old, new, *aliases)
+    for attribute in ("pods", "release", "addresses"):
+        if not differ.same(getattr(old, attribute), getattr(new, attribute), scope):
+            _compare_targets(differ, attribute, old, new)
     compare_links(differ, old, new)
     if not differ.same(old.after_ready, new.after_ready, scope):
         compare_attribute(differ, "cluster", f"`after ready` of {name}", old, new, "after_ready")
@@ -108,6 +111,19 @@ def compare_clusters(differ: Differ, old: m.Cluster, new: m.Cluster, scope: Scop
              f"{new.retransmit:g}s" if new.retransmit else "not set")  # fmt: skip
     if old.retransmit != new.retransmit:
         differ.add(DIFFERENT, "cluster", f"`retransmit` of {name}", old, new, texts=texts)
+
+
+def _compare_targets(differ: Differ, attribute: str, old: m.Cluster, new: m.Cluster) -> None:
+    before = len(differ.found)
+    if attribute == "release" and old.release and new.release:
+        subject = f"the chart values of `{new.name}`"
+        compare_mapping(differ, "cluster", subject, old.release, new.release, "values")
+        files = (_listed(e.path for e in r.values_files) for r in (old.release, new.release))
+        _add_if_different(differ, f"the values files of `{new.name}`", old, new, *files)
+    if len(differ.found) == before:
+        compare_attribute(
+            differ, "cluster", f"the {attribute} of `{new.name}`", old, new, attribute
+        )
 
 
 def _listed(texts: Iterable[str]) -> str:

@@ -85,6 +85,8 @@ def code_references(part: Part) -> Iterator[tuple[CodeReference, m.Item]]:
         match item:
             case m.ComposeInput(path=path, role=role, dockerfile=dockerfile):
                 yield CodeReference(folder, path, True, role, dockerfile), item
+            case m.ReleaseFile(path=path, role=role):
+                yield CodeReference(folder, path, True, role), item
             case m.Image(context=str() as context, dockerfile=dockerfile):
                 yield CodeReference(folder, context or ".", True, "build context", dockerfile), item
             case m.Version(build=str() as context):

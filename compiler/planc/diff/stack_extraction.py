@@ -34,17 +34,26 @@ def stack_inputs(folder: Path, plans: Mapping[str, bytes], fetch: Fetch) -> set[
         stack = load_stack(str(folder), files, Selection(profiles), allowed=KINDS, read=read)
         for service in stack.services.values():
             found.update(inside(each.path) for each in service_inputs(stack, service))
-    found.update(inside(str(folder / each)) for each in _build_contexts(plans))
+    found.update(inside(str(folder / each)) for each in _input_paths(plans))
     return set(filter(None, found))
 
 
-def _build_contexts(plans: Mapping[str, bytes]) -> Iterator[str]:
-    """Yield the candidate paths of each `build` of a service or an upgrade."""
+def _input_paths(plans: Mapping[str, bytes]) -> Iterator[str]:
+    """Yield the candidate paths of each build context, chart, values file and manifest."""
     for path, data in plans.items():
         for node in walk(parse(decode(data, path))[0]):
             match node:
-                case n.Setting(word="build", arguments=(n.Text(parts=(str(name),)),)):
-                    yield from (posixpath.join(posixpath.dirname(path), name), name)
+                case n.Setting(word="build" | "chart", arguments=(first, *_)):
+                    yield from _candidates(path, (first,))
+                case n.Setting(word="manifests" | "values_files", arguments=arguments):
+                    yield from _candidates(path, arguments)
+
+
+def _candidates(plan: str, texts: tuple[n.Expr, ...]) -> Iterator[str]:
+    for text in texts:
+        match text:
+            case n.Text(parts=(str(name),)):
+                yield from (posixpath.join(posixpath.dirname(plan), name), name)
 
 
 def _uses(

@@ -13,8 +13,10 @@ from planc.config import CONFIGS, ConfigError, load_config
 from planc.diff.git_process import unignored_files
 from planc_vocabulary.build_context import IGNORE_FILE, IgnoreRules, PatternError, walk
 
-NAMES_CONTAINER_INPUT = re.compile(rb'\buse\b[^"\n]*"[^"\n]*\.(?i:ya?ml)"|\bbuild[ \t]+"')
-"""Matches the text of every plan that names a Compose file or a build context."""
+NAMES_CONTAINER_INPUT = re.compile(
+    rb'\buse\b[^"\n]*"[^"\n]*\.(?i:ya?ml)"|\b(?:build|chart|manifests|values)[ \t]+"'
+)
+"""Matches every plan that names a Compose file, a build context, a chart or manifests."""
 
 
 class InputFilter:

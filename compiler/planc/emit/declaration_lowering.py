@@ -85,7 +85,7 @@ class Declarations:
         args += self.table("roles", {r.name: self.exprs.lower(r.when) for r in node.roles})
         args += [keyword("stop", self.stop(node.stop))] if node.stop else []
         args += self.table("plants", {plant.name: self.plant(plant) for plant in node.plants})
-        args += self.table("hooks", {h.name: request(self.exprs, h.request) for h in node.hooks})
+        args += self.table("hooks", {hook.name: self.hook(hook) for hook in node.hooks})
         args += constants({"mortal": node.mortal or None})
         if node.job:
             args.append(keyword("job", planc("job", *durations(within=node.job.within))))
@@ -93,6 +93,13 @@ class Declarations:
             limit = constants({"limit": policy.limit})
             args.append(keyword("restart", planc("restart_policy", Constant(policy.when), *limit)))
         return args + self.actions.after_ready(node.after_ready)
+
+    def hook(self, node: m.Hook) -> Code:
+        code = request(self.exprs, node.request)
+        if not node.has_undo:
+            return code
+        undo = [keyword("undo", request(self.exprs, node.undo))] if node.undo else []
+        return planc("hook", code, *undo)
 
     def container(self, node: m.Service) -> Call:
         image, args = node.image, []
@@ -164,7 +171,21 @@ class Declarations:
         ]
         args += self.list_argument("depends", depends)
         args += [keyword("aliases", strings(node.aliases))] if node.aliases else []
+        args += [keyword("pods", self.pods(node.pods))] if node.pods else []
+        args += [keyword("release", self.release(node.release))] if node.release else []
+        args += self.list_argument("addresses", [self.exprs.lower(e) for e in node.addresses])
         return args + self.actions.after_ready(node.after_ready, node.key)
+
+    def pods(self, node: m.Pods) -> Call:
+        container = self.exprs.options(container=node.container)
+        return planc("pods", Constant(node.form), self.exprs.lower(node.name), *container)
+
+    def release(self, node: m.Release) -> Call:
+        args = constants({"chart": node.chart.path if node.chart else None})
+        args += self.exprs.options(name=node.name)
+        for name, files in (("manifests", node.manifests), ("values_files", node.values_files)):
+            args += self.list_argument(name, [Constant(each.path) for each in files])
+        return planc("release", *args, *self.pairs("values", node.values))
 
     def nodes(self, member: m.Nodes) -> Call:
         options = constants(

@@ -119,6 +119,8 @@ class ScenarioBodyWriter:
                 return call("s.stays", exprs.lower(condition), limit)
             case m.Expect(expectation=expectation):
                 return call("s.expect", *expectation_arguments(exprs, expectation))
+            case m.Abort(condition=condition):
+                return call("s.abort_when", *expectation_arguments(exprs, condition))
             case m.Explore(machine=machine, steps=steps):
                 return call(
                     "s.explore", exprs.lower(machine), keyword("steps", exprs.number(steps))

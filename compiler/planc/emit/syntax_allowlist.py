@@ -37,7 +37,7 @@ PLANC = frozenset(
         "generated", "steps", "amount",
         "container", "image_build", "depends_on", "job", "restart_policy", "version",
         "flow", "flow_call", "flow_expect", "flow_wait", "form_body", "multipart_body",
-        "subscribers",
+        "subscribers", "pods", "release", "hook",
         "mock", "route", "reply", "machine", "transition", "schedule",
         "interleaving", "turn", "http", "tcp_open", "log_line", "request",
         "command", "redis", "line", "query", "transaction", "python", "let", "var", "text",
@@ -63,7 +63,7 @@ SCENARIO = frozenset(
     {
         "run", "over", "do", "call", "http", "exec", "python", "cluster", "wait", "wait_until",
         "mark", "eventually", "stays", "always", "never", "expect", "explore", "play",
-        "let", "each", "when", "times", "find_largest", "generated",
+        "let", "each", "when", "times", "find_largest", "generated", "abort_when",
     }
 )  # fmt: skip
 TIMELINE = frozenset({"at", "do", "always", "never"})

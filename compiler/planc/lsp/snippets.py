@@ -27,6 +27,7 @@ STATEMENTS: dict[str, tuple[str, str]] = {
     "eventually": ("eventually within D CONDITION", "eventually within {5s} {condition}"),
     "always": ("always CONDITION", "always {condition}"),
     "never": ("never CONDITION", "never {condition}"),
+    "abort": ("abort when CONDITION", "abort when {condition}"),
     "stays": ("stays for D CONDITION", "stays for {2s} {condition}"),
     "mark": ("mark TEXT", 'mark "{name}"'),
     "let": ("let NAME = VALUE", "let {name} = {value}"),

@@ -100,6 +100,7 @@ from planc.model.expressions import (
 )
 from planc.model.plan import Cases, Library, Loop, Plan, Scenario, Suppression
 from planc.model.statements import (
+    Abort,
     Always,
     At,
     Bind,
@@ -139,9 +140,11 @@ from planc.model.statements import (
     WeightedChoice,
     When,
 )
+from planc.model.targets import Pods, Release, ReleaseFile
 from planc.model.walk import references, upgraded_services, walk, walk_scenario
 
 __all__ = [
+    "Abort",
     "Action",
     "AfterReady",
     "Always",
@@ -229,6 +232,7 @@ __all__ = [
     "Plan",
     "PlantedBug",
     "Play",
+    "Pods",
     "Probe",
     "ProtocolRequest",
     "PythonCall",
@@ -238,6 +242,8 @@ __all__ = [
     "RedisCommand",
     "Reference",
     "ReferenceKind",
+    "Release",
+    "ReleaseFile",
     "RepeatEvery",
     "RepeatTimes",
     "Request",

@@ -14,6 +14,7 @@ from planc.model.calls import Action, ClientCall, Flow, FlowCall, Probe, Protoco
 from planc.model.compose import Compose
 from planc.model.expressions import Expression, Reference
 from planc.model.statements import Statement
+from planc.model.targets import Pods, Release
 from planc_vocabulary.port_selection import declares
 
 
@@ -92,6 +93,9 @@ class PlantedBug(Item):
 class Hook(Item):
     name: str
     request: Request
+    undo: Request | None = None
+    has_undo: bool = False
+    """Whether it has an `undo` clause, which may be `undo nothing`."""
 
 
 class AfterReady(Item):
@@ -148,6 +152,11 @@ class Service(Declaration):
     image: Image | None = None
     entrypoint: Expression | None = None
 
+    @property
+    def has_program(self) -> bool:
+        """Whether it says how a node runs, and not only how planc talks to one."""
+        return any((self.command, self.python, self.image, self.compose))
+
     def port_names(self) -> tuple[str, ...]:
         return tuple(name for name, _ in self.ports)
 
@@ -200,6 +209,9 @@ class Cluster(Declaration):
     depends: tuple[Dependency, ...] = ()
     aliases: tuple[str, ...] = ()
     """Additional DNS names that resolve to its nodes."""
+    pods: Pods | None = None
+    release: Release | None = None
+    addresses: tuple[Expression, ...] = ()
     stack: str = ""
     """The Compose file that defines it. A scenario starts all clusters of a stack."""
     node_names: tuple[str, ...] = ()

@@ -301,6 +301,11 @@ class Expect(Item):
     expectation: Expectation
 
 
+class Abort(Item):
+    kind: Literal["abort"] = "abort"
+    condition: Expectation
+
+
 Statement = (
     Bind
     | Invoke
@@ -319,6 +324,7 @@ Statement = (
     | Eventually
     | Always
     | Never
+    | Abort
     | Stays
     | Explore
     | Play

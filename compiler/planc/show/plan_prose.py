@@ -99,6 +99,7 @@ class _PlanDescriber(StatementDescriber):
             description += f". It starts when {join_words(waits)}"
         if cluster.aliases:
             description += f". It is also named {join_words([f'`{e}`' for e in cluster.aliases])}"
+        description += self.target(cluster)
         keys = dict.fromkeys(each.service.key for each in cluster.members if not each.spare)
         for owner in (*map(self.plan.declaration, keys), cluster):
             if isinstance(owner, m.Service | m.Cluster) and owner.after_ready:
@@ -106,6 +107,20 @@ class _PlanDescriber(StatementDescriber):
                     f". When it is ready: {self.block(owner.after_ready.body).rstrip('.')}"
                 )
         return f"{description}."
+
+    def target(self, cluster: m.Cluster) -> str:
+        description = ""
+        if pods := cluster.pods:
+            kind = _POD_KINDS[pods.form]
+            description += f". On Kubernetes, they are the pods {kind} {self.text(pods.name)}"
+        if release := cluster.release:
+            files = [release.chart] if release.chart else release.manifests
+            source = join_words([f"`{each.path}`" for each in files])
+            description += f", deployed from {'the chart ' * bool(release.chart)}{source}"
+        if cluster.addresses:
+            servers = join_words([self.text(each) for each in cluster.addresses])
+            description += f". On `external`, they are the running servers {servers}"
+        return description
 
     def workload(self, load: m.Workload) -> str:
         clients = self.text(load.clients) if load.clients else "one"
@@ -175,6 +190,11 @@ class _PlanDescriber(StatementDescriber):
         return description
 
 
+_POD_KINDS = {
+    "statefulset": "of the StatefulSet",
+    "deployment": "of the Deployment",
+    "selector": "that match",
+}
 _CONDITIONS = {"started": "has started", "ready": "is ready", "completed": "has completed"}
 
 

@@ -197,6 +197,9 @@ class StatementDescriber:
             return f"{self.code(part.condition)} must always hold"
         return f"{self.code(part.condition)} must never hold"
 
+    def abort(self, part: m.Abort) -> str:
+        return f"from now on, stop the load and heal everything if {self.code(part.condition)}"
+
     def eventually(self, part: m.Eventually) -> str:
         return f"within {self.text(part.within)}, {self.code(part.condition)} must hold"
 
@@ -299,6 +302,7 @@ _DESCRIBERS: dict[type[m.Statement], Callable[[StatementDescriber, Any], str]] =
     m.Mark: StatementDescriber.mark,
     m.Always: StatementDescriber.invariant,
     m.Never: StatementDescriber.invariant,
+    m.Abort: StatementDescriber.abort,
     m.Eventually: StatementDescriber.eventually,
     m.Expect: lambda describer, part: f"expect that {describer.expected(part)}",
     m.Stays: StatementDescriber.stays,

@@ -28,7 +28,21 @@ _PATTERNS = {each.name: each.pattern.value for each in _TERMINALS if each.patter
 LITERALS = {each.pattern.value: each.name for each in _TERMINALS if each.pattern.type == "str"}
 """The name of each fixed terminal by its text: "crash" is "CRASH", and "(" is "LPAR"."""
 _KEYWORDS = frozenset(kind for word, kind in LITERALS.items() if word[0].isalpha())
-_NAMES_WHEN_CALLED = frozenset({"PLAY", "CONNECT", "ISOLATION", "COOKIES", "UPGRADE", "ROLL"})
+_NAMES_WHEN_CALLED = frozenset(
+    {
+        "PLAY",
+        "CONNECT",
+        "ISOLATION",
+        "COOKIES",
+        "UPGRADE",
+        "ROLL",
+        "INVARIANT",
+        "ABORT",
+        "DRAIN",
+        "EVICT",
+        "INJECT",
+    }
+)
 """Keywords that are names before `(`, so that older plans with such faults or operations parse."""
 _DASHED = re.compile(_PATTERNS["DASHED"])
 _LINE_BREAK = re.compile(r"\s*")

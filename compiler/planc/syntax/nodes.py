@@ -336,6 +336,10 @@ class Never(Node):
     condition: Expr
 
 
+class Abort(Node):
+    condition: Expectation
+
+
 class Stays(Node):
     duration: Expr
     condition: Expr
@@ -534,7 +538,8 @@ class Setting(Node):
 
     service: command python cwd setup (Text) · env (Text/Name, Text) · param (Name, Expr) ·
     mortal (nothing) ·
-    cluster: set (Name, Expr) · retransmit (Expr) · alias (Text, ...) ·
+    cluster: set (Name, Expr) · retransmit (Expr) · alias (Text, ...) · statefulset deployment
+    selector chart manifests values_files addresses (Text, ...) · values (Record) ·
     client: timeout (Expr) route (Name) header (Text, Text) auth (Text, Text) ·
     workload: client (Name) clients processes think operations timeout nodes (Expr) ·
     header of a plan: owner about (Text) severity (Name) seed (Number) ·
@@ -635,6 +640,9 @@ class Plant(Node):
 class Hook(Node):
     name: Name
     request: HttpCall | ExecCall | PythonCall
+    undo: HttpCall | ExecCall | PythonCall | None = None
+    has_undo: bool = False
+    """Whether it has an `undo` clause, which may be `undo nothing`."""
 
 
 class Nodes(Node):
@@ -949,6 +957,7 @@ class Scenario(Node):
 Statement = (
     Let | CallStatement | Run | Over | At | RepeatTimes | RepeatEvery | Pick | For | When | Wait
     | WaitUntil | Mark | Together | Eventually | Always | Never | Stays | Explore | Play | Heal
+    | Abort
     | Fault | FaultCall | Expect | Broken
 )  # fmt: skip
 

@@ -25,7 +25,20 @@ from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.results.summary import ScenarioSummary
 
 _NOT_FAULTS = frozenset({"start", "resume"})
-STOPPING_FAULTS = frozenset({"crash", "stop", "restart", "lose_unsynced", "upgrade", "roll_back"})
+STOPPING_FAULTS = frozenset(
+    {
+        "crash",
+        "stop",
+        "restart",
+        "lose_unsynced",
+        "upgrade",
+        "roll_back",
+        "rollout",
+        "delete_pod",
+        "evict",
+        "drain",
+    }
+)
 """The faults after which a node has to recover its state."""
 
 

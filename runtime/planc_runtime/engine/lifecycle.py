@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.controls.controller import Controller
+from planc_runtime.engine.monitor.abort_monitor import AbortMonitor
 from planc_runtime.engine.monitor.monitors import Monitors
 from planc_runtime.engine.monitor.restart_supervisor import RestartSupervisor
 from planc_runtime.engine.nodes.template_rendering import number
@@ -37,7 +38,7 @@ from planc_runtime.engine.verdicts.scenario_verdict import (
 )
 from planc_runtime.errors import Inconclusive, PlancError
 from planc_runtime.faults.active_fault_registry import ActiveFaults
-from planc_runtime.faults.capability_checks import fault_kinds_in, require
+from planc_runtime.faults.capability_checks import fault_kinds_in, require, require_hook
 from planc_runtime.plan.scenario import bound
 from planc_runtime.results.summary import ScenarioVerdict
 
@@ -66,6 +67,7 @@ class Lifecycle:
     interpreter: Interpreter
     supervisor: RestartSupervisor
     crash_loops: CrashLoops
+    aborts: AbortMonitor
 
     async def run(self, parameters: Mapping[str, Any]) -> None:
         try:
@@ -93,6 +95,7 @@ class Lifecycle:
         )
         for kind in fault_kinds_in(self.config.declaration.body):
             require(kind, self.topology.world)
+            require_hook(kind, self.topology.world, self.config.declaration)
         check_plant(self.config)
         await self.mocks.open()
         await self.launcher.launch(self.config.declaration.clusters)
@@ -109,7 +112,7 @@ class Lifecycle:
         seconds = None if seconds is None else seconds * self.config.options.stretch
         began = self.context.now()
         try:
-            async with asyncio.timeout(seconds) as time_limit:
+            async with asyncio.timeout(seconds) as time_limit, self.aborts.guarding():
                 self.time_limit.timeout = time_limit
                 await self._run_body(parameters)
         except TimeoutError as expired:

@@ -88,13 +88,13 @@ class Conditions:
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(within):
                 while True:
-                    last = await self._sample_call(condition, since)
+                    last = await self.sample_call(condition, since)
                     if last.holds:
                         return self.context.now() - began, last
                     await asyncio.sleep(_CALL_RETRY_INTERVAL)
         return None, last
 
-    async def _sample_call(self, condition: CallCondition, since: float) -> Sample:
+    async def sample_call(self, condition: CallCondition, since: float) -> Sample:
         """Make a call on every node that it names. The condition has to hold on each of them."""
         try:
             samples = await self.fanout.on_each_node(
@@ -133,7 +133,7 @@ class Conditions:
         clock = self.context.now
         began = clock()
         if isinstance(condition, CallCondition):
-            return await self._sample_call(condition, began)
+            return await self.sample_call(condition, began)
         sample = await sample_condition(condition, self.context, self.observations, began)
         while sample.holds is None and sample.unknowns and clock() - began < _SILENCE_GRACE:
             await self.context.observed()

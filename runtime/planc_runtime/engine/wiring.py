@@ -21,6 +21,7 @@ from planc_runtime.engine.inputs.workload_values import WorkloadValues
 from planc_runtime.engine.lifecycle import Lifecycle
 from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
 from planc_runtime.engine.loads.runner import LoadRunner
+from planc_runtime.engine.monitor.abort_monitor import AbortMonitor
 from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
 from planc_runtime.engine.monitor.monitors import Monitors
@@ -33,6 +34,7 @@ from planc_runtime.engine.nodes.certificates import Certificates
 from planc_runtime.engine.nodes.node import ClusterNode, NodeListener
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.detector import OverloadMonitor
+from planc_runtime.engine.probes.hook_runner import HookRunner
 from planc_runtime.engine.probes.node_commands import NodeCommands
 from planc_runtime.engine.probes.readiness import Readiness
 from planc_runtime.engine.probes.status import StatusProbe
@@ -61,6 +63,7 @@ from planc_runtime.engine.statements.run_block import BlockRunner
 from planc_runtime.engine.statements.search_loop_factory import Searches
 from planc_runtime.engine.statements.step_runner import StepRunner
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
+from planc_runtime.engine.upgrades.rollouts import Rollouts
 from planc_runtime.engine.upgrades.upgrader import Upgrader
 from planc_runtime.engine.upgrades.version_builder import VersionBuilder
 from planc_runtime.engine.usercode.dispatcher import UserCode
@@ -210,7 +213,9 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     launch_builder = LaunchBuilder(config, world, context, certificates, time_limit)
     waiter = StartWaiter(topology, context, readiness, supervisor, progress_reporter(config))
     versions = VersionBuilder(config, world, context, user_code, launch_builder)
-    upgrader = Upgrader(topology, context, faults, versions, waiter, controls.fault_injected)
+    on_injected = controls.fault_injected
+    rollouts = Rollouts(config, topology, context, faults, waiter, on_injected)
+    upgrader = Upgrader(topology, context, faults, versions, waiter, on_injected, rollouts)
     injectors = partial(
         FaultInjector,
         topology,
@@ -236,6 +241,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         observations.unknown_reason,
         certificates.for_probes,
         group_names.set_listed,
+        HookRunner(context, commands, readiness).run,
     )
     placer = NodePlacer(topology, context, listener, config.folder.absolute() / "logs", config)
     node_starter = NodeStarter(config, topology, context, commands, waiter)
@@ -286,6 +292,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     searches = Searches(
         config, world, context, recorder, phases, user_code, inconclusive, backlog, steps.thresholds
     )
+    aborts = AbortMonitor(context, recorder, oplog, faults, conditions, measure_checks)
     interpreter = Interpreter(
         config,
         context,
@@ -299,6 +306,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         launcher,
         blocks,
         searches,
+        aborts,
     )
     return Lifecycle(
         config,
@@ -318,4 +326,5 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         interpreter,
         supervisor,
         CrashLoops(config, topology, context, recorder, faults, exits, supervisor),
+        aborts,
     )

@@ -24,7 +24,20 @@ T = TypeVar("T")
 _KIND_KEY = "trouble"
 """The stored key for the kind of a fault in its events."""
 
-HEALED_BY_START = frozenset({"crash", "stop", "restart", "lose_unsynced", "upgrade", "roll_back"})
+HEALED_BY_START = frozenset(
+    {
+        "crash",
+        "stop",
+        "restart",
+        "lose_unsynced",
+        "upgrade",
+        "roll_back",
+        "rollout",
+        "delete_pod",
+        "evict",
+        "drain",
+    }
+)
 """The faults that end when the node runs again."""
 
 INSTANT_FAULTS = frozenset(
@@ -171,6 +184,17 @@ class ActiveFaults:
 
     async def heal_all(self) -> None:
         await self.heal_where(lambda _: True)
+
+    async def heal_at_once(self) -> None:
+        """Heal all faults concurrently. Only those that restart the same nodes take turns."""
+        groups: dict[object, list[ActiveFault]] = {}
+        for each in self.all:
+            key = frozenset(each.nodes) if each.kind in HEALED_BY_START else each
+            groups.setdefault(key, []).append(each)
+        work = (self.heal_where(group.__contains__) for group in groups.values())
+        for result in await asyncio.gather(*work, return_exceptions=True):
+            if isinstance(result, BaseException):
+                raise result
 
     async def heal_of(self, nodes: Collection[FaultTarget], kinds: Collection[str] = ()) -> None:
         """Heal the active faults of some nodes, optionally only those of some kinds."""

@@ -6,9 +6,12 @@ from collections.abc import Callable
 from typing import Any
 
 from planc_runtime.errors import NotSupported
+from planc_runtime.faults.hook_faults import hook_names, no_hook
 from planc_runtime.interfaces.backend import ReportsMissing, World
+from planc_runtime.interfaces.targets import InjectsThroughHooks
+from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.scenario_requirements import requirements_of
-from planc_vocabulary.faults import FAULTS, HOOKS, ON_PORT
+from planc_vocabulary.faults import FAULTS, HOOKED_FAULTS, HOOKS, ON_PORT, hook_for
 
 CAPABILITIES = {
     kind: definition.capability
@@ -30,6 +33,17 @@ def require(kind: str, world: World) -> None:
         f"{fault_name} here: {reason}" if reason else fault_name,
         help=f"`{kind.replace('_', ' ')}` needs a backend with the capability {capability!r}",
     )
+
+
+def require_hook(kind: str, world: World, declaration: ScenarioDeclaration) -> None:
+    """Raise NotSupported if a world needs a hook for a fault, and no service has one."""
+    if kind not in HOOKED_FAULTS or not isinstance(world, InjectsThroughHooks):
+        return
+    services = (nodes.service for cluster in declaration.clusters for nodes in cluster.members)
+    offered = any(hook_for(kind, hook_names(service.hooks)) for service in services)
+    # The services of a scenario's own clusters are known only when it runs.
+    if not offered and "cluster" not in declaration.body.__code__.co_names:
+        raise no_hook(world.name, kind, "a node")
 
 
 def fault_kinds_in(body: Callable[..., Any]) -> list[str]:

@@ -6,14 +6,17 @@ from functools import partial
 from random import Random
 
 from planc_runtime.errors import NotSupported
-from planc_runtime.faults import host_faults, link_faults, process_faults
+from planc_runtime.faults import hook_faults, host_faults, link_faults, pod_faults, process_faults
 from planc_runtime.faults.capability_checks import require
 from planc_runtime.faults.handle import CallbackHandle
 from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
 from planc_runtime.faults.target_resolver import Targets
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import Evidence, skipped
+from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.actions import Fault
+from planc_runtime.plan.entities import Hook
+from planc_vocabulary.faults import HOOKED_FAULTS
 
 LINK_FAULTS = frozenset(
     {
@@ -33,6 +36,12 @@ async def apply_fault(
     require(fault.kind, topology.world)
     nodes = targets.sides[0]
     match fault.kind:
+        case kind if kind in HOOKED_FAULTS and isinstance(topology.world, InjectsThroughHooks):
+            return await hook_faults.replace_builtin(kind, nodes, topology.world)
+        case "inject_hook":
+            return await hook_faults.inject(str(targets.amounts["hook"]), nodes)
+        case kind if kind in pod_faults.KINDS:
+            return await pod_faults.apply_pod_fault(kind, nodes, topology)
         case "crash":
             return await process_faults.on_each(nodes, process_faults.crash)
         case "stop" | "restart":
@@ -78,6 +87,8 @@ async def _apply_byzantine_fault(
 
 
 async def _enable_hook(node: FaultTarget, kind: str) -> FaultHandle:
+    if isinstance(node.hooks[kind], Hook):
+        return (await hook_faults.inject(kind, [node]))[0]
     evidence = await node.call_hook(kind, True)
 
     async def heal() -> Evidence:

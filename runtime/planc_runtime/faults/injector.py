@@ -22,7 +22,9 @@ from planc_runtime.faults.active_fault_registry import (
 )
 from planc_runtime.faults.fault_kind_dispatch import apply_fault
 from planc_runtime.faults.handle import CallbackHandle
+from planc_runtime.faults.hook_faults import has_no_undo
 from planc_runtime.faults.interfaces import Evaluator, FaultTarget, FaultTopology, Upgrades
+from planc_runtime.faults.pod_faults import with_colocated
 from planc_runtime.faults.process_faults import UP, on_each, start
 from planc_runtime.faults.statement_completion_tracker import (
     Entry,
@@ -344,6 +346,8 @@ class FaultInjector:
 
     async def _apply_and_record(self, fault: Fault, targets: Targets, rng: Random) -> ActiveFault:
         since = self._context.now()
+        if fault.kind == "drain":
+            targets = with_colocated(targets, self._topology)
         if fault.kind == "start":
             handles = await self._start(targets)
         else:
@@ -354,7 +358,7 @@ class FaultInjector:
         # A client may have appeared while the fault was being applied.
         await self._faults.extend_to_new_hosts()
         await self._on_injected(injected)
-        if not FAULTS[fault.kind].lasts:
+        if not FAULTS[fault.kind].lasts or has_no_undo(fault, targets.all):
             await self._faults.heal(injected)
         return injected
 
@@ -412,8 +416,9 @@ def _is_permanent(fault: Fault) -> bool:
 
 
 def _duration(fault: Fault, stated_duration: float | None) -> float | None:
-    """Return a fault's duration. A restart without one is healed immediately."""
-    return 0.0 if fault.kind == "restart" and stated_duration is None else stated_duration
+    """Return a fault's duration. The replacement of a node or a pod is healed immediately."""
+    is_replacement = fault.kind == "restart" or FAULTS[fault.kind].ends_itself
+    return 0.0 if is_replacement and stated_duration is None else stated_duration
 
 
 def _recorded_targets(fault: Fault, targets: Targets) -> Sequence[FaultTarget]:

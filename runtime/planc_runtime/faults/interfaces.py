@@ -44,6 +44,11 @@ class FaultTarget(NodeView, Protocol):
     async def call_hook(self, name: str, on: bool) -> Evidence:
         """Switch a Byzantine behaviour of the service on or off."""
 
+    async def run_hook(
+        self, name: str, *, undo: bool = False, expect_outage: bool = False
+    ) -> Evidence:
+        """Run a hook that defines a fault, or its undo."""
+
     def forget(self) -> None:
         """Discard the observed status, which the fault has made stale."""
 

@@ -112,6 +112,16 @@ class RollsOut(Protocol):
 
 
 @runtime_checkable
+class InjectsThroughHooks(Protocol):
+    """A world that cannot act on its nodes, so that the plan's hooks crash, stop and pause them.
+
+    Its own methods for these faults only record the state of a node.
+    """
+
+    injects_through_hooks: bool
+
+
+@runtime_checkable
 class SharesData(Protocol):
     """A world whose nodes may hold data from earlier runs, so that keys must be unique."""
 

@@ -19,6 +19,7 @@ from planc_runtime.plan.entities import (
     ClientTls,
     Cluster,
     GeneratorSpec,
+    Hook,
     Interleaving,
     Keys,
     Metrics,
@@ -124,6 +125,11 @@ def plant(
     return PlantedBug(sentence, env or {}, args, params or {})
 
 
+def hook(request: Request, undo: Request | None = None) -> Hook:
+    """Declare a fault as a command or an HTTP request, and the one that heals it."""
+    return Hook(request, undo)
+
+
 def service(
     name: str,
     *,
@@ -147,7 +153,7 @@ def service(
     user: Any = None,
     stop: Stop | None = None,
     plants: Mapping[str, PlantedBug] | None = None,
-    hooks: Mapping[str, Request] | None = None,
+    hooks: Mapping[str, Request | Hook] | None = None,
     mortal: bool = False,
     after_ready: Callable[[Expr], Any] | None = None,
     job: Job | None = None,

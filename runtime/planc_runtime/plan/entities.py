@@ -100,6 +100,14 @@ class PlantedBug:
 
 
 @dataclass(frozen=True, eq=False, slots=True)
+class Hook:
+    """A fault that a command or an HTTP request injects. Without `undo`, it ends by itself."""
+
+    request: Request
+    undo: Request | None = None
+
+
+@dataclass(frozen=True, eq=False, slots=True)
 class Service:
     name: str
     folder: str
@@ -126,7 +134,7 @@ class Service:
     user: Any = None
     stop: Stop = Stop()
     plants: Mapping[str, PlantedBug] = field(default_factory=dict)
-    hooks: Mapping[str, Request] = field(default_factory=dict)
+    hooks: Mapping[str, Request | Hook] = field(default_factory=dict)
     mortal: bool = False
     """True if its nodes are allowed to exit on their own."""
     location: SourceLocation | None = None

@@ -42,6 +42,7 @@ def _values(fault: Fault) -> Callable[[str], str]:
         "rate": bandwidth,
         "size": size,
         "signal": str,
+        "hook": str,
     }
     jitter = f" +/- {duration(given['jitter'])}" if given.get("jitter") else ""
 

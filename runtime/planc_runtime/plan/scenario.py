@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from typing import Any, Protocol
 
 from planc_runtime.history.windows import Window
+from planc_runtime.interfaces.targets import Pods, Release
 from planc_runtime.plan.actions import Action
 from planc_runtime.plan.compound_expr import Items
 from planc_runtime.plan.entities import (
@@ -132,6 +133,9 @@ class Scenario(Protocol):
         after_ready: Callable[[Expr], Any] | None = None,
         depends: Sequence[Dependency] = (),
         aliases: Sequence[str] = (),
+        pods: Pods | None = None,
+        release: Release | None = None,
+        addresses: Sequence[Any] = (),
     ) -> Cluster:
         """Start a cluster that is local to this scenario."""
 
@@ -155,6 +159,9 @@ class Scenario(Protocol):
 
     def never(self, condition: Any) -> None:
         """Expect a condition not to hold until the scenario ends."""
+
+    async def abort_when(self, condition: Any) -> None:
+        """Stop the load, heal all faults and end the scenario as soon as a condition holds."""
 
     async def expect(self, expectation: Any, window: Window | None = None) -> None:
         """Check an expectation."""

@@ -44,11 +44,13 @@ class Version:
 @dataclass(frozen=True, eq=False, slots=True)
 class Upgrade(Fault):
     version: Version | None = None
-    """None returns each node to its previous version."""
+    """None for `roll back` and `roll out`."""
     at_once: bool = False
 
     def describe(self) -> str:
         target = describe(self.targets[0])
+        if self.kind == "rollout":
+            return f"roll out {target}"
         text = (
             f"upgrade {target} {self.version.describe()}" if self.version else f"roll back {target}"
         )
@@ -79,6 +81,11 @@ def upgrade(t: Expr, to: Version, at_once: bool = False, every: Any = None) -> A
 def roll_back(t: Expr, at_once: bool = False, every: Any = None) -> Action:
     """Return nodes to the version that they had before their last upgrade."""
     return Upgrade("roll_back", (t,), every=every, location=caller_location(), at_once=at_once)
+
+
+def rollout(t: Expr) -> Action:
+    """Replace all pods of a cluster through their controller, without changing their version."""
+    return Upgrade("rollout", (t,), location=caller_location())
 
 
 def upgrades_in(actions: Sequence[Action]) -> Iterator[Upgrade]:

@@ -27,7 +27,7 @@ UNKNOWN = "unknown"
 """The role of a running node that has no roles or does not respond."""
 
 CLASSES = {
-    "node": "process", "link": "network", "clock": "clock", "disk": "disk",
+    "node": "process", "pod": "process", "link": "network", "clock": "clock", "disk": "disk",
     "resources": "resource", "names": "resource", "byzantine": "honesty",
 }  # fmt: skip
 """The colour class of each fault category."""

@@ -100,9 +100,10 @@ def require_hook(findings: Findings, nodes: Nodes, hook: str, span: Span) -> Non
     """Report nodes whose service does not offer a byzantine fault as an HTTP request."""
 
     def lacks(node: Node) -> bool:
-        offered = (each.request for each in node.service.hooks if each.name == hook)
-        request = next(offered, None)
-        return request is None or (findings.strict and not isinstance(request, m.HttpCall))
+        found = next((each for each in node.service.hooks if each.name == hook), None)
+        if found is None or found.has_undo:
+            return found is None
+        return findings.strict and not isinstance(found.request, m.HttpCall)
 
     lacking = nodes.where(lacks)
     if lacking.members:

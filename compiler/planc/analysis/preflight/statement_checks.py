@@ -124,6 +124,8 @@ class StatementChecker:
             case m.Wait() | m.Stays():
                 check_amount(evaluator, limits.DURATION, statement.duration, names)
                 evaluator.visit(statement, names)
+            case m.Abort(condition=m.ExpectCondition(condition=subject)):
+                self._check_call(subject, names)
             case m.Mark(name=name):
                 self._marks.add(evaluator.value(name, names))
             case m.Explore():

@@ -188,6 +188,10 @@ class Declarations(Statements):
     def hook(self, span: Span, children: Children) -> n.Hook:
         return n.Hook(span, children[0], children[1])
 
+    def hook_with_undo(self, span: Span, children: Children) -> n.Hook:
+        name, request, *undo = children
+        return n.Hook(span, name, request, next(iter(undo), None), has_undo=True)
+
     # --- clusters ---
 
     def cluster(self, span: Span, children: Children) -> n.Cluster:
@@ -379,4 +383,4 @@ class Declarations(Statements):
 
 
 def _setting(word: str) -> Any:
-    return lambda span, children: n.Setting(span, word, tuple(children))
+    return lambda span, children: n.Setting(span, word, tuple(e for e in children if e is not None))

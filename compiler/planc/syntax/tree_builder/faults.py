@@ -9,6 +9,7 @@ from planc.syntax import nodes as n
 from planc.syntax.tree_builder.base import Children
 from planc.syntax.tree_builder.calls import Calls
 from planc.vocabulary.faults import FAULTS
+from planc_vocabulary.faults import VERSION_CHANGES
 
 
 class Faults(Calls):
@@ -73,7 +74,7 @@ def _fault(kind: str) -> Callable[..., n.Fault]:
         if {*slots} == {"nodes"}:
             return n.Fault(span, kind, tuple(each for each in children if each is not None))
         parts = dict(zip(names, children, strict=True))
-        if "signal" in slots:
+        if "signal" in slots or "hook" in slots:
             parts["amount"] = n.Text(parts["amount"].span, (parts["amount"].id,))
         target = parts.pop("target", None)
         return n.Fault(span, kind, (target,) if target is not None else (), **parts)
@@ -82,5 +83,5 @@ def _fault(kind: str) -> Callable[..., n.Fault]:
 
 
 for _kind in FAULTS:
-    if not FAULTS[_kind].ends_itself:
+    if not hasattr(Faults, _kind) or _kind not in VERSION_CHANGES:
         setattr(Faults, _kind, _fault(_kind))

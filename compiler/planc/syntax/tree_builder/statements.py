@@ -102,6 +102,9 @@ class Statements(Expectations):
     def always(self, span: Span, children: Children) -> n.Always:
         return n.Always(span, children[0])
 
+    def abort(self, span: Span, children: Children) -> n.Abort:
+        return n.Abort(span, children[0])
+
     def never(self, span: Span, children: Children) -> n.Never:
         return n.Never(span, children[0])
 

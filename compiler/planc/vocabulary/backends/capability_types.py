@@ -48,6 +48,14 @@ def impossible(reason: str) -> Support:
     return Support("not possible", reason)
 
 
+WITHOUT_PODS = {
+    fault.capability: impossible("its nodes are not pods")
+    for fault in FAULTS.values()
+    if fault.category == "pod"
+}
+"""The rows of the pod faults for every backend but `kubernetes`."""
+
+
 @dataclass(frozen=True, slots=True)
 class Mode:
     name: str

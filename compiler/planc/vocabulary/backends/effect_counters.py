@@ -32,6 +32,8 @@ _CLOCK = EffectCounter(
 
 EFFECT_COUNTERS: Mapping[str, EffectCounter] = {
     "crash": _NODE_EXITED,
+    **dict.fromkeys(("delete_pod", "evict", "drain"), self_evident("the pod is gone")),
+    "rollout": self_evident("every pod has been replaced"),
     "stop": _NODE_EXITED,
     "restart": self_evident("the node runs again"),
     "pause": self_evident("the node is frozen"),

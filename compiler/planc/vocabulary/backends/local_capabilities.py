@@ -7,6 +7,7 @@ Faults of processes, clocks and disks need no network isolation and are the same
 from __future__ import annotations
 
 from planc.vocabulary.backends.capability_types import (
+    WITHOUT_PODS,
     Backend,
     Mode,
     Support,
@@ -22,6 +23,7 @@ _PROCESSES = {
     "pause": exact("SIGSTOP to all processes of the node"),
     "signal": exact("the signal is sent to the node's main process"),
     "probe": exact("read from /proc for all processes of the node"),
+    **WITHOUT_PODS,
 }
 _CLOCKS = {
     "skew": exact(

@@ -2,7 +2,14 @@
 
 from __future__ import annotations
 
-from planc.vocabulary.backends.capability_types import Backend, Mode, approximate, exact, impossible
+from planc.vocabulary.backends.capability_types import (
+    WITHOUT_PODS,
+    Backend,
+    Mode,
+    approximate,
+    exact,
+    impossible,
+)
 
 _PACKET_LOSS = "datagrams are dropped; a lost TCP segment is delayed by its retransmission"
 
@@ -25,6 +32,7 @@ SIM = Backend(
                 "probe": approximate(
                     "descriptors and tasks are counted; memory cannot be attributed to a node"
                 ),
+                **WITHOUT_PODS,
                 "partition": exact(
                     "datagrams are dropped, and TCP segments wait for their retransmission"
                 ),

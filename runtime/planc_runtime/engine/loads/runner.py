@@ -115,6 +115,7 @@ class LoadRunner:
             parts > 1
             and not self._has_worker_processes(client)
             and not self.controls.applies_defect
+            and not self.oplog.is_watched
         ):
             from planc_runtime.engine.loads.process_pool import drive_in_processes
 

@@ -32,7 +32,7 @@ from planc_runtime.interfaces.fault_evidence import (
 )
 from planc_runtime.interfaces.node import Launch, Node, NodeFiles, NodeLog, NodeState, Placement
 from planc_runtime.plan.builtin_functions import host_and_port, uses_tls
-from planc_runtime.plan.entities import Service
+from planc_runtime.plan.entities import Cluster, Service
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.requests import Http
 from planc_runtime.plan.scope import Missing, Scope, StatusUnavailable
@@ -56,6 +56,8 @@ class NodeListener:
     """Returns the settings for probes of its TLS ports."""
     set_listed: Callable[[ClusterNode, bool], None]
     """Adds the node to the DNS answers for its groups, or removes it."""
+    run_hook: Callable[[ClusterNode, str, bool, bool], Awaitable[Evidence]] | None = None
+    """See `HookRunner.run`."""
 
 
 class ClusterNode:
@@ -88,6 +90,7 @@ class ClusterNode:
         self.node = node
         self.external = isinstance(node, ExternalNode)
         """True if something other than planc starts and restarts its program."""
+        self.declaration: Cluster | None = None
         self.launch: Launch | None = None
         self._listener = listener
         self.log_path = log_path
@@ -397,6 +400,12 @@ class ClusterNode:
         behaviour = "misbehaves" if on else "is honest again"
         proof = f"{self.name} answered {answer.status} to its hook {name!r} and {behaviour}"
         return installed(proof) if answer.status < 300 else indeterminate(proof)
+
+    async def run_hook(
+        self, name: str, *, undo: bool = False, expect_outage: bool = False
+    ) -> Evidence:
+        assert self._listener.run_hook is not None
+        return await self._listener.run_hook(self, name, undo, expect_outage)
 
     def emit_state(self, proof: str, **fields: Any) -> None:
         """Report that the node has started or gone down."""

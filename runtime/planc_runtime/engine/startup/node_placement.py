@@ -70,7 +70,7 @@ class NodePlacer:
                 label=members.name,
             )
             node.ip6 = _ip6(created.placement, self.topology.world)
-            node.settings = cluster.settings
+            node.declaration, node.settings = cluster, cluster.settings
             placed.append(node)
         return placed
 

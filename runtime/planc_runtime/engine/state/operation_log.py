@@ -43,6 +43,8 @@ class OperationLog:
     """Every call of a step, by client and operation, for the invariants across services."""
     forked: set[str] = field(default_factory=set)
     """The workloads whose operations other processes hold until their block ends."""
+    is_watched: bool = False
+    """True if `abort when` needs the operations of loads while they run."""
     unmerged: list[Columns] = field(default_factory=list)
     """The operations of other processes, which are merged when their block ends."""
     grants: dict[str, Grants] = field(default_factory=dict)

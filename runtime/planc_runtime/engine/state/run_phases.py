@@ -37,6 +37,8 @@ class RunPhases:
     blocks: list[BlockRecord] = field(default_factory=list)
     workloads: list[Workload] = field(default_factory=list)
     marks: dict[str, float] = field(default_factory=dict)
+    load_since: float | None = None
+    """The start of the load that is running now."""
     since: float = -math.inf
     """The start of the measured part of the run: that of the current `find largest` trial."""
 

@@ -12,6 +12,7 @@ from typing import Any
 
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.executor import CallExecutor
+from planc_runtime.engine.monitor.abort_monitor import AbortMonitor
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
@@ -25,6 +26,7 @@ from planc_runtime.engine.temporal_condition_evaluator import Conditions, Invari
 from planc_runtime.errors import Inconclusive, StepFailed
 from planc_runtime.faults.injector import InjectorFactory
 from planc_runtime.history.windows import Window
+from planc_runtime.interfaces.targets import Pods, Release
 from planc_runtime.plan import declaration_builders
 from planc_runtime.plan.actions import Action, Step
 from planc_runtime.plan.entities import (
@@ -63,6 +65,7 @@ class Interpreter:
         launcher: ClusterLauncher,
         blocks: BlockRunner,
         searches: Searches,
+        aborts: AbortMonitor,
     ) -> None:
         self._config = config
         self._context = context
@@ -76,6 +79,7 @@ class Interpreter:
         self._launcher = launcher
         self._blocks = blocks
         self._searches = searches
+        self._aborts = aborts
         self._monitors: list[tuple[InvariantMonitor, asyncio.Task[None]]] = []
         self._injector = self._injectors()
 
@@ -156,6 +160,9 @@ class Interpreter:
         after_ready: Callable[[Expr], Any] | None = None,
         depends: Sequence[Dependency] = (),
         aliases: Sequence[str] = (),
+        pods: Pods | None = None,
+        release: Release | None = None,
+        addresses: Sequence[Any] = (),
     ) -> Cluster:
         declared = declaration_builders.cluster(
             name,
@@ -166,6 +173,9 @@ class Interpreter:
             after_ready=after_ready,
             depends=depends,
             aliases=aliases,
+            pods=pods,
+            release=release,
+            addresses=addresses,
         )
         await self._launcher.launch([declared])
         return declared
@@ -247,6 +257,11 @@ class Interpreter:
 
     def never(self, condition: Any) -> None:
         self._watch(self._conditions.monitor(condition, False, caller_location()))
+
+    async def abort_when(self, condition: Any) -> None:
+        location = caller_location()
+        self._recorder.emit_step(location, f"abort when {describe(condition)}")
+        await self._aborts.watch(condition, location)
 
     async def expect(self, expectation: Any, window: Window | None = None) -> None:
         await self._steps.expect(caller_location(), expectation, window)

@@ -162,6 +162,7 @@ class BlockRunner:
         reached = None if until is None else asyncio.get_running_loop().create_future()
         timeout_error: PlancError | None = None
         record = BlockRecord(self._context.now(), 0.0, [], driven=bool(workloads))
+        self._phases.load_since = record.start if workloads else None
         try:
             async with asyncio.TaskGroup() as group:
                 running.group = group
@@ -182,7 +183,7 @@ class BlockRunner:
                     await self._wait_for_end(block, running, loads, seconds)
                 else:
                     timeout_error = await self._until_true(until, seconds or 0.0, reached)
-                record.end = self._context.now()
+                record.end, self._phases.load_since = self._context.now(), None
                 for monitor in monitors:
                     await monitor.once()
                 self._cut_off(running.injector, record, early=until is not None)
@@ -194,6 +195,7 @@ class BlockRunner:
             raise first_error(errors) from None
         finally:
             record.end = record.end or self._context.now()
+            self._phases.load_since = None
             self._phases.blocks.append(record)
             self._oplog.history.merge(self._oplog.unmerged)
             self._oplog.unmerged.clear()

@@ -20,6 +20,7 @@ from planc_runtime.engine.startup.start_order import clusters_in
 from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.task_groups import run_concurrently
+from planc_runtime.engine.upgrades.rollouts import Rollouts
 from planc_runtime.engine.upgrades.version_builder import VersionBuilder
 from planc_runtime.errors import CannotRun, Inconclusive, PlancError, StepFailed
 from planc_runtime.faults.active_fault_registry import (
@@ -49,6 +50,7 @@ class Upgrader:
     versions: VersionBuilder
     waiter: StartWaiter
     on_injected: Callable[[ActiveFault], Awaitable[None]]
+    rollouts: Rollouts
     _upgraded_clusters: set[str] = field(default_factory=set)
 
     async def prepare(self, actions: Sequence[Action]) -> None:
@@ -59,13 +61,17 @@ class Upgrader:
                 for cluster in sorted(clusters_in(upgrade.targets)):
                     # The statement reports the error, if it is reached and concerns this node.
                     with contextlib.suppress(PlancError, IndexError):
-                        await self.versions.build(self.topology.nodes_of(cluster)[0], changes)
+                        if not (node := self.topology.nodes_of(cluster)[0]).external:
+                            await self.versions.build(node, changes)
 
     async def perform(
         self, upgrade: Upgrade, targets: Sequence[FaultTarget], every: float | None, entry: Entry
     ) -> None:
         """Replace nodes and wait until they are ready. Raises StepFailed if one never is."""
         nodes = [self.topology.node_on(target.machine) for target in targets]
+        if upgrade.kind == "rollout" or any(node.external for node in nodes):
+            await self.rollouts.perform(upgrade, nodes, entry)
+            return
         found = {node: new for node in nodes if (new := await self._next_version(node, upgrade))}
         for spare in [node for node in found if not node.starts]:
             self._switch(spare, found.pop(spare), upgrade)

@@ -19,6 +19,7 @@ from planc_runtime.interfaces.container import Build, Container
 from planc_runtime.interfaces.images import IdentifiesImages, PreparesContainers
 from planc_runtime.interfaces.node import Launch
 from planc_runtime.plan.entities import Service
+from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.upgrades import Version
 
 
@@ -47,7 +48,9 @@ class VersionBuilder:
         launch = self.launch_builder.launch_of(node, service, settings)
         await self.user_code.import_all([service])
         await self.launch_builder.prepare_images([(node, launch)])
-        return NodeVersion(self._name(node, service, changes), service, settings, launch)
+        return NodeVersion(
+            name_of_version(node, service, changes, scope), service, settings, launch
+        )
 
     async def differs(self, node: ClusterNode, new: NodeVersion) -> bool:
         """Return whether a node would run anything else than it does now."""
@@ -89,14 +92,14 @@ class VersionBuilder:
         # The new build must not take the tag of the old one, which a rollback needs.
         return replace(container, image=None, build=replace(build, args=args))
 
-    def _name(self, node: ClusterNode, service: Service, changes: Version) -> str:
-        scope = self.context.scope()
-        if changes.name is not None:
-            return render_template(changes.name, scope)
-        replaced = changes.service or changes.image is not None
-        base = changes.build or (version_name(service) if replaced else node.version)
-        settings = (f"{name}={render_template(v, scope)}" for _, name, v in changes.settings())
-        return " ".join([base, *settings])
+
+def name_of_version(node: ClusterNode, service: Service, changes: Version, scope: Scope) -> str:
+    if changes.name is not None:
+        return render_template(changes.name, scope)
+    replaced = changes.service or changes.image is not None
+    base = changes.build or (version_name(service) if replaced else node.version)
+    settings = (f"{name}={render_template(v, scope)}" for _, name, v in changes.settings())
+    return " ".join([base, *settings])
 
 
 def _check_compatible(node: ClusterNode, service: Service, changes: Version) -> None:

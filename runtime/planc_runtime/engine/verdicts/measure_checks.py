@@ -4,6 +4,7 @@ one.
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
@@ -30,8 +31,9 @@ from planc_runtime.engine.verdicts.workload_timeline_and_history import (
     timeline_of,
 )
 from planc_runtime.history.history import History
+from planc_runtime.history.operation_kinds import is_stream_event
 from planc_runtime.history.verdict import Result, Verdict
-from planc_runtime.history.windows import Intervals, Window
+from planc_runtime.history.windows import Intervals, Timeline, Window
 from planc_runtime.plan.expectations import (
     Measure,
     Near,
@@ -42,6 +44,9 @@ from planc_runtime.plan.scope import Missing
 from planc_vocabulary.measures import MEASURES_BY_LABEL
 
 _WORST_FIRST = (Result.FAILED, Result.INCONCLUSIVE, Result.PASSED)
+_MIN_LOAD_SECONDS = 0.5
+"""The age below which a load has sent too few requests for a measure."""
+_MAX_REQUEST_SECONDS = 60.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,6 +88,31 @@ class MeasureChecks:
             else None,
         )
 
+    def measure_recent(self, wanted: Measure, seconds: float) -> Measurement:
+        """Compute a measure over the last seconds of a run that is in progress. Raises Missing."""
+        scope, now, began = self.context.scope(), self.context.now(), self.phases.load_since
+        if wanted.metric is not None:
+            scraped = self._scraped(wanted)
+            spans = Intervals(((now - seconds, now),))
+            return of_metric(str(value_of(wanted.metric, scope)), wanted.stat or "", scraped, spans)
+        if began is None or now - began < _MIN_LOAD_SECONDS:
+            raise Missing("no load was running")
+        start = max(began, now - seconds)
+        history = self.oplog.history.operations
+        first = bisect_left(history, start - _MAX_REQUEST_SECONDS, key=lambda each: each.invoked)
+        # A request that timed out counts when it ends. One in flight has no outcome yet.
+        recent = [
+            each
+            for each in history[first:]
+            if each.workload and each.completed is not None and each.completed >= start
+            if wanted.on is None or each.workload == wanted.on.name
+            if not is_stream_event(each)
+        ]
+        if not recent and MEASURES_BY_LABEL[wanted.name].type == "rate":
+            return Measurement(0.0, "/s", 0)
+        of = None if wanted.of is None else str(value_of(wanted.of, scope))
+        return measure(wanted.name, History(recent), Timeline(start, now), of=of, stat=wanted.stat)
+
     def _readings(self, wanted: Measure) -> Mapping[str, Sequence[tuple[float, float]]] | None:
         if wanted.target is None:
             return None
@@ -91,13 +121,9 @@ class MeasureChecks:
 
     def _of_metric(self, wanted: Measure, window: Window | None) -> Measurement:
         """Compute a metric from scraped pages. Raises Missing, or KeyError for an unset mark."""
-        scope = self.context.scope()
-        labels = value_of(wanted.labels, scope) if wanted.labels is not None else {}
-        label_strings = {str(name): str(value) for name, value in dict(labels).items()}
-        name = str(value_of(wanted.metric, scope))
+        name = str(value_of(wanted.metric, self.context.scope()))
         spans = self.phases.timeline().intervals(wanted.window or window or Window())
-        scraped = self.scraper.scraped(self._nodes(wanted), name, label_strings)
-        measurement = of_metric(name, wanted.stat or "", scraped, spans)
+        measurement = of_metric(name, wanted.stat or "", self._scraped(wanted), spans)
         for node in self._nodes(wanted):
             if measurement.value is not None and (reason := self._unread(node, spans)):
                 # Missing samples can only raise an increase or a maximum, or lower a minimum.
@@ -106,6 +132,13 @@ class MeasureChecks:
                     Bounds(low, measurement.value if wanted.stat == "min" else inf), reason
                 )
         return measurement
+
+    def _scraped(self, wanted: Measure) -> Any:
+        scope = self.context.scope()
+        labels = value_of(wanted.labels, scope) if wanted.labels is not None else {}
+        label_strings = {str(name): str(value) for name, value in dict(labels).items()}
+        name = str(value_of(wanted.metric, scope))
+        return self.scraper.scraped(self._nodes(wanted), name, label_strings)
 
     def _unread(self, node: ClusterNode, spans: Intervals) -> str:
         """Return why the end of a window is unknown, if a healthy node stopped responding."""
