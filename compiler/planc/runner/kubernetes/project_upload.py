@@ -1,0 +1,53 @@
+"""Selection of the project's files for the runner pod. Only changed files are sent again."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator
+from pathlib import Path
+
+from planc.errors import UsageError
+from planc.project.project import Project
+from planc.runner.project_files import project_files
+from planc.runner.request import RunRequest
+from planc_runtime.kubernetes.runner.protocol import BASELINES, PROJECT
+
+
+class ProjectUpload:
+    def __init__(self, project: Project) -> None:
+        self._project = project
+        self._sent: dict[str, tuple[int, int]] = {}
+
+    def changes(self, request: RunRequest) -> tuple[dict[str, Path], list[str]]:
+        """Return the files to send by their names in the pod, and the names to remove there."""
+        files = {f"{PROJECT}/{name}": path for name, path in self._files(request)}
+        before = self._sent
+        self._sent = {
+            name: (path.stat().st_size, path.stat().st_mtime_ns) for name, path in files.items()
+        }
+        changed = {name: path for name, path in files.items() if before.get(name) != self._sent[name]}
+        return changed, [name for name in before if name not in files]
+
+    def _files(self, request: RunRequest) -> Iterator[tuple[str, Path]]:
+        root = request.root.absolute()
+        outputs = (self._project.reports(None).absolute(), request.reports.absolute())
+        listed = project_files(root, outputs, hidden=(".helmignore",))
+        private = _kubeconfigs()
+        for path in (*listed, *(root / BASELINES).glob("*.json")):
+            # A link must not take a file from elsewhere on this host into the cluster.
+            real = path.resolve()
+            is_own = real.is_relative_to(root.resolve()) and real not in private
+            if is_own and path.is_file() and os.access(path, os.R_OK):
+                yield path.relative_to(root).as_posix(), path
+        for module in request.modules:
+            if (name := os.path.relpath(module, root)).startswith(".."):
+                raise UsageError(
+                    f"{module} is outside the project, and only the project goes to the runner pod",
+                    "set `generated` and `reports` in planc.yaml to folders inside the project",
+                )
+            yield name, module
+
+
+def _kubeconfigs() -> set[Path]:
+    paths = (os.environ.get("KUBECONFIG") or "~/.kube/config").split(os.pathsep)
+    return {Path(each).expanduser().resolve() for each in paths if each}

@@ -1,0 +1,146 @@
+"""The main process of the runner pod: `python3 -m planc_runtime.kubernetes.runner.supervisor`.
+
+It serves one connection from the `planc` command, which is its lifeline. When that connection
+ends or falls silent, it stops the session, undoes the journal and deletes the run's objects,
+including its own pod. It prints nothing of a session, because pod logs are not redacted.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import signal
+from contextlib import suppress
+from importlib.metadata import version
+from pathlib import Path
+
+from planc_runtime.errors import PlancError
+from planc_runtime.kubernetes import lease
+from planc_runtime.kubernetes.cleanup import end_run, undo_journal
+from planc_runtime.kubernetes.client import Client
+from planc_runtime.kubernetes.credentials import SERVICE_ACCOUNT
+from planc_runtime.kubernetes.runner import protocol
+from planc_runtime.kubernetes.runner.secret_filter import SecretFilter
+from planc_runtime.kubernetes.runner.session import Session
+from planc_runtime.kubernetes.settings import RunSettings
+
+CONNECT_SECONDS = 20.0
+"""The time that the command has to connect after this process has started."""
+
+
+class Supervisor:
+    def __init__(self, client: Client, settings: RunSettings, work: Path) -> None:
+        self._client = client
+        self._settings = settings
+        self._work = work
+        self._secrets = SecretFilter()
+        self._writer: asyncio.StreamWriter | None = None
+        self._session: Session | None = None
+        self._finishing: asyncio.Task[None] | None = None
+        self._terminated = asyncio.Event()
+
+    async def run(self) -> None:
+        asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, self._terminated.set)
+        keeper = asyncio.create_task(lease.keep(self._client, self._settings.lease_uid))
+        others = [
+            asyncio.create_task(self._serve()),
+            asyncio.create_task(self._secrets.follow(self._client)),
+            asyncio.create_task(self._await_termination()),
+        ]
+        done, _ = await asyncio.wait([keeper, *others], return_when=asyncio.FIRST_COMPLETED)
+        for task in others:
+            task.cancel()
+        try:
+            if self._session is not None:
+                await self._session.stop()
+            for error in filter(None, (task.exception() for task in done)):
+                await self._report(error)
+            if self._finishing is not None:
+                await asyncio.wait([self._finishing], timeout=5)
+        finally:
+            problems = await end_run(self._client, self._settings)
+            keeper.cancel()
+        await self._send(protocol.encode("closed", problems=problems))
+
+    async def _await_termination(self) -> None:
+        await self._terminated.wait()
+        raise PlancError(
+            "the runner pod was deleted or evicted during the run",
+            help="keep its node from being drained or scaled down, and run again",
+        )
+
+    async def _report(self, error: BaseException) -> None:
+        known = error if isinstance(error, PlancError) else PlancError(f"the runner failed: {error!r}")
+        text = self._secrets.text(known.message)
+        await self._send(protocol.encode("failure", text=text, help=known.help))
+
+    async def _send(self, message: bytes) -> None:
+        """Send a message. If the command does not read it, the run is ending anyway."""
+        if (writer := self._writer) is not None and not writer.is_closing():
+            writer.write(message)
+            try:
+                await asyncio.wait_for(writer.drain(), 4 * protocol.SILENCE_SECONDS)
+            except (ConnectionError, TimeoutError):
+                writer.transport.abort()
+
+    async def _serve(self) -> None:
+        connections: asyncio.Queue[tuple[asyncio.StreamReader, asyncio.StreamWriter]]
+        connections = asyncio.Queue()
+        server = await asyncio.start_unix_server(
+            lambda *streams: connections.put_nowait(streams),
+            self._work / protocol.SOCKET.name,
+            limit=2**26,
+        )
+        with suppress(TimeoutError):
+            reader, self._writer = await asyncio.wait_for(connections.get(), CONNECT_SECONDS)
+            server.close()
+            await self._secrets.synced.wait()
+            ready = protocol.encode("ready", protocol=protocol.VERSION, planc=version("planc"))
+            await self._send(ready)
+            while message := await asyncio.wait_for(
+                protocol.receive(reader), protocol.SILENCE_SECONDS
+            ):
+                if message.kind == "close":
+                    return
+                self._handle(message)
+        if self._writer is not None:
+            self._writer.transport.abort()
+
+    def _handle(self, message: protocol.Message) -> None:
+        fields = message.fields
+        if message.kind == "file":
+            protocol.store_chunk(message, target := self._work / fields["path"])
+            if fields["last"] and fields["executable"]:
+                target.chmod(0o755)
+        elif message.kind == "start":
+            for name in fields["removed"]:
+                (self._work / name).unlink(missing_ok=True)
+            self._secrets.add(fields["environment"][name] for name in fields["secret_variables"])
+            self._add_own_token()
+            self._session = Session(self._work, self._secrets, self._send)
+            self._finishing = asyncio.create_task(self._finish(self._session.start(fields)))
+        elif message.kind == "signal" and self._session is not None:
+            self._session.send_signal(fields["number"])
+
+    def _add_own_token(self) -> None:
+        with suppress(OSError):
+            self._secrets.add([(SERVICE_ACCOUNT / "token").read_text(encoding="ascii")])
+
+    async def _finish(self, session: asyncio.Task[int]) -> None:
+        try:
+            status = await session
+        except Exception as error:
+            await self._report(error)
+            return
+        # A session that was killed must not leave its changes to the next one.
+        await undo_journal(self._client, self._settings.run_id)
+        await self._send(protocol.encode("exit", status=status))
+
+
+async def main() -> None:
+    settings = RunSettings.from_environment()
+    async with Client.in_cluster(settings.namespace) as client:
+        await Supervisor(client, settings, Path(protocol.WORK)).run()
+
+
+if __name__ == "__main__":
+    asyncio.run(main())
