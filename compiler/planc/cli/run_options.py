@@ -8,6 +8,7 @@ import importlib.util
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
+from planc.cli import kubernetes_options
 from planc.cli.arguments import Parser, expression, factor, one_of, whole_number
 from planc.errors import UsageError, suggestion
 from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE, SKIPPED
@@ -89,6 +90,7 @@ def run_parser() -> Parser:
     _add_execution(parser)
     _add_debugging(parser)
     _add_results(parser)
+    kubernetes_options.add_options(parser, dry_run=True)
     return parser
 
 

@@ -15,7 +15,7 @@ import tarfile
 import tempfile
 import threading
 import warnings
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable
 from importlib import import_module
 from importlib.metadata import version
 from pathlib import Path
@@ -23,12 +23,10 @@ from typing import Any
 
 from planc.errors import UsageError
 from planc.project.project import Project
+from planc.runner.project_files import project_files
 
 _TIMEOUT = 10
 """Seconds to wait for the scheduler."""
-_MAX_PROJECT_SIZE = 200_000_000
-"""The maximum size of a project's files, in bytes."""
-_EXCLUDED = ("__pycache__", "node_modules")
 
 
 class DaskCluster:
@@ -101,13 +99,7 @@ def _describe_versions(planc: str | Exception, python: str) -> str:
 def _archive(project: Project) -> bytes:
     """Archive the project without its hidden files. Raises UsageError if it is too large."""
     root = project.root.absolute()
-    files = list(_files(root, project.reports(None)))
-    if sum(path.lstat().st_size for path in files) > _MAX_PROJECT_SIZE:
-        raise UsageError(
-            f"the project has more than {_MAX_PROJECT_SIZE // 1_000_000} MB",
-            "run in a folder of its own, with planc.yaml, the plans and the services",
-        )
-    return pack(root, files)
+    return pack(root, project_files(root, [project.reports(None)]))
 
 
 def pack(root: Path, files: Iterable[Path]) -> bytes:
@@ -125,17 +117,6 @@ def unpack(packed: bytes, root: Path) -> None:
         # This equals `filter="data"`, which exists only from Python 3.11.4.
         archive.extraction_filter = getattr(tarfile, "data_filter", None)
         archive.extractall(root)
-
-
-def _files(root: Path, reports: Path) -> Iterator[Path]:
-    for folder, folders, files in os.walk(root):
-        here = Path(folder)
-        folders[:] = sorted(
-            each for each in folders
-            if not each.startswith(".") and each not in _EXCLUDED and here / each != reports
-            and not (here / each / "pyvenv.cfg").exists()
-        )  # fmt: skip
-        yield from (here / each for each in sorted(files) if not each.startswith("."))
 
 
 # --- on a worker --------------------------------------------------------------------------------

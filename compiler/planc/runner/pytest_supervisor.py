@@ -14,10 +14,12 @@ from dataclasses import replace
 from typing import IO, Protocol
 
 from planc.runner.debugger_job_control import Terminal
-from planc.runner.forkserver_client import ForkedProcess, ForkServer
+from planc.runner.forkserver_client import ForkServer
 from planc.runner.report_dir import open_log, request_file
 from planc.runner.request import RunRequest
 from planc.runner.result import INTERRUPTED, RunProgress, RunResult
+from planc.runner.session_launchers import SessionProcess as Process
+from planc.runner.session_launchers import launcher_for
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.session_request import TERMINAL_VARIABLE
 
@@ -26,8 +28,6 @@ TICK = 0.2
 KILL_AFTER_STOPS = 3
 """The number of the stop request that sends SIGKILL instead of SIGINT."""
 PYTEST = (sys.executable, "-m", "planc.runner.pytest_main")
-
-Process = subprocess.Popen[bytes] | ForkedProcess
 
 
 class RunObserver(Protocol):
@@ -103,6 +103,8 @@ class PytestSession:
     def _start(self, stack: contextlib.ExitStack, progress: int, watchdog: int) -> Process:
         request = replace(self.request, progress=f"/dev/fd/{progress}", watchdog_fd=watchdog)
         log = stack.enter_context(open_log(request.reports))
+        if (launch := launcher_for(request.backend)) is not None:
+            return launch(request, progress)
         arguments = request.arguments(stack.enter_context(request_file(request)))
         environment = request.environment() | ({TERMINAL_VARIABLE: "1"} if self._terminal else {})
         descriptors = [each for each in (progress, watchdog, request.lock_fd) if each is not None]

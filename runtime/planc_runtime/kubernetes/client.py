@@ -44,6 +44,7 @@ class Client:
     def __init__(self, credentials: Credentials, namespace: str, *, backoff: float = 0.1) -> None:
         self.namespace = namespace
         self.server = credentials.server
+        self._credentials = credentials
         self._transport = Transport(credentials, namespace, backoff)
 
     @classmethod
@@ -54,6 +55,10 @@ class Client:
     @classmethod
     async def from_context(cls, context: str, namespace: str) -> Client:
         return cls(await context_credentials(context), namespace)
+
+    def for_namespace(self, namespace: str) -> Client:
+        """Return a separate client with the same credentials."""
+        return Client(self._credentials, namespace)
 
     async def close(self) -> None:
         await self._transport.close()

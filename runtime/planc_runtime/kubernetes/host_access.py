@@ -7,7 +7,16 @@ from planc_runtime.kubernetes.resources import Object
 from planc_runtime.kubernetes.settings import RunSettings
 
 _HOST_CAPABILITIES = frozenset(
-    ("ALL", "BPF", "DAC_READ_SEARCH", "SYS_ADMIN", "SYS_BOOT", "SYS_MODULE", "SYS_RAWIO", "SYS_TIME")
+    (
+        "ALL",
+        "BPF",
+        "DAC_READ_SEARCH",
+        "SYS_ADMIN",
+        "SYS_BOOT",
+        "SYS_MODULE",
+        "SYS_RAWIO",
+        "SYS_TIME",
+    )
 )
 
 

@@ -24,7 +24,7 @@ from planc_runtime.kubernetes.resources import (
     Object,
     Resource,
 )
-from planc_runtime.kubernetes.settings import RUN_LABEL
+from planc_runtime.kubernetes.settings import COMPONENT_LABEL, RUN_LABEL
 
 JOURNAL_NAME = "planc-journal"
 _PATCHABLE = (STATEFUL_SETS, DEPLOYMENTS, PODS)
@@ -139,7 +139,8 @@ class Journal:
         """Apply an entry's action, and then remove the entry."""
         undo, client = entry.undo, self._client
         if undo.action == "delete" and undo.resource.namespaced:
-            labels = ",".join(filter(None, [f"{RUN_LABEL}={entry.run_id}", undo.selector]))
+            terms = (f"{RUN_LABEL}={entry.run_id}", f"{COMPONENT_LABEL}!=runner", undo.selector)
+            labels = ",".join(filter(None, terms))
             for each in await client.list(undo.resource, labels=labels):
                 metadata = each["metadata"]
                 await client.delete(undo.resource, metadata["name"], uid=metadata["uid"])

@@ -11,6 +11,8 @@ from planc_runtime.kubernetes.resources import Object, Resource
 
 Feature = Literal["launch", "observe", "faults", "deploy", "drain", "namespace"]
 """A group of permissions. `launch` is for the user alone; the runner pod gets the others."""
+BASIC_FEATURES = frozenset({"launch", "observe", "faults"})
+"""The features that every run needs."""
 
 
 @dataclass(frozen=True)
@@ -48,7 +50,7 @@ _DEPLOYED = (
 
 PERMISSIONS: tuple[Permission, ...] = (
     _row("launch", r.PODS, "create", "start the runner pod"),
-    _row("launch", r.SERVICE_ACCOUNTS, "create", "give the runner pod an identity"),
+    _row("launch", r.SERVICE_ACCOUNTS, "get create", "give the runner pod an identity"),
     _row("launch", r.ROLES, "create", "give the runner pod its permissions"),
     _row("launch", r.ROLE_BINDINGS, "create", "give the runner pod its permissions"),
     # A Role can grant access to its own namespace object.

@@ -7,6 +7,7 @@ import shlex
 from collections.abc import Sequence
 from pathlib import Path
 
+from planc.cli import kubernetes_options
 from planc.cli.arguments import Parser, require_within, whole_number
 from planc.cli.output.diagnostics import compile_plans
 from planc.cli.output.hunt_progress import HuntProgress
@@ -27,6 +28,7 @@ def main(arguments: Sequence[str]) -> int:
     options = _parser().read(arguments)
     if options.on:
         require_backend(options.on)
+    target = kubernetes_options.read_target(options, [options.on])
     project = Project.of(options.paths)
     compiled = compile_plans(project, options.paths, "full")
     if compiled is None:
@@ -44,7 +46,7 @@ def main(arguments: Sequence[str]) -> int:
         backend=options.on,
         seconds=options.seconds,
         schedules=options.runs,
-        workers=options.n,
+        workers=1 if target else options.n,
         dask_address=options.dask,
         planted_bug=options.plant,
         findings_folder=options.save,
@@ -54,7 +56,8 @@ def main(arguments: Sequence[str]) -> int:
     print(f"hunting with {bases} on {options.on}, seed {seed}; press Ctrl-C to stop", flush=True)
     progress = HuntProgress()
     try:
-        result = hunt.run(progress)
+        with kubernetes_options.runner_pod_for(options, target, project, compiled):
+            result = hunt.run(progress)
     finally:
         progress.clear()
     if corpus is not None:
@@ -97,6 +100,7 @@ def _parser() -> Parser:
     parser.option(
         "--save", type=Path, metavar="DIR", help="folder for findings (default: plans/found)"
     )
+    kubernetes_options.add_options(parser)
     return parser
 
 

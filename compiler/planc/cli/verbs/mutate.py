@@ -9,6 +9,7 @@ import argparse
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
+from planc.cli import kubernetes_options
 from planc.cli.arguments import Parser, backend_name, expression, whole_number
 from planc.cli.console import print_line, rich_console, text_width
 from planc.cli.output import bug_matrix, control_matrix
@@ -47,13 +48,15 @@ def main(arguments: Sequence[str]) -> int:
         raise UsageError("`-k` needs `--controls`", "name the plans to run instead")
     for backend in backends:
         require_backend(backend)
+    target = kubernetes_options.read_target(options, backends)
     compiled = compile_plans(project, options.paths, options.output_format)
     if compiled is None:
         return FINDINGS
     compiled.require_modules()
     backends = options.on or default_backends(compiled, backends[0])
     folder = project.reports(options.reports) / "mutate"
-    with lock_exclusively(folder):
+    pod = kubernetes_options.runner_pod_for(options, target, project, compiled)
+    with lock_exclusively(folder), pod:
         if options.controls:
             return _controls(project, compiled, backends, options, folder / batch_runner.FOLDER)
         if options.source:
@@ -184,4 +187,5 @@ def _parser() -> Parser:
     parser.section("output")
     parser.reports()
     parser.output_format()
+    kubernetes_options.add_options(parser)
     return parser

@@ -7,11 +7,12 @@ import os
 import shlex
 import sys
 import tempfile
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from planc.cli import kubernetes_options
 from planc.cli.console import print_line, rich_console, text_width
 from planc.cli.output import verdicts
 from planc.cli.output.diagnostics import compile_plans
@@ -79,6 +80,7 @@ def main(arguments: Sequence[str]) -> int:
     complete(options, project.config, profile)
     require_backend(options.on)
     reject_conflicts(options)
+    target = kubernetes_options.read_target(options, [options.on])
     for warning in ignored_options(options):
         print(f"warning: {warning}", file=sys.stderr)
     if options.watch:
@@ -101,12 +103,20 @@ def main(arguments: Sequence[str]) -> int:
         gates = gates.model_copy(update={"unavailable_rate": 0.0})
     if options.pdb and selection.compiled.plans and _terminal(options) is None:
         raise UsageError("there is no terminal for a debugger", "leave out `--pdb`")
-    with lock_or_side_dir(reports) as directory:
+    if target is not None and options.dry_run:
+        from planc.cli.output.kubernetes_dry_run import show_dry_run
+
+        usage = kubernetes_options.usage_of(options, target, project, selection.compiled)
+        return show_dry_run(project, target, usage)
+    with lock_or_side_dir(reports) as directory, contextlib.ExitStack() as stack:
         run = _Run(options, extra, project, compiled, selection, directory)
         if not selection.compiled.plans:
             return run.report_unaffected(gates)
         if options.check_determinism:
             return run.check_determinism(gates)
+        with run.reporting_no_start():
+            pod = kubernetes_options.runner_pod_for(options, target, project, selection.compiled)
+            stack.enter_context(pod)
         return run.once(gates, catalogue, f"planc run {shlex.join(own)}")
 
 
@@ -150,6 +160,16 @@ class _Run:
             coverage=options.coverage,
             pytest_args=[*pytest_options(options), *self.extra],
         )
+
+    @contextlib.contextmanager
+    def reporting_no_start(self) -> Iterator[None]:
+        """Replace earlier reports with the reason if the block raises UsageError."""
+        try:
+            yield
+        except UsageError as error:
+            plans = [plan.key for plan in self.selection.compiled.plans]
+            self.reports.render_not_started(plans, error.message)
+            raise
 
     def once(self, config: Gates, catalogue: Collection[str] | None, command: str) -> int:
         options = self.options

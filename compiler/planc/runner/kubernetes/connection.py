@@ -87,7 +87,10 @@ class Connection:
                 help="it must be able to reach the API server; check the network policies",
             ) from None
         self._ready = True
-        if (ready.fields["protocol"], ready.fields["planc"]) != (protocol.VERSION, version("planc")):
+        if (ready.fields["protocol"], ready.fields["planc"]) != (
+            protocol.VERSION,
+            version("planc"),
+        ):
             raise CannotRun(
                 f"the image {settings.image} has planc {ready.fields['planc']}, "
                 f"but this is planc {version('planc')}",
@@ -184,7 +187,9 @@ class Connection:
         session.on_signal = lambda: loop.call_soon_threadsafe(requested.set)
         while True:
             while session.signals:
-                await self._send(protocol.encode("signal", number=(number := session.signals.pop(0))))
+                await self._send(
+                    protocol.encode("signal", number=(number := session.signals.pop(0)))
+                )
                 if number == signal.SIGKILL:
                     await asyncio.sleep(_KILL_SECONDS)
                     self._inbox.put_nowait(None)

@@ -12,11 +12,10 @@ from planc_runtime.kubernetes.cleanup import creator_of
 from planc_runtime.kubernetes.client import Client
 from planc_runtime.kubernetes.errors import MissingPermission, missing_permission
 from planc_runtime.kubernetes.journal import Journal
-from planc_runtime.kubernetes.permissions import Permission, permissions_of
+from planc_runtime.kubernetes.permissions import BASIC_FEATURES, Permission, permissions_of
 from planc_runtime.kubernetes.resources import LEASES, NAMESPACES, Object
 from planc_runtime.kubernetes.settings import LEASE_NAME, OPT_IN_LABEL
 
-BASIC_FEATURES = frozenset({"launch", "observe", "faults"})
 _REMOVAL_SECONDS = 120
 _CONCURRENT_REVIEWS = 8
 

@@ -25,7 +25,9 @@ class ProjectUpload:
         self._sent = {
             name: (path.stat().st_size, path.stat().st_mtime_ns) for name, path in files.items()
         }
-        changed = {name: path for name, path in files.items() if before.get(name) != self._sent[name]}
+        changed = {
+            name: path for name, path in files.items() if before.get(name) != self._sent[name]
+        }
         return changed, [name for name in before if name not in files]
 
     def _files(self, request: RunRequest) -> Iterator[tuple[str, Path]]:

@@ -24,7 +24,9 @@ START_SECONDS = 300
 """The time for scheduling the runner pod and pulling its image."""
 _GARBAGE_SECONDS = 60
 _IMAGE_ERRORS = ("ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName")
-_BUILD = "build it with `planc kubernetes image`, and push it to a registry that the cluster can use"
+_BUILD = (
+    "build it with `planc kubernetes image`, and push it to a registry that the cluster can use"
+)
 
 
 def new_settings(target: Target) -> RunSettings:

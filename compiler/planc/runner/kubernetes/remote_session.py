@@ -18,6 +18,7 @@ from pathlib import Path, PurePosixPath
 from typing import Any
 
 from planc.runner.kubernetes.target import BACKEND, Target
+from planc.runner.pytest_supervisor import PYTEST
 from planc.runner.request import RunRequest
 from planc_runtime.kubernetes.runner import protocol
 from planc_runtime.report import assemble
@@ -50,7 +51,7 @@ class RemoteSession:
         return {
             "request": {name: getattr(request, name) for name in names} | {"render_reports": False},
             "request_file": str(request_file),
-            "arguments": request.arguments(Path(request_file)),
+            "arguments": [*PYTEST[1:], *request.arguments(Path(request_file))],
             "environment": {k: v for k, v in environment.items() if k in (*_INHERITED, *variables)},
             "secret_variables": list(variables),
         }

@@ -37,11 +37,15 @@ class Session:
         """Start pytest. The task returns its exit status when all of its files have been sent."""
         read_end, write_end = os.pipe()
         self._reports.mkdir(exist_ok=True)
-        request = {**fields["request"], "reports": self._reports, "progress": f"/dev/fd/{write_end}"}
+        request = {
+            **fields["request"],
+            "reports": self._reports,
+            "progress": f"/dev/fd/{write_end}",
+        }
         SessionRequest(**request).write(Path(fields["request_file"]))
         with (self._reports / "pytest.log").open("wb") as log:
             self._process = subprocess.Popen(
-                [sys.executable, "-m", "pytest", *fields["arguments"]],
+                [sys.executable, *fields["arguments"]],
                 cwd=self._work / protocol.PROJECT,
                 env={**os.environ, **fields["environment"]},
                 stdin=subprocess.DEVNULL,
@@ -107,7 +111,12 @@ class Session:
                 continue
             version = (status.st_size, status.st_mtime_ns)
             is_lock = path.parent == self._reports and path.name.startswith(".")
-            if is_lock or path.is_symlink() or not path.is_file() or self._sent.get(path) == version:
+            if (
+                is_lock
+                or path.is_symlink()
+                or not path.is_file()
+                or self._sent.get(path) == version
+            ):
                 continue
             self._sent[path] = version
             copy = await asyncio.to_thread(self._secrets.copy, path, self._work / "outgoing")

@@ -69,7 +69,9 @@ class Supervisor:
         )
 
     async def _report(self, error: BaseException) -> None:
-        known = error if isinstance(error, PlancError) else PlancError(f"the runner failed: {error!r}")
+        known = (
+            error if isinstance(error, PlancError) else PlancError(f"the runner failed: {error!r}")
+        )
         text = self._secrets.text(known.message)
         await self._send(protocol.encode("failure", text=text, help=known.help))
 

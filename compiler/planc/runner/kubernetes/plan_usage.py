@@ -1,0 +1,75 @@
+"""What the selected scenarios do in a cluster: the pods that they use and their faults."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from planc import model as m
+from planc.pipeline.scenario_index import builtin_faults
+from planc.project.project import Compiled, Project
+from planc.runner.filter_expressions import matches_any
+from planc.runner.kubernetes.target import BACKEND
+from planc.runner.selection import UnaffectedScenario
+
+
+@dataclass(frozen=True)
+class ScenarioUsage:
+    plan: m.Plan
+    scenario: m.Scenario
+    adopted: tuple[m.Cluster, ...]
+    deployed: tuple[m.Cluster, ...]
+
+    @property
+    def faults(self) -> list[m.FaultInjection]:
+        return builtin_faults(self.plan, self.scenario)
+
+
+@dataclass(frozen=True)
+class PlanUsage:
+    scenarios: tuple[ScenarioUsage, ...]
+
+    @property
+    def deploys(self) -> bool:
+        return any(each.deployed for each in self.scenarios)
+
+    @property
+    def adopts(self) -> bool:
+        """True if the scenarios depend entirely on pods that are already running."""
+        return any(each.adopted for each in self.scenarios) and not self.deploys
+
+
+def plan_usage(
+    project: Project,
+    compiled: Compiled,
+    *,
+    adopt: bool,
+    k: str | None = None,
+    tags: str | None = None,
+) -> PlanUsage:
+    """Describe the scenarios that the backend would run, given the options `-k` and `-m`."""
+    models = project.snapshot([str(project.root / plan.source) for plan in compiled.plans]).plans
+    found: list[ScenarioUsage] = []
+    for plan in compiled.plans:
+        selected = {
+            each.title
+            for each in plan.scenarios
+            # `-k` can also match the values of a case.
+            if each.cases or matches_any([UnaffectedScenario(plan, each, "")], k, tags)
+        }
+        found += _usage(models[plan.source], selected, adopt)
+    return PlanUsage(tuple(found))
+
+
+def _usage(plan: m.Plan, selected: set[str], adopt: bool) -> Iterator[ScenarioUsage]:
+    for scenario in plan.scenarios:
+        skipped = BACKEND in dict(scenario.skip_on) or BACKEND not in (
+            scenario.only_on or [BACKEND]
+        )
+        if skipped or scenario.name not in selected:
+            continue
+        declared = (*map(plan.declaration, scenario.clusters), *scenario.own_clusters)
+        clusters = [each for each in declared if isinstance(each, m.Cluster)]
+        adopted = [each for each in clusters if each.pods and (adopt or not each.release)]
+        deployed = [each for each in clusters if each not in adopted]
+        yield ScenarioUsage(plan, scenario, tuple(adopted), tuple(deployed))
