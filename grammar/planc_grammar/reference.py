@@ -200,6 +200,7 @@ _DISPLAY_NAMES = {"meanings": "operation parameters", "meant": "parameter", "ask
 _PART_RULES = frozenset(
     {
         "action", "block", "case_columns", "case_row", "count", "fault_option", "header_name",
+        "declared_check", "fault_name",
         "http_option", "links", "machine_of", "meanings", "meant", "measure", "metric", "mix_part",
         "model", "module", "moment", "operation_option", "outcome", "outcomes", "port", "probe",
         "reply", "reply_option", "request", "source", "target", "target_set", "weighted",

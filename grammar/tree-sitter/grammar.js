@@ -107,6 +107,7 @@ module.exports = grammar({
       $.setting_mortal,
       $.job,
       $.restart_policy,
+      $.tolerates,
       $.plant,
       $.hook,
       $.hook_with_undo,
@@ -164,6 +165,8 @@ module.exports = grammar({
     job: $ => seq('job', optional(seq('within', $._expr))),
 
     restart_policy: $ => seq('restart', $.id, optional(seq('at', 'most', $._expr, 'times'))),
+
+    tolerates: $ => seq('tolerates', list($.fault_name), optional(seq('with', $.number, 'down'))),
 
     plant: $ => seq('plant', $.name, $.text, optional(seq('{', items($, $._plant_item), '}'))),
 
@@ -436,6 +439,8 @@ module.exports = grammar({
 
     option_resume: $ => seq('resume', $._expr, optional(seq('from', $._expr))),
 
+    fault_name: $ => seq($.name, optional(seq($.name, optional($.name)))),
+
     outcomes: $ => list($.outcome),
 
     outcome: $ => choice(
@@ -632,6 +637,7 @@ module.exports = grammar({
       $.stays,
       $.expect,
       $.abort,
+      $.invariant,
       $.explore,
       $.play,
       $.heal,
@@ -689,6 +695,8 @@ module.exports = grammar({
     expect: $ => seq('expect', $._expectation),
 
     abort: $ => seq('abort', 'when', $._expectation),
+
+    invariant: $ => seq('invariant', $._declared_check),
 
     explore: $ => seq('explore', $.plain, 'for', $._expr, 'steps'),
 
@@ -935,6 +943,14 @@ module.exports = grammar({
     silence: $ => seq('silence', $.targets),
 
     corrupt_messages: $ => seq('corrupt', 'messages', 'of', $.targets),
+
+    _declared_check: $ => choice(
+      $.eventually,
+      $.always,
+      $.never,
+      $.stays,
+      $.expect,
+    ),
 
     _fault_option: $ => choice(
       $.option_for,

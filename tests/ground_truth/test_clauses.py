@@ -47,6 +47,8 @@ NO_CLAUSES = {
     *("function_call", "function_call_by", "any_call", "all_call"),
     # For `planc lint` and `planc diff` only; tests/lint/test_command.py checks it.
     "allow",
+    # For `planc hunt` only; tests/hunt/test_declarations.py checks them.
+    *("invariant", "tolerates", "fault_name"),
 }
 
 

@@ -18,6 +18,7 @@ from planc.analysis.scope import Local, Scope
 from planc.analysis.settings_reader import SettingsBlock, key_of
 from planc.analysis.symbol_tables import Symbol
 from planc.analysis.tls_settings_resolver import tls_words
+from planc.analysis.tolerance_resolver import tolerance
 from planc.syntax import nodes as n
 from planc.vocabulary import SIGNALS
 from planc_vocabulary.protocols import PROTOCOLS
@@ -99,6 +100,7 @@ class _ServiceResolver:
             image=image(body, self.scope, self.pairs("arg", body.settings("arg"))),
             entrypoint=self.text("entrypoint"),
             mortal=body.has_flag("mortal"),
+            tolerates=tolerance(body),
             job=job(body, Scope(self.symbol.file)),
             restart=restart_policy(body, Scope(self.symbol.file)),
         )

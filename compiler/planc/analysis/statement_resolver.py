@@ -56,13 +56,14 @@ class StatementResolver:
                 return m.Invoke(span=node.span, call=resolved) if resolved else None
             case n.Expect(expectation=expectation):
                 wanted = self.expectations.expectation(expectation, scope)
-                return m.Expect(span=node.span, expectation=wanted)
+                return m.Expect(span=node.span, expectation=wanted, invariant=node.invariant)
             case n.Abort():
                 return self.abort(node, scope)
             case n.Run() | n.Over() | n.At():
                 return self.timed(node, scope, context)
             case n.Wait() | n.WaitUntil() | n.Eventually() | n.Always() | n.Never() | n.Stays():
-                return self.monitoring(node, scope)
+                step = self.monitoring(node, scope)
+                return step.changed(invariant=True) if getattr(node, "invariant", False) else step
         return self.compound(node, scope, context)
 
     def fault_use(

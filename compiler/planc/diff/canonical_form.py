@@ -199,7 +199,9 @@ class Canonicalizer:
         """Convert `always not X` to `never X`."""
         match part.condition:
             case m.Operator(op="not", operands=(inner,)):
-                return self.plain(m.Never(span=part.span, condition=inner), env)
+                return self.plain(
+                    m.Never(span=part.span, condition=inner, invariant=part.invariant), env
+                )
         return self.plain(part, env)
 
     def loop(self, part: m.For, env: Env) -> Form:

@@ -311,6 +311,7 @@ def compare_services(differ: Differ, old: m.Service, new: m.Service) -> None:
             differ, "service", f"`{field.removesuffix('s')}` of {name}", old, new, field
         )
     compare_lifecycles(differ, old, new)
+    compare_attribute(differ, "service", f"`tolerates` of {name}", old, new, "tolerates")
     compare_planted_bugs(differ, old, new)
     verdict = by_size(old.mortal, new.mortal, WEAKER)
     texts = tuple("allowed" if each.mortal else "not allowed" for each in (old, new))

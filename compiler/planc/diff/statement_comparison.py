@@ -41,6 +41,11 @@ def compare_statements(differ: Differ, old: m.Statement, new: m.Statement, scope
         compare(differ, old, new, scope)
     elif fault_comparison.injects_fault(old):
         differ.add(DIFFERENT, "fault", "the fault", old, new, scope)
+    declared = [getattr(each, "invariant", False) for each in (old, new)]
+    if declared[0] != declared[1]:
+        texts = ["declared" if each else "not declared" for each in declared]
+        verdict, subject = by_size(declared[0], declared[1], STRONGER), "the invariant for hunts"
+        differ.add(verdict, "expectation", subject, old, new, texts=(texts[0], texts[1]))
     nested = any(name in new.__dict__ for name in ("body", "choices"))
     if len(differ.found) == before and not nested and not differ.same(old, new, scope):
         differ.add(DIFFERENT, "step", "the step", old, new, scope)

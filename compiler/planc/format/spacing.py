@@ -55,9 +55,10 @@ def _is_unary(tokens: Sequence[Token], index: int) -> bool:
 
 def _follows_time_clause(tokens: Sequence[Token], index: int) -> bool:
     """Return whether a condition starts here, as in `eventually within patience (...)`."""
-    if tokens[0].kind not in ("EVENTUALLY", "STAYS"):
+    first = int(tokens[0].kind == "INVARIANT")
+    if tokens[first].kind not in ("EVENTUALLY", "STAYS"):
         return False
     start = index - 1
     while start > 1 and tokens[start - 1].kind == "DOT":
         start -= 2
-    return start == 2
+    return start == first + 2

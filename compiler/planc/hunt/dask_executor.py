@@ -4,17 +4,21 @@ from __future__ import annotations
 
 import atexit
 import threading
+import time
 from concurrent.futures import CancelledError
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
 from planc.errors import UsageError
+from planc.hunt.run_watchdog import Cancel, never
 from planc.hunt.trial import PlanFile, Trial
 from planc.hunt.trial_executor import LocalTrialExecutor, local_executor
-from planc.hunt.trial_result import TrialResult
+from planc.hunt.trial_result import NOT_STARTED, TrialResult
 from planc.project.project import Project
 from planc.runner.dask_cluster import DaskCluster
+
+_POLL_INTERVAL = 0.02
 
 
 class DaskTrialExecutor(DaskCluster):
@@ -33,13 +37,21 @@ class DaskTrialExecutor(DaskCluster):
             if not is_replay or self.stops > 1:
                 task.cancel()
 
-    def run(self, trial: Trial, finding: PlanFile | None = None) -> TrialResult:
+    def run(
+        self, trial: Trial, finding: PlanFile | None = None, cancel: Cancel = never
+    ) -> TrialResult:
         is_replay = finding is not None
-        if self.stops > is_replay:
-            return TrialResult("interrupted")
+        if self.stops > is_replay or cancel(0.0):
+            return TrialResult(NOT_STARTED)
         task = self.submit(_run_on_worker, self.backend, trial, finding)
         self._tasks[task] = is_replay
+        started = time.monotonic()
         try:
+            while not task.done():
+                if cancel(time.monotonic() - started):
+                    task.cancel()
+                    return TrialResult("interrupted")
+                time.sleep(_POLL_INTERVAL)
             result: TrialResult = task.result()
             return result
         except CancelledError as error:

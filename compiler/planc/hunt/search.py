@@ -183,7 +183,7 @@ class Search:
 
     def _run(self, trial: Trial, finding: PlanFile | None, purpose: RunPurpose) -> TrialResult:
         result = self._executor.run(trial, finding)
-        if result.verdict != "interrupted":
+        if result.verdict not in ("interrupted", "not started"):
             with self._lock:
                 self.stats.record(result, purpose)
         return result

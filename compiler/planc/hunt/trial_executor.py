@@ -19,8 +19,14 @@ from planc.diagnostics import Severity
 from planc.emit.module_renderer import emit
 from planc.hunt.finding_store import Finding
 from planc.hunt.plan_printer import print_plan
+from planc.hunt.run_watchdog import Cancel, RunWatchdog, never
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
-from planc.hunt.trial_result import TrialResult, read_trial_result
+from planc.hunt.trial_result import (
+    NOT_STARTED,
+    TrialResult,
+    read_interrupted_run,
+    read_trial_result,
+)
 from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
 from planc.project.project import Project
@@ -47,8 +53,13 @@ class TrialExecutor(Protocol):
 
     def stop(self) -> None: ...
 
-    def run(self, trial: Trial, finding: PlanFile | None = None) -> TrialResult:
-        """Run a trial, or replay the plan of a finding. Raise InvalidTrialError for a bad plan."""
+    def run(
+        self, trial: Trial, finding: PlanFile | None = None, cancel: Cancel = never
+    ) -> TrialResult:
+        """Run a trial, or replay the plan of a finding. Raise InvalidTrialError for a bad plan.
+
+        The run is interrupted as soon as `cancel` returns true.
+        """
 
 
 class LocalTrialExecutor:
@@ -74,21 +85,24 @@ class LocalTrialExecutor:
             if not is_replay or self.stops > 1:
                 session.stop()
 
-    def run(self, trial: Trial, finding: PlanFile | None = None) -> TrialResult:
+    def run(
+        self, trial: Trial, finding: PlanFile | None = None, cancel: Cancel = never
+    ) -> TrialResult:
         is_replay = finding is not None
         path = posixpath.join(posixpath.dirname(trial.base.plan), _TRIAL_FILE)
         plan = finding or PlanFile(path, print_plan(trial))
         folder = self._scratch / f"run-{threading.get_native_id()}"
         shutil.rmtree(folder, ignore_errors=True)
         request = self._prepare(plan, folder, trial.planted_bug)
-        result = self._run(trial, plan, replace(request, direct=self._without_pytest), is_replay)
+        direct = replace(request, direct=self._without_pytest)
+        result = self._run(trial, plan, direct, is_replay, cancel)
         if self._without_pytest and result.verdict == "error":
             # The trial may need the project's pytest settings, such as `pythonpath`.
-            result = self._run(trial, plan, request, is_replay)
+            result = self._run(trial, plan, request, is_replay, cancel)
             self._without_pytest = result.verdict == "error"
         return result
 
-    def write_report(self, finding: Finding) -> Path | None:
+    def write_report(self, finding: Finding, cancel: Cancel = never) -> Path | None:
         """Run a finding as `planc run` does until it fails, and return the page of its report."""
         reports = self._project.reports(None) / "hunted" / Path(finding.plan.path).stem
         request = self._prepare(
@@ -96,7 +110,7 @@ class LocalTrialExecutor:
         )
         request = replace(request, reports=reports, render_reports=True)
         for _ in range(1 if self.backend == "sim" else _REPORT_ATTEMPTS):
-            if self._run(finding.trial, finding.plan, request, True).violations:
+            if self._run(finding.trial, finding.plan, request, True, cancel).violations:
                 return reports / "index.html"
         shutil.rmtree(reports, ignore_errors=True)
         return None
@@ -119,18 +133,19 @@ class LocalTrialExecutor:
         )
 
     def _run(
-        self, trial: Trial, plan: PlanFile, request: RunRequest, is_replay: bool
+        self, trial: Trial, plan: PlanFile, request: RunRequest, is_replay: bool, cancel: Cancel
     ) -> TrialResult:
-        session = self._runner.session(request)
+        watchdog = RunWatchdog(cancel, self.backend)
+        session = watchdog.session = self._runner.session(request, watchdog)
         self._sessions[session] = is_replay
         try:
-            if self.stops > is_replay:
-                return TrialResult("interrupted")
+            if self.stops > is_replay or cancel(0.0):
+                return TrialResult(NOT_STARTED)
             result = session.run()
         finally:
             del self._sessions[session]
         if result.interrupted:
-            return TrialResult("interrupted")
+            return read_interrupted_run(trial, plan, request.reports)
         if not result.outcomes:
             return TrialResult("error", reason=result.progress.error or "pytest could not run")
         outcome = result.outcomes[-1]

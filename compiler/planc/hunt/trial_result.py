@@ -23,6 +23,8 @@ from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.summary import FaultSummary, ScenarioSummary
 
 ViolationKey = n.Node | str
+NOT_STARTED = "not started"
+"""The verdict of a run that the executor declined, because the hunt is ending."""
 
 
 @dataclass(frozen=True)
@@ -89,6 +91,15 @@ def read_trial_result(
         measure_failover(events),
         tuple(_timeline(events)) if violations else (),
     )
+
+
+def read_interrupted_run(trial: Trial, plan: PlanFile, reports: Path) -> TrialResult:
+    """Return the result of a run that was stopped, with the violations that it had recorded."""
+    for path in reports.rglob("summary.json"):
+        summary = ScenarioSummary.find(path.parent)
+        if summary and (failed := [e for e in _violations(summary, plan) if e.concern != "step"]):
+            return TrialResult("failed", tuple(failed))
+    return TrialResult("interrupted")
 
 
 def _violations(summary: ScenarioSummary, plan: PlanFile) -> Iterator[TrialViolation]:

@@ -76,6 +76,14 @@ class Job(Item):
     """Seconds in which it must complete, or None for the runtime's default."""
 
 
+class Tolerance(Item):
+    """The faults that `planc hunt` may inject into a service."""
+
+    kinds: tuple[str, ...]
+    down: int | None = None
+    """The number of nodes of a cluster that may be down at once."""
+
+
 class RestartPolicy(Item):
     when: str
     """"no", "on-failure", "always" or "unless-stopped"."""
@@ -151,6 +159,7 @@ class Service(Declaration):
     """The Compose service whose settings this one overrides."""
     image: Image | None = None
     entrypoint: Expression | None = None
+    tolerates: Tolerance | None = None
 
     @property
     def has_program(self) -> bool:

@@ -123,22 +123,27 @@ class Eventually(Item):
     kind: Literal["eventually"] = "eventually"
     within: Expression
     condition: Condition
+    invariant: bool = False
+    """Whether the check is declared to hold under all tolerated faults."""
 
 
 class Always(Item):
     kind: Literal["always"] = "always"
     condition: Expression
+    invariant: bool = False
 
 
 class Never(Item):
     kind: Literal["never"] = "never"
     condition: Expression
+    invariant: bool = False
 
 
 class Stays(Item):
     kind: Literal["stays"] = "stays"
     duration: Expression
     condition: Expression
+    invariant: bool = False
 
 
 class Explore(Item):
@@ -299,6 +304,7 @@ Expectation = (
 class Expect(Item):
     kind: Literal["expect"] = "expect"
     expectation: Expectation
+    invariant: bool = False
 
 
 class Abort(Item):

@@ -199,11 +199,14 @@ _CONDITIONS = {"started": "has started", "ready": "is ready", "completed": "has 
 
 
 def _lifecycle(service: m.Service) -> str:
-    """Describe `job` and `restart` in parentheses, or return "" without them."""
+    """Describe `job`, `restart` and `tolerates` in parentheses, or return "" without them."""
     notes = ["a job"] if service.job else []
     if (policy := service.restart) and policy.when != "no":
         limit = f", at most {policy.limit} times" if policy.limit else ""
         notes.append(
             f"restarted after {'a failure' if policy.when == 'on-failure' else 'any exit'}{limit}"
         )
+    if tolerance := service.tolerates:
+        down = "" if tolerance.down is None else f", with at most {tolerance.down} down at once"
+        notes.append(f"tolerates {join_words(list(tolerance.kinds)).replace('_', ' ')}{down}")
     return f" ({'; '.join(notes)})" if notes else ""

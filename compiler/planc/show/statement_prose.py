@@ -23,7 +23,7 @@ class StatementDescriber:
         expected: list[str] = []
         for each in body:
             if isinstance(each, m.Expect):
-                expected.append(self.expected(each))
+                expected.append(self.expected(each) + _scope(each))
                 continue
             description += self.expectations(expected)
             expected = []
@@ -39,7 +39,9 @@ class StatementDescriber:
 
     def statement(self, part: m.Statement) -> str:
         describe = _DESCRIBERS.get(type(part))
-        return describe(self, part) if describe else f"do `{self.source_text.of(part.span)}`"
+        if describe is None:
+            return f"do `{self.source_text.of(part.span)}`"
+        return describe(self, part) + _scope(part)
 
     def block(self, body: Iterable[m.Statement]) -> str:
         return join_words([self.statement(each) for each in body], "and then") or "do nothing"
@@ -307,6 +309,10 @@ _DESCRIBERS: dict[type[m.Statement], Callable[[StatementDescriber, Any], str]] =
     m.Expect: lambda describer, part: f"expect that {describer.expected(part)}",
     m.Stays: StatementDescriber.stays,
 }
+
+
+def _scope(part: m.Statement) -> str:
+    return " (under all tolerated faults)" if getattr(part, "invariant", False) else ""
 
 
 def _sentence(text: str) -> str:

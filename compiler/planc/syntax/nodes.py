@@ -326,14 +326,18 @@ class Together(Node):
 class Eventually(Node):
     within: Expr
     condition: Expr | CallOutcome
+    invariant: bool = False
+    """Whether the check is declared to hold under all tolerated faults."""
 
 
 class Always(Node):
     condition: Expr
+    invariant: bool = False
 
 
 class Never(Node):
     condition: Expr
+    invariant: bool = False
 
 
 class Abort(Node):
@@ -343,6 +347,7 @@ class Abort(Node):
 class Stays(Node):
     duration: Expr
     condition: Expr
+    invariant: bool = False
 
 
 class Explore(Node):
@@ -524,6 +529,7 @@ Expectation = (
 
 class Expect(Node):
     expectation: Expectation
+    invariant: bool = False
 
 
 class Broken(Node):
@@ -557,6 +563,13 @@ class Ids(Node):
     word: str
     ids: tuple[Name, ...]
     reason: Text | None = None
+
+
+class Tolerates(Node):
+    """`tolerates crash, slow disk with 2 down`. The name of a fault may have several words."""
+
+    faults: tuple[Name, ...]
+    down: Number | None = None
 
 
 class FileLine(Node):

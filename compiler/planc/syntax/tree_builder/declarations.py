@@ -76,6 +76,11 @@ class Declarations(Statements):
     def outcome(self, span: Span, children: Children) -> n.Name:
         return n.Name(span, " ".join(word for word in children if word is not None))
 
+    fault_name = outcome
+
+    def tolerates(self, span: Span, children: Children) -> n.Tolerates:
+        return n.Tolerates(span, tuple(children[:-1]), children[-1])
+
     def ids_covers(self, span: Span, children: Children) -> n.Ids:
         return n.Ids(span, "covers", children[0])
 

@@ -6,6 +6,7 @@ from typing import Literal
 
 from planc.source.span import Span
 from planc.syntax import nodes as n
+from planc.syntax.traversal import with_fields
 from planc.syntax.tree_builder.base import Children
 from planc.syntax.tree_builder.expectations import Expectations
 
@@ -110,6 +111,10 @@ class Statements(Expectations):
 
     def stays(self, span: Span, children: Children) -> n.Stays:
         return n.Stays(span, children[0], children[1])
+
+    def invariant(self, span: Span, children: Children) -> n.Node:
+        check: n.Node = with_fields(children[0], span=span, invariant=True)
+        return check
 
     def explore(self, span: Span, children: Children) -> n.Explore:
         return n.Explore(span, children[0], children[1])

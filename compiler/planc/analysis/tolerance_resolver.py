@@ -1,0 +1,32 @@
+"""Semantic analysis of `tolerates`, which declares the faults that `planc hunt` may inject."""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.analysis.settings_reader import SettingsBlock
+from planc.syntax import nodes as n
+from planc_vocabulary.hunt_faults import DELAY_KINDS, DELAYS, KINDS_BY_NAME
+
+
+def tolerance(body: SettingsBlock) -> m.Tolerance | None:
+    line = body.only(n.Tolerates)
+    if line is None:
+        return None
+    body.unique(line.faults, "`tolerates` lists")
+    kinds: set[str] = set()
+    for name in line.faults:
+        if name.id == DELAYS:
+            kinds |= DELAY_KINDS
+        elif name.id in KINDS_BY_NAME:
+            kinds.add(KINDS_BY_NAME[name.id])
+        else:
+            message = f"a hunt cannot inject the fault `{name.id}`"
+            known = (DELAYS, *KINDS_BY_NAME)
+            body.problems.unknown("unknown-choice", name.span, message, name.id, known)
+    down = None
+    if line.down is not None:
+        if not isinstance(line.down.value, int):
+            message = "the number of nodes that may be down must be a whole number"
+            body.problems.report("not-whole", line.down.span, message)
+        down = int(line.down.value)
+    return m.Tolerance(span=line.span, kinds=tuple(sorted(kinds)), down=down)

@@ -1,0 +1,39 @@
+"""Watchdog that ends a run of `planc hunt` on request, and kills one that does not respond."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+
+from planc.runner.pytest_supervisor import KILL_AFTER_STOPS, PytestSession, SilentObserver
+from planc.runner.result import RunProgress
+
+Cancel = Callable[[float], bool]
+"""Receives the seconds for which a run has been executing, and returns whether it must end."""
+_SIM_GRACE, _REAL_GRACE = 0.15, 60.0
+"""Seconds between the interrupt and the kill. Only real servers leave something to clean up."""
+
+
+def never(seconds: float) -> bool:
+    return False
+
+
+class RunWatchdog(SilentObserver):
+    def __init__(self, cancel: Cancel, backend: str) -> None:
+        self.session: PytestSession | None = None
+        self._cancel = cancel
+        self._grace = _SIM_GRACE if backend == "sim" else _REAL_GRACE
+        self._started: float | None = None
+        self._interrupted: float | None = None
+
+    def tick(self, progress: RunProgress) -> None:
+        session, now = self.session, time.monotonic()
+        assert session is not None
+        # The time that a run has waited for its turn does not count.
+        self._started = self._started or now
+        if not session.stops and self._cancel(now - self._started):
+            session.stop()
+        if session.stops:
+            self._interrupted = self._interrupted or now
+            while now - self._interrupted >= self._grace and session.stops < KILL_AFTER_STOPS:
+                session.stop()

@@ -1,0 +1,29 @@
+"""The kinds of faults that `planc hunt` can generate, which a service may list in `tolerates`."""
+
+DELAY_KINDS = frozenset(
+    {
+        "pause",
+        "partition",
+        "partition_one_way",
+        "isolate",
+        "bridge",
+        "slow",
+        "drop",
+        "cut",
+        "slow_disk",
+    }
+)
+"""Faults that any network, disk or scheduler causes. They destroy no state, so by default every
+service must tolerate them."""
+GENERATED_KINDS = DELAY_KINDS | {
+    "crash",
+    "restart",
+    "lose_unsynced",
+    "skew",
+    "duplicate",
+    "reorder",
+}
+KINDS_BY_NAME = {kind.replace("_", " "): kind for kind in sorted(GENERATED_KINDS)}
+"""The kinds by the names that plans and planc.yaml use."""
+DELAYS = "delays"
+"""The name for all of `DELAY_KINDS` in `tolerates`."""
