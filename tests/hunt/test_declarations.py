@@ -41,11 +41,13 @@ def plan(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 def test_declarations_are_formatted_shown_and_compared(plan: Path, planc: Planc) -> None:
     assert format_source(PLAN) == PLAN
-    shown = " ".join(planc("show", "", str(plan)).out.split())
+    shown = " ".join(planc("explain", str(plan)).out.split())
     assert "with at most 2 down at once" in shown
     assert shown.count("(under all tolerated faults)") == 2
 
-    Path("plans/b.plan").write_text(PLAN.replace("invariant expect", "expect").replace("delays, ", ""))
+    Path("plans/b.plan").write_text(
+        PLAN.replace("invariant expect", "expect").replace("delays, ", "")
+    )
     changes = planc("diff", "plans/a.plan", "plans/b.plan").out
     assert "weaker" in changes
     assert "the invariant for hunts" in changes
@@ -66,3 +68,13 @@ def test_mistakes_are_reported(plan: Path, planc: Planc, old: str, new: str, mes
     done = planc("check")
     assert done.status != 0
     assert message in done.out + done.err
+
+
+def test_the_keywords_remain_valid_names(plan: Path, planc: Planc) -> None:
+    declared = "let tolerates = 1s\nlet down = 1s\nfault invariant(n) { pause n for down }\n"
+    text = PLAN.replace("let patience", f"{declared}let patience")
+    plan.write_text(
+        text.replace("  invariant expect", "  invariant(n1)\n  wait tolerates\n  expect")
+    )
+    done = planc("check")
+    assert done.status == 0, done.out + done.err
