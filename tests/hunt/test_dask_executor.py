@@ -120,7 +120,7 @@ def test_a_trial_that_kills_workers_is_an_error_and_the_hunt_continues(
     base = load_base_scenarios(project, ["plans/first.plan"])[0]
     assert executor.run(Trial(base, (), 2000, 1)).verdict == "error"
     executor.stop()
-    assert executor.run(Trial(base, (), 2000, 1)).verdict == "interrupted"
+    assert executor.run(Trial(base, (), 2000, 1)).verdict == "not started"
 
 
 @pytest.fixture(params=["here", pytest.param("real", marks=pytest.mark.nightly)])
