@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-redis = planc.service(  # :5
+redis = planc.service(  # :6
     "redis",
     folder="@planc",
     command=planc.text(
@@ -25,6 +25,7 @@ redis = planc.service(  # :5
         " --min-replicas-max-lag 1\n             --replica-priority ",
         planc.var("param")["replica_priority"],
     ),
+    python="planc_libraries.fake_redis:main",
     files={
         "redis.conf": planc.text(
             planc.var("param")["config"],
@@ -77,7 +78,7 @@ redis = planc.service(  # :5
     },
 )
 
-sentinel = planc.service(  # :40
+sentinel = planc.service(  # :42
     "sentinel",
     folder="@planc",
     command=planc.text(
@@ -145,7 +146,7 @@ sentinel = planc.service(  # :40
     },
 )
 
-shard = planc.service(  # :67
+shard = planc.service(  # :69
     "shard",
     folder="@planc",
     command=planc.text(
@@ -184,11 +185,11 @@ shard = planc.service(  # :67
     roles={"leader": planc.var("status")["role"] == "primary"},
     stop=planc.stop("SIGTERM", kill_after=3.0),
     after_ready=lambda node: planc.sequence(
-        planc.do_python("planc_libraries.redis_cluster:form", node),  # :87
+        planc.do_python("planc_libraries.redis_cluster:form", node),  # :89
     ),
 )
 
-kv = planc.client(  # :92
+kv = planc.client(  # :94
     "kv",
     over="redis",
     port="redis",
@@ -210,7 +211,7 @@ kv = planc.client(  # :92
     connect={"password": planc.var("node")["password"]},
 )
 
-sharded_kv = planc.client(  # :101
+sharded_kv = planc.client(  # :103
     "sharded_kv",
     over="redis",
     port="redis",
@@ -231,7 +232,7 @@ sharded_kv = planc.client(  # :101
     connect={"password": planc.var("node")["password"]},
 )
 
-sets = planc.client(  # :109
+sets = planc.client(  # :111
     "sets",
     over="redis",
     port="redis",
@@ -253,7 +254,7 @@ sets = planc.client(  # :109
     connect={"password": planc.var("node")["password"]},
 )
 
-replicated_sets = planc.client(  # :118
+replicated_sets = planc.client(  # :120
     "replicated_sets",
     over="python",
     folder="@planc",
@@ -267,7 +268,7 @@ replicated_sets = planc.client(  # :118
     route="any",
 )
 
-sentinel_admin = planc.client(  # :126
+sentinel_admin = planc.client(  # :128
     "sentinel_admin",
     over="redis",
     port="sentinel",
@@ -278,14 +279,14 @@ sentinel_admin = planc.client(  # :126
     connect={"password": planc.var("node")["password"]},
 )
 
-redis_nodes = planc.cluster("redis_nodes", planc.nodes(1, redis))  # :132
+redis_nodes = planc.cluster("redis_nodes", planc.nodes(1, redis))  # :134
 
-sentinel_nodes = planc.cluster(  # :136
+sentinel_nodes = planc.cluster(  # :138
     "sentinel_nodes",
     planc.nodes(3, redis),
     planc.nodes(3, sentinel, name="s"),
     after_ready=lambda node: planc.sequence(
-        planc.do_wait_until(  # :140
+        planc.do_wait_until(  # :142
             planc.both(
                 planc.both(
                     planc.status_of(
@@ -307,9 +308,9 @@ sentinel_nodes = planc.cluster(  # :136
     ),
 )
 
-shard_nodes = planc.cluster("shard_nodes", planc.nodes(6, shard))  # :144
+shard_nodes = planc.cluster("shard_nodes", planc.nodes(6, shard))  # :146
 
-redis_load = planc.workload(  # :148
+redis_load = planc.workload(  # :150
     "redis_load",
     on=redis_nodes,
     client=kv,
@@ -319,7 +320,7 @@ redis_load = planc.workload(  # :148
     keys=planc.keys(20, "uniform"),
 )
 
-sentinel_load = planc.workload(  # :156
+sentinel_load = planc.workload(  # :158
     "sentinel_load",
     on=sentinel_nodes,
     client=kv,
@@ -329,7 +330,7 @@ sentinel_load = planc.workload(  # :156
     keys=planc.keys(20, "uniform"),
 )
 
-shard_load = planc.workload(  # :164
+shard_load = planc.workload(  # :166
     "shard_load",
     on=shard_nodes,
     client=sharded_kv,

@@ -67,43 +67,41 @@ relaxed_visits = planc.workload(  # :40
     clusters=[store],
     catches=["fsync_every_second"],
     timeout=40.0,
-    only_on=["local", "docker"],
     needs=["lose_unsynced", "start"],
 )
 async def test_a_journal_that_is_synced_before_each_response_loses_nothing(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(visits, seconds=3.0):  # :53
+    async with s.run(visits, seconds=3.0):  # :52
         pass
-    await s.do(planc.lose_unsynced(planc.node(store, "n1")))  # :54
-    await s.do(planc.start(planc.node(store, "n1")))  # :55
-    async with s.run(visits, seconds=1.0):  # :56
+    await s.do(planc.lose_unsynced(planc.node(store, "n1")))  # :53
+    await s.do(planc.start(planc.node(store, "n1")))  # :54
+    async with s.run(visits, seconds=1.0):  # :55
         pass
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :58
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :57
 
 
-@planc.scenario(  # :61
+@planc.scenario(  # :60
     PLAN,
     "a journal that is never synced loses acknowledged writes",
     clusters=[lax],
     covers=["st-fsync"],
     timeout=40.0,
-    only_on=["local", "docker"],
     needs=["lose_unsynced", "start"],
 )
 async def test_a_journal_that_is_never_synced_loses_acknowledged_writes(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(lax_visits, seconds=2.0):  # :66
+    async with s.run(lax_visits, seconds=2.0):  # :64
         pass
-    await s.do(planc.lose_unsynced(planc.node(lax, "n1")))  # :67
-    await s.do(planc.start(planc.node(lax, "n1")))  # :68
-    async with s.run(lax_visits, seconds=1.0):  # :69
+    await s.do(planc.lose_unsynced(planc.node(lax, "n1")))  # :65
+    await s.do(planc.start(planc.node(lax, "n1")))  # :66
+    async with s.run(lax_visits, seconds=1.0):  # :67
         pass
-    await s.expect(planc.some_acknowledged_write_is_lost())  # :71
+    await s.expect(planc.some_acknowledged_write_is_lost())  # :69
 
 
-@planc.scenario(  # :74
+@planc.scenario(  # :72
     PLAN,
     "a full disk refuses writes until space is freed",
     clusters=[relaxed],
@@ -115,31 +113,30 @@ async def test_a_journal_that_is_never_synced_loses_acknowledged_writes(
 async def test_a_full_disk_refuses_writes_until_space_is_freed(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(relaxed_visits, seconds=6.0) as run:  # :79
-        run.at(1.0, planc.fill_disk(planc.node(relaxed, "n1"), seconds=2.0))  # :80
-    await s.expect(planc.node(relaxed, "n1")["running"])  # :83
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :84
+    async with s.run(relaxed_visits, seconds=6.0) as run:  # :77
+        run.at(1.0, planc.fill_disk(planc.node(relaxed, "n1"), seconds=2.0))  # :78
+    await s.expect(planc.node(relaxed, "n1")["running"])  # :81
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :82
 
 
-@planc.scenario(  # :87
+@planc.scenario(  # :85
     PLAN,
     "a server that syncs every write exits on a full disk and restarts without loss",
     clusters=[store],
     covers=["st-disk-full"],
     catches=["fsync_every_second"],
     timeout=40.0,
-    only_on=["local", "docker"],
     needs=["fill_disk", "start"],
 )
 async def test_a_server_that_syncs_every_write_exits_on_a_full_disk_and(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(visits, seconds=5.0) as run:  # :93
-        run.at(1.0, planc.fill_disk(planc.node(store, "n1"), seconds=2.0))  # :94
-        run.at(  # :95
+    async with s.run(visits, seconds=5.0) as run:  # :90
+        run.at(1.0, planc.fill_disk(planc.node(store, "n1"), seconds=2.0))  # :91
+        run.at(  # :92
             2.0,
             planc.do_expect(planc.negate(planc.node(store, "n1")["running"])),
         )
-        run.at(4.0, planc.start(planc.node(store, "n1")))  # :96
-    await s.eventually(planc.node(store, "n1")["running"], within=5.0)  # :99
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :100
+        run.at(4.0, planc.start(planc.node(store, "n1")))  # :93
+    await s.eventually(planc.node(store, "n1")["running"], within=5.0)  # :96
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :97

@@ -17,6 +17,7 @@ from pathlib import Path
 DRIVER_EXTRAS = {
     "aio_pika": "rabbitmq",
     "aiokafka": "kafka",
+    "fakeredis": "redis",
     "nats": "nats",
     "psycopg": "sql",
     "pymongo": "mongodb",

@@ -55,5 +55,5 @@ def _replication(info: dict[str, str]) -> dict[str, Any]:
         "follows": None if primary else info["master_host"],
         "linked": not primary and info["master_link_status"] == "up",
         "replicas": int(info["connected_slaves"]),
-        "offset": int(info["master_repl_offset"]),
+        "offset": int(info.get("master_repl_offset", 0)),
     }

@@ -32,7 +32,7 @@ import asyncio
 async def main(node):
     server = await asyncio.start_server(lambda r, w: w.close(), node.address, node.ports["a"])
     for letter in LETTERS:
-        await asyncio.sleep(ord(letter) / 1000)
+        await asyncio.wait_for(asyncio.sleep(ord(letter) / 1000), 1)
         print(letter)
     await server.serve_forever()
 """

@@ -39,6 +39,8 @@ HEALTHY = [
     pytest.param("track_record/redis_cluster.plan", "outlasts", marks=NIGHTLY),
     pytest.param("mariadb/failover.plan", "a_semi_synchronous", marks=NIGHTLY),
     pytest.param("track_record/redis_journal.plan", "since_the_last_sync", marks=NIGHTLY),
+    pytest.param("redis/durability.plan", "synced_before", marks=NIGHTLY),
+    pytest.param("saq/jobs.plan", "crashed_worker", marks=NIGHTLY),
     ("redis/failover.plan", "without_a_majority"),
     pytest.param("nats/nats.plan", "all_servers", marks=NIGHTLY),
     pytest.param("beanstalkd/jobs.plan", "with_a_full_disk", marks=NIGHTLY),
@@ -75,6 +77,12 @@ ON_SIM = [
     ("peers/peers.plan", "links_that_flap", None, "passed"),
     # This uses the mesh's Python implementation of Redis.
     ("mesh/tasks.plan", "accepted_processed", None, "passed"),
+    ("redis/durability.plan", "synced_before", None, "passed"),
+    pytest.param("redis/durability.plan", "never_synced", None, "passed", marks=NIGHTLY),
+    pytest.param("redis/durability.plan", "exits_on_a_full", None, "passed", marks=NIGHTLY),
+    pytest.param("saq/jobs.plan", "crashed_worker", None, "passed", marks=NIGHTLY),
+    pytest.param("saq/jobs.plan", "crashed_worker", "rare_sweeps", "failed", marks=NIGHTLY),
+    pytest.param("saq/jobs.plan", "power_cut", "fsync_every_second", "failed", marks=NIGHTLY),
     ("pbft/liars.plan", "two_equivocating_replicas", None, "passed"),
     ("pbft/views.plan", "old_primary", "starts_afresh", "failed"),
 ]

@@ -6,6 +6,7 @@ import asyncio
 import linecache
 from collections import Counter
 from collections.abc import Collection, Iterable
+from functools import partial
 from types import CodeType, FrameType
 from typing import TYPE_CHECKING, Any
 
@@ -142,10 +143,13 @@ def callback_line(callback: Callback) -> tuple[str, str] | None:
 def name_of(callback: Callback) -> str:
     """Return the name of a callback's function, or of the coroutine if it steps a task."""
     function = callback.call
+    while isinstance(function, partial):
+        function = function.func
     owner = getattr(function, "__self__", None)
     if isinstance(owner, asyncio.Task):
         return str(getattr(owner.get_coro(), "__qualname__", owner.get_name()))
-    return str(getattr(function, "__qualname__", function))
+    # A repr can contain a memory address, which differs between two identical runs.
+    return str(getattr(function, "__qualname__", type(function).__qualname__))
 
 
 _RUNTIME_DIR = __file__.rpartition("planc_runtime")[0] + "planc_runtime/"

@@ -275,7 +275,8 @@ def served_by(client: Client, nodes: Sequence[ClusterNode]) -> list[ClusterNode]
 
 def _program(service: Service) -> object:
     """Return the identity of a service's program: its command up to the first option."""
-    if service.python is not None:
+    # The Python form of a bundled service is only a stand-in for its program.
+    if service.python is not None and not service.python.startswith("planc_libraries."):
         return service.folder, service.python
     command = service.command.pieces[0] if isinstance(service.command, Text) else service.command
     first = command.split() if isinstance(command, str) else []

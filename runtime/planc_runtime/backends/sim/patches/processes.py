@@ -9,6 +9,7 @@ import os
 import platform
 import signal
 import subprocess
+import sys
 from typing import Any
 
 from planc_runtime.backends.sim.halt_errors import ProcessGone
@@ -18,6 +19,8 @@ from planc_runtime.backends.sim.unsupported import unsupported_function
 
 _CHILDREN = "run the plan with --on local, where nodes are real processes"
 _HOST = os.uname()
+_ARCHITECTURE = (f"{sys.maxsize.bit_length() + 1}bit", "ELF")
+"""The result of `platform.architecture`, which would run the program `file`."""
 
 
 def apply(patches: Patches) -> None:
@@ -25,6 +28,7 @@ def apply(patches: Patches) -> None:
         (os, "getpid", lambda process: process.pid),
         (os, "uname", _uname),
         (platform, "uname", _platform),
+        (platform, "architecture", lambda process, *_, **__: _ARCHITECTURE),
         (os, "kill", _kill),
         (os, "_exit", _exit),
         (signal, "signal", _signal),
