@@ -20,6 +20,8 @@ ROWS = [
     pytest.param(name, mode, id=f"{name}-{mode.name}")
     for name, backend in BACKENDS.items()
     for mode in backend.modes
+    # tests/kubernetes compares this table with a world on the test cluster.
+    if name != "kubernetes"
 ]
 
 

@@ -18,7 +18,7 @@ from planc.analysis.statement_placement_rules import SCENARIO
 from planc.analysis.statement_resolver import StatementResolver, element_type
 from planc.analysis.symbol_tables import FileSymbols, Symbol
 from planc.syntax import nodes as n
-from planc.vocabulary import BACKENDS, LATER_BACKENDS, SEVERITIES
+from planc.vocabulary import BACKENDS, SEVERITIES
 from planc.vocabulary.backends.plugins import plugin_backends
 from planc_vocabulary.simulator_versions import CURRENT, FIRST, VERSIONS
 
@@ -184,7 +184,7 @@ class _ScenarioResolver:
 
     def backends(self, word: str) -> list[tuple[n.Name, str]]:
         """Read the names after `only on` or `skip on`, with the reason."""
-        known = (*BACKENDS, *LATER_BACKENDS)
+        known = tuple(BACKENDS)
         found = []
         for line in self.body.every(n.Ids):
             if line.word != word:

@@ -18,7 +18,7 @@ from planc.diff.change import (
     by_size,
 )
 from planc.diff.change_collector import Differ, Scope
-from planc.vocabulary import BACKENDS, LATER_BACKENDS, SEVERITIES
+from planc.vocabulary import BACKENDS, SEVERITIES
 from planc_vocabulary.simulator_versions import version_for
 
 TIMEOUT = 600.0
@@ -160,7 +160,7 @@ def text_of_seed(seed: int | None) -> str:
 def compare_backends(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
     """Compare the backends on which a scenario runs. A reworded reason is neutral."""
     named = {name for each in (old, new) for name in named_backends(each)}
-    before, after = (runs_on(each, {*BACKENDS, *LATER_BACKENDS, *named}) for each in (old, new))
+    before, after = (runs_on(each, {*BACKENDS, *named}) for each in (old, new))
     verdict: Verdict | None = by_set(before, after, STRONGER)
     texts = (format_backends(before), format_backends(after))
     if verdict is None and (set(old.only_on), dict(old.skip_on)) != (

@@ -17,6 +17,7 @@ from planc.analysis.python_module_checks import pythonpath
 from planc.config import Config
 from planc.diagnostics import Diagnostic
 from planc.pipeline.backend_differences import difference_notes
+from planc.pipeline.kubernetes_checks import unsupported_on_kubernetes
 from planc.pipeline.project_diagnostics import code_of
 from planc.pipeline.python_reference_checks import PythonReferenceChecker
 from planc.source import Span
@@ -48,6 +49,9 @@ class Prerequisites:
     def unsupported(self, scenario: m.Scenario) -> list[Diagnostic]:
         """Report what the backend cannot run on any host."""
         parts = self._parts(scenario)
+        if self.backend == "kubernetes":
+            found = unsupported_on_kubernetes(parts)
+            return self._to_diagnostics("backend-cannot-start", scenario, found)
         found = (
             self._unsupported_on_sim(parts)
             if self.backend == "sim"
@@ -58,6 +62,8 @@ class Prerequisites:
 
     def missing(self, scenario: m.Scenario) -> list[Diagnostic]:
         """Report what is not installed on this host."""
+        if self.backend == "kubernetes":
+            return []  # Programs come from images.
         parts = self._parts(scenario)
         services = [part for part in parts if isinstance(part, m.Service)]
         found = [each for service in services for each in self._of_service(service)]

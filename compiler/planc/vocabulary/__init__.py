@@ -4,7 +4,7 @@ The compiler never imports the runtime, so its knowledge of the runtime is data 
 parser, analyzer, emitter, formatter, documentation and editor grammars all read them.
 """
 
-from planc.vocabulary.backends import BACKENDS, LATER_BACKENDS, Backend
+from planc.vocabulary.backends import BACKENDS, Backend
 from planc.vocabulary.expectations import (
     HISTORY_PROPERTIES,
     MODELS,
@@ -36,7 +36,6 @@ __all__ = [
     "HISTORY_PROPERTIES",
     "HOOKS",
     "HTTP_METHODS",
-    "LATER_BACKENDS",
     "MEASURES",
     "MODELS",
     "OUTCOME_WORDS",

@@ -28,7 +28,8 @@ async def apply_pod_fault(
     """Apply a fault to several pods concurrently."""
     world, hosts = _world(topology), [node.machine for node in nodes]
     if kind == "drain":
-        hosts = list({frozenset((host, *world.colocated(host))): host for host in hosts}.values())
+        groups = {frozenset((host, *world.colocated(host))): host for host in reversed(hosts)}
+        hosts = list(groups.values())
     apply = {"delete_pod": world.delete_pod, "evict": world.evict, "drain": world.drain}[kind]
     results = await asyncio.gather(*map(apply, hosts), return_exceptions=True)
     handles = [each for each in results if not isinstance(each, BaseException)]

@@ -44,6 +44,15 @@ class AttachesClusters(Protocol):
         """
 
 
+@runtime_checkable
+class DeploysReleases(Protocol):
+    """A world that attaches the clusters that have pods, and can create their releases."""
+
+    @property
+    def deploys(self) -> bool:
+        """False if this run adopts every release."""
+
+
 @dataclass(frozen=True, slots=True)
 class HandBack:
     """The state in which a scenario leaves the clusters that keep running after it."""

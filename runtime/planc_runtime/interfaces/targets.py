@@ -15,6 +15,8 @@ from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import Evidence
 
 PodsKind = Literal["statefulset", "deployment", "selector"]
+POD_VARIABLES = {"name": "PLANC_POD_NAME", "ip": "PLANC_POD_IP"}
+"""The variables for `{node.name}` and `{node.ip}` in a planted bug, written as `$(VARIABLE)`."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -238,6 +238,12 @@ class Client:
                 return Resource(api_version, each["name"], each["namespaced"])
         raise NotFound(f"the cluster has no kind {kind} in {api_version}", status=404)
 
+    async def versions(self) -> tuple[str, Sequence[str]]:
+        """Return the version of the server, and the versions of its API groups."""
+        server = await self._request("get", PODS, path="/version")
+        groups = (await self._request("get", PODS, path="/apis"))["groups"]
+        return server["gitVersion"], [v["groupVersion"] for g in groups for v in g["versions"]]
+
     async def allowed(self, verb: str, resource: Resource, *, cluster_wide: bool = False) -> bool:
         """Ask the server whether this client has a permission."""
         attributes = {
@@ -261,6 +267,7 @@ class Client:
         previous: bool = False,
         timestamps: bool = False,
         since_time: str = "",
+        tail_lines: int = 0,
     ) -> AsyncGenerator[bytes, None]:
         """Yield chunks of a container's log. A followed log ends when the container does."""
         query = _query(
@@ -269,6 +276,7 @@ class Client:
             previous=previous,
             timestamps=timestamps,
             sinceTime=since_time,
+            tailLines=str(tail_lines or ""),
         )
         async with await self._transport.send(
             "get", PODS / "log", pod, query=query, stream=True

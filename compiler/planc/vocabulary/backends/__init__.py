@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from planc.vocabulary.backends.capability_types import CAPABILITIES, Backend, Mode, Support
 from planc.vocabulary.backends.docker_capabilities import DOCKER
+from planc.vocabulary.backends.kubernetes_capabilities import KUBERNETES
 from planc.vocabulary.backends.local_capabilities import LOCAL
 from planc.vocabulary.backends.sim_capabilities import SIM
 
-BACKENDS: dict[str, Backend] = {backend.name: backend for backend in (SIM, LOCAL, DOCKER)}
-LATER_BACKENDS = ("kubernetes",)
-"""Reserved backend names that plans may already use."""
+BACKENDS: dict[str, Backend] = {
+    backend.name: backend for backend in (SIM, LOCAL, DOCKER, KUBERNETES)
+}
 
-__all__ = ["BACKENDS", "CAPABILITIES", "LATER_BACKENDS", "Backend", "Mode", "Support"]
+__all__ = ["BACKENDS", "CAPABILITIES", "Backend", "Mode", "Support"]

@@ -15,6 +15,7 @@ BUILT_IN = {
     "sim": "planc_runtime.backends.sim.backend:SimBackend",
     "local": "planc_runtime.backends.local.backend:LocalBackend",
     "docker": "planc_runtime.backends.docker.backend:DockerBackend",
+    "kubernetes": "planc_runtime.backends.kubernetes.backend:KubernetesBackend",
 }
 """These are listed here because scanning the entry points takes longer than loading a backend."""
 

@@ -11,12 +11,12 @@ from planc_runtime.engine.nodes.node import ClusterNode, NodeListener
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import OBSERVER, TESTER, Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.startup.target_rendering import render_target
+from planc_runtime.engine.startup.target_rendering import render_target, unplanted_reason
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.backend import ReportsMissing, World
-from planc_runtime.interfaces.external_nodes import AttachesClusters
+from planc_runtime.interfaces.external_nodes import AttachesClusters, DeploysReleases
 from planc_runtime.interfaces.node import Node, Placement
 from planc_runtime.plan.entities import Cluster, Nodes
 from planc_runtime.plan.expr import ErrorExpr
@@ -97,6 +97,10 @@ class NodePlacer:
             for machine in machines:
                 await create(machine)
             return list(created.values())
+        if cluster.pods is not None and isinstance(world, DeploysReleases):
+            deployed, scope = world.deploys and cluster.release is not None, self.context.scope()
+            if reason := unplanted_reason(cluster, self.config, scope, deployed=deployed):
+                raise NotSupported(world.name, f"plant a bug in {cluster.name}: {reason}")
         if cluster.pods is not None or cluster.addresses:
             target = render_target(cluster, list(machines), self.config, self.context.scope())
             if (attached := await world.attach(target)) is not None:

@@ -14,9 +14,9 @@ from planc_runtime.engine.nodes.template_rendering import (
 )
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.planted_bug_selection import parameters, planted
-from planc_runtime.interfaces.targets import ClusterTarget, Release
+from planc_runtime.interfaces.targets import POD_VARIABLES, ClusterTarget, Release
 from planc_runtime.plan.entities import Cluster
-from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.scope import Missing, Scope
 
 
 def render_target(
@@ -38,6 +38,26 @@ def render_target(
     )
 
 
+def unplanted_reason(
+    cluster: Cluster, config: ScenarioConfig, scope: Scope, *, deployed: bool
+) -> str | None:
+    """Return why an enabled planted bug would not reach nodes that planc does not start.
+
+    A run without the bug would pass, and `planc mutate` would blame the scenario.
+    """
+    service = cluster.members[0].service
+    if planted(service, config.options.plants) is None:
+        return None
+    if not deployed:
+        return "its nodes are already running"
+    healthy = replace(config, options=replace(config.options, plant=None))
+    try:
+        versions = [render_release(cluster, cluster.settings, c, scope) for c in (config, healthy)]
+    except Missing as error:
+        return f"{error.message}; a pod knows only `node.name` and `node.ip`"
+    return "it changes no `values`, `env` or `args`" if versions[0] == versions[1] else None
+
+
 def render_release(
     cluster: Cluster, settings: Mapping[str, Any], config: ScenarioConfig, scope: Scope
 ) -> Release | None:
@@ -47,7 +67,9 @@ def render_release(
         return None
     plant = planted(service, config.options.plants)
     scope = scope.with_names(
-        param=parameters(settings, service, plant, scope), port=dict(service.ports)
+        param=parameters(settings, service, plant, scope),
+        port=dict(service.ports),
+        node={field: f"$({variable})" for field, variable in POD_VARIABLES.items()},
     )
     default_name = cluster.name.lower().replace("_", "-").strip("-")
     return Release(

@@ -1,0 +1,5 @@
+# Any image whose entry point is etcd. The test cluster of tests/kubernetes has this one.
+image: planc.invalid/etcd:1
+replicas: 3
+heartbeatMs: 100
+electionMs: 1000
