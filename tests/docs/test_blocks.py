@@ -33,6 +33,8 @@ SLOW = {
     "docs/how-to/test-a-go-server.md",
     "docs/how-to/write-a-fault.md",
 }
+ON_CLUSTER = {"docs/how-to/test-on-kubernetes.md"}
+"""Pages that tests/kubernetes runs, because they must reach no cluster other than its own."""
 SCHEMAS = {"workflow": "vendor.github-workflows", ".gitlab-ci.yml": "vendor.gitlab-ci"}
 """The check-jsonschema schema for each kind of CI file, by a part of the file's name."""
 
@@ -45,7 +47,11 @@ def test_block(block: Block) -> None:
 @pytest.mark.system
 @pytest.mark.parametrize(
     "page",
-    [pytest.param(each, marks=[pytest.mark.nightly] if each in SLOW else []) for each in STORIES],
+    [
+        pytest.param(each, marks=[pytest.mark.nightly] if each in SLOW else [])
+        for each in STORIES
+        if each not in ON_CLUSTER
+    ],
 )
 def test_page_runs_from_start_to_end(page: str, tmp_path: Path) -> None:
     blocks = STORIES[page]

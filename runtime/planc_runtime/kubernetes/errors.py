@@ -87,8 +87,8 @@ def error_from_status(
             f"{action}: {violation['detail']}",
             status=code,
             reason=reason,
-            help="the fault agent needs the capabilities NET_ADMIN and SYS_PTRACE, which only the "
-            f"level `privileged` admits: kubectl label namespace {namespace} --overwrite "
+            help="a fault agent runs as root with NET_ADMIN or SYS_PTRACE, which only the level "
+            f"`privileged` admits: kubectl label namespace {namespace} --overwrite "
             "pod-security.kubernetes.io/enforce=privileged",
         )
     if code == 403 and (denial := _RBAC.search(text)):

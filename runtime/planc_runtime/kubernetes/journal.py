@@ -9,6 +9,7 @@ can only uncordon nodes, patch workloads of the namespace, and delete objects th
 from __future__ import annotations
 
 import json
+import re
 import time
 from dataclasses import asdict, dataclass
 from typing import Any, Literal
@@ -27,6 +28,7 @@ from planc_runtime.kubernetes.resources import (
 from planc_runtime.kubernetes.settings import COMPONENT_LABEL, RUN_LABEL
 
 JOURNAL_NAME = "planc-journal"
+_GROUP_VERSION = re.compile(r"([a-z0-9][-.a-z0-9]*/)?v[a-z0-9]+")
 _PATCHABLE = (STATEFUL_SETS, DEPLOYMENTS, PODS)
 
 
@@ -138,7 +140,8 @@ class Journal:
     async def undo(self, entry: Entry) -> None:
         """Apply an entry's action, and then remove the entry."""
         undo, client = entry.undo, self._client
-        if undo.action == "delete" and undo.resource.namespaced:
+        is_local = undo.resource.namespaced and _GROUP_VERSION.fullmatch(undo.resource.api_version)
+        if undo.action == "delete" and is_local:
             terms = (f"{RUN_LABEL}={entry.run_id}", f"{COMPONENT_LABEL}!=runner", undo.selector)
             labels = ",".join(filter(None, terms))
             for each in await client.list(undo.resource, labels=labels):

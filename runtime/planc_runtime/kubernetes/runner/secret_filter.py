@@ -102,7 +102,7 @@ def _object_in(path: Path) -> dict[str, Any] | None:
         data = json.loads(path.read_bytes())
     except ValueError:
         return None
-    own = not {"files", "data"} & set(path.parts[4:-1]) or path.parents[1].name == "scenarios"
+    own = path.parents[1].name == "scenarios" or "scenarios" not in path.parts
     return data if own and isinstance(data, dict) and "version" in data else None
 
 

@@ -1,0 +1,85 @@
+"""Tests of what enters and leaves the runner pod: the project, results and Secret values."""
+
+from __future__ import annotations
+
+import base64
+import gzip
+import json
+import os
+
+import pytest
+
+from planc.project.project import Project
+from planc.runner.kubernetes.project_upload import ProjectUpload
+from planc.runner.kubernetes.remote_session import RemoteSession
+from planc.runner.kubernetes.target import Target
+from planc.runner.request import RunRequest
+from planc_runtime.kubernetes.runner.protocol import Message
+from planc_runtime.kubernetes.runner.secret_filter import SecretFilter
+
+PASSWORD = 's3cr"et/pa55'
+KEY = "-----BEGIN KEY-----\nMIIEvQIBADANBgkqhkiG9w0B\nAQEFAASCBKcwggSjAgEAAoIB\n"
+
+
+@pytest.fixture
+def copy(tmp_path):
+    secrets = SecretFilter()
+    secrets.add([PASSWORD + "\n", KEY, "postgres", "1"])
+
+    def redacted(name: str, content: bytes) -> bytes:
+        source = tmp_path / "reports/p/scenarios/t" / name
+        source.parent.mkdir(parents=True, exist_ok=True)
+        source.write_bytes(content)
+        result = secrets.copy(source, tmp_path / "out").read_bytes()
+        assert source.read_bytes() == content
+        return result
+
+    redacted.secrets = secrets
+    return redacted
+
+
+def test_a_secret_is_removed_in_each_form(copy):
+    forms = [PASSWORD, json.dumps(PASSWORD)[1:-1], base64.b64encode(PASSWORD.encode()).decode()]
+    forms += KEY.splitlines()[1:]
+    text = "".join(f"12:00 n1 value={each} count 1\n" for each in forms).encode()
+    expected = "".join(f"12:00 n1 value={'*' * len(each)} count 1\n" for each in forms).encode()
+    assert copy("logs/n1.log", text) == expected
+    assert gzip.decompress(copy("metrics/n1.txt.gz", gzip.compress(text))) == expected
+    assert gzip.decompress(copy("metrics/n2.txt.gz", gzip.compress(text)[:-8])) == expected
+
+
+def test_a_secret_that_names_the_plan_leaves_the_results_readable(copy):
+    record = {"version": 1, "plan": "postgres", "folder": "postgres/t", "because": PASSWORD}
+    expected = {**record, "because": "*" * len(PASSWORD)}
+    assert json.loads(copy("summary.json", json.dumps(record).encode())) == expected
+    assert json.loads(copy.secrets.progress_line(json.dumps(record))) == expected
+    for name in ("files/summary.json", "files/run.json"):
+        assert b"postgres" not in copy(name, json.dumps(record).encode())
+
+
+def test_the_pod_can_write_only_results(tmp_path):
+    root = tmp_path / "project"
+    (root / "reports").mkdir(parents=True)
+    (root / "reports/link").symlink_to(tmp_path)
+    request = RunRequest(root=root, reports=root / "reports")
+    with open(os.devnull, "w") as progress:
+        session = RemoteSession(request, Target(context="c", namespace="n"), progress.fileno())
+    allowed = ["reports/p/log.txt", "project/.planc/baselines/a.json"]
+    for path in (*allowed, "project/conftest.py", "reports/../x", "reports/link/x", "reports", ""):
+        session.store(Message("file", {"path": path, "first": True, "last": True}, b"x"))
+    session.exit(0)
+    written = [os.path.join(top, name) for top, _, names in os.walk(tmp_path) for name in names]
+    assert sorted(written) == [f"{root}/.planc/baselines/a.json", f"{root}/reports/p/log.txt"]
+
+
+def test_credentials_stay_on_this_host(tmp_path, monkeypatch):
+    root = tmp_path / "project"
+    for name in ("planc.yaml", ".env", "kubeconfig", "chart/.helmignore", "reports/old", "../key"):
+        (root / name).parent.mkdir(parents=True, exist_ok=True)
+        (root / name).write_text("")
+    (root / "outside").symlink_to(tmp_path / "key")
+    monkeypatch.setenv("KUBECONFIG", str(root / "kubeconfig"))
+    upload, request = ProjectUpload(Project.find(root)), RunRequest(root=root)
+    assert sorted(upload.changes(request)[0]) == ["project/chart/.helmignore", "project/planc.yaml"]
+    (root / "chart/.helmignore").rename(root / "new")
+    assert upload.changes(request) == ({"project/new": root / "new"}, ["project/chart/.helmignore"])
