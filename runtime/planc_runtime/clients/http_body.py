@@ -30,6 +30,7 @@ _WIDE_MARKS = (
     (codecs.BOM_UTF16_LE, "utf-16"),
     (codecs.BOM_UTF16_BE, "utf-16"),
 )
+_ANY_WIDE_MARK = tuple(mark for mark, _ in _WIDE_MARKS)
 
 
 def fields_of(response: HttpResponse, used_names: frozenset[str] | None = None) -> dict[str, Any]:
@@ -139,7 +140,9 @@ def _inflated(data: bytes, window: int) -> bytes:
 def _charset(headers: Mapping[str, str], content: bytes) -> str | None:
     """Return the charset that the Content-Type or a byte order mark declares."""
     declared = _declared_charset(headers.get("content-type", ""))
-    return declared or next((name for mark, name in _WIDE_MARKS if content.startswith(mark)), None)
+    if declared or not content.startswith(_ANY_WIDE_MARK):
+        return declared
+    return next((name for mark, name in _WIDE_MARKS if content.startswith(mark)), None)
 
 
 @lru_cache(maxsize=256)

@@ -61,7 +61,11 @@ class TcpConnection(asyncio.Protocol):
         """The clock of the deadlines that are passed to `begin`."""
 
     def begin(
-        self, request: bytes, fast_handler: FastHandler, on_result: ResultCallback, until: float
+        self,
+        request: bytes,
+        fast_handler: FastHandler | None,
+        on_result: ResultCallback,
+        until: float,
     ) -> None:
         """Send a request. The response goes to the fast-path handler, or else to the callback.
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from functools import lru_cache
 
 _LONGEST = 80
 _TLS = re.compile(rb"[\x14-\x17]\x03[\x00-\x04]")
@@ -12,6 +13,7 @@ _TEXT = re.compile(r"[^\x00-\x1f\x7f-\x9f\ufffd]{4,}")
 """A run of four or more printable characters counts as text within binary data."""
 
 
+@lru_cache(maxsize=256)
 def summarize_message(beginning: bytes) -> str:
     """Summarize a message from its first bytes. Return an empty string if it contains no text."""
     if _TLS.match(beginning):

@@ -110,6 +110,8 @@ class NodeSet:
 
 def field_of(value: Any, key: Any) -> Any:
     """Return `value.key` or `value[key]`. Raises Missing if it does not exist."""
+    if type(value) is dict and key in value:
+        return value[key]
     match value:
         case NodeSet():
             return value.nodes[key] if isinstance(key, int) else value.field(str(key))

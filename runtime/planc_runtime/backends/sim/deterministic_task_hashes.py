@@ -11,7 +11,6 @@ from __future__ import annotations
 import asyncio
 import itertools
 import weakref
-from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, TypeVar
 
 if TYPE_CHECKING:
@@ -22,7 +21,6 @@ T = TypeVar("T")
 _numbers = itertools.count(1)
 _created: list[weakref.ref[SimTask[Any]]] = []
 """Weak references to all tasks, including finished ones, which asyncio does not list."""
-remember: Callable[[weakref.ref[SimTask[Any]]], None] = _created.append
 
 
 def restart_numbering() -> None:
@@ -51,25 +49,22 @@ class SimFuture(asyncio.Future[T]):
 
 
 class SimTask(asyncio.Task[T]):
-    __slots__ = ("_number", "process")
+    """A task of a process. Create it with `new_task`."""
+
+    # The hash function is the `__int__` of the task's number. asyncio and programs hash each task
+    # several times, and this way no Python code runs.
+    __slots__ = ("__hash__", "process")
     process: Process
 
-    def __hash__(self) -> int:
-        # Most tasks are hashed exactly once, so `getattr` is cheaper than catching an exception.
-        number: int = getattr(self, "_number", 0)
-        if not number:
-            number = self._number = next(_numbers)
-        return number
 
-
-class EagerTask(SimTask[T]):
-    """A task that may run inside its constructor, so its process is set first."""
-
-    __slots__ = ()
-
-    def __init__(self, coro: Any, *, process: Process, **options: Any) -> None:
-        self.process = process
-        super().__init__(coro, **options)
+def new_task(process: Process, coro: Any, **options: Any) -> SimTask[Any]:
+    """Create and number a task. An eager task runs inside its constructor, so that comes last."""
+    task: Any = SimTask.__new__(SimTask)
+    task.process = process
+    task.__hash__ = next(_numbers).__int__
+    task.__init__(coro, **options)
+    _created.append(weakref.ref(task))
+    return task  # type: ignore[no-any-return]
 
 
 def silence(task: asyncio.Task[Any]) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ipaddress
 import socket
+from functools import lru_cache
 from typing import Any
 
 from planc_runtime.backends.sim.host import Host
@@ -47,10 +48,8 @@ def resolve(
 def _addresses(network: Network, caller: Host, host: str | None, flags: int) -> list[str]:
     if not host:
         return ["0.0.0.0" if flags & socket.AI_PASSIVE else "127.0.0.1"]
-    try:
-        return [str(ipaddress.ip_address(host))]
-    except ValueError:
-        pass
+    if (numeric := _numeric(host)) is not None:
+        return [numeric]
     if flags & socket.AI_NUMERICHOST:
         raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
     if host == "localhost" or host.endswith(".localhost"):
@@ -62,6 +61,15 @@ def _addresses(network: Network, caller: Host, host: str | None, flags: int) -> 
     if not addresses:
         raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
     return addresses
+
+
+@lru_cache(maxsize=1024)
+def _numeric(host: str) -> str | None:
+    """Return the canonical form of a numeric address, or None for a name."""
+    try:
+        return str(ipaddress.ip_address(host))
+    except ValueError:
+        return None
 
 
 def _port(port: bytes | str | int | None) -> int:

@@ -82,6 +82,11 @@ class SimLoop(
         self._stop_wanted = False
         self.set_debug(False)
 
+    def set_debug(self, enabled: bool) -> None:
+        super().set_debug(enabled)
+        # Every new future calls `get_debug`, and this form runs no Python code.
+        self.get_debug = bool(enabled).__bool__  # type: ignore[method-assign]
+
     def set_budget(self, budget: RunBudget) -> None:
         self.budget = BudgetMeter(self, budget)
         self.livelock = self.budget.instant_limit
@@ -89,14 +94,20 @@ class SimLoop(
 
     def _run_once(self) -> None:
         """Run due callbacks and advance virtual time until the loop is stopped."""
-        due, timers, kernel = self._due, self._timers, self.kernel
+        due, timers, kernel, modules = self._due, self._timers, self.kernel, self.modules
         spins, until_sample = 0, STRIDE
         while not self._stopping:
             if due:
                 handle = due.popleft()
                 spins += 1
             else:
-                handle = self._next_timer()
+                if not timers:
+                    raise NothingScheduled
+                handle = heappop(timers)[2]
+                handle.queued = False
+                if handle.dropped:
+                    self._cancelled -= 1
+                    continue
                 if self._sequence > self._next_collection:
                     self._collect()
                 if handle.due > self.now:
@@ -123,7 +134,12 @@ class SimLoop(
                 process.hold(handle)
                 continue
             if process is not self.active and process is not kernel:
-                self.activate(process)
+                # This is `activate`, which would be a call for every third callback.
+                self.active = process
+                if process.private_state is None:
+                    modules.leave()
+                else:
+                    modules.switch(process.private_state)
             try:
                 handle.context.run(handle.call, *handle.args)
             except BaseException as error:

@@ -8,6 +8,7 @@ unretrieved when their process ends.
 from __future__ import annotations
 
 import traceback
+from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backends.sim.deterministic_task_hashes import SimTask, all_tasks_created
@@ -57,10 +58,8 @@ class FailedTasks:
 
 def _failed_tasks() -> list[SimTask[Any]]:
     """Return the node tasks that have an unretrieved exception, in creation order."""
-    return sorted(
-        (task for task in all_tasks_created() if _is_unretrieved(task) and task.process.is_node),
-        key=hash,
-    )
+    failed = filter(attrgetter("_log_traceback"), all_tasks_created())
+    return sorted((e for e in failed if _is_unretrieved(e) and e.process.is_node), key=hash)
 
 
 def _is_unretrieved(task: Any) -> bool:

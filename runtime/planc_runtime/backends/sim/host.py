@@ -37,7 +37,7 @@ class Host:
 
     @property
     def files_exhausted(self) -> bool:
-        return any(rule.files for rule in self.rules)
+        return bool(self.rules) and any(rule.files for rule in self.rules)
 
     @property
     def is_denying(self) -> bool:

@@ -10,11 +10,10 @@ import asyncio
 from collections import deque
 from collections.abc import Callable
 from contextvars import Context, copy_context
-from heapq import heapify, heappop, heappush
+from heapq import heapify, heappush
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backends.sim.callbacks import Callback, Timer
-from planc_runtime.backends.sim.halt_errors import NothingScheduled
 from planc_runtime.backends.sim.host import Host
 from planc_runtime.backends.sim.process import PROCESS, Process
 
@@ -29,6 +28,8 @@ else:
 QUANTUM = 1e-9
 """The minimum delay of a future timer, so that rounding cannot stop the clock."""
 _PURGE_ABOVE = 256
+_allocate = object.__new__
+"""Skips the constructor of a `Callback`, which costs as much as the rest of scheduling it."""
 
 
 class SchedulingMixin(_Base):
@@ -44,7 +45,11 @@ class SchedulingMixin(_Base):
 
     def time(self) -> float:
         """Return the monotonic clock of the calling process's host."""
-        return (PROCESS.get() or self.controller).monotonic()
+        process = PROCESS.get() or self.controller
+        clock = process.host.clock
+        if clock.drift:
+            return process.monotonic()
+        return clock.base + (process.read_time() - clock.anchor)
 
     def call_soon(  # type: ignore[override]
         self, callback: Callable[..., object], *args: Any, context: Context | None = None
@@ -52,7 +57,10 @@ class SchedulingMixin(_Base):
         if context is None:
             context = copy_context()
         process = context.get(PROCESS) or self.controller
-        handle = Callback(callback, args, context, process, self.now, False)
+        handle = _allocate(Callback)
+        handle.call, handle.args, handle.context = callback, args, context
+        handle.process = process
+        handle.due, handle.queued, handle.dropped = self.now, False, False
         self._due.append(handle)
         return handle
 
@@ -109,7 +117,10 @@ class SchedulingMixin(_Base):
         process: Process,
     ) -> Callback:
         """Schedule a callback at a virtual time, ignoring host clocks. A past time means now."""
-        handle = Callback(callback, args, context, process, due, True)
+        handle = _allocate(Callback)
+        handle.call, handle.args, handle.context = callback, args, context
+        handle.process = process
+        handle.due, handle.queued, handle.dropped = due, True, False
         self._sequence += 1
         heappush(self._timers, (due, self._sequence, handle))
         return handle
@@ -165,14 +176,3 @@ class SchedulingMixin(_Base):
     def drop(self, process: Process) -> list[Callback]:
         """Remove and return every timer of a process that is about to die."""
         return self.rearrange(lambda timer: None if timer.process is process else timer.due)
-
-    def _next_timer(self) -> Callback:
-        """Pop the next timer. Raises NothingScheduled if there is none."""
-        timers = self._timers
-        while timers:
-            handle = heappop(timers)[2]
-            handle.queued = False
-            if not handle.dropped:
-                return handle
-            self._cancelled -= 1
-        raise NothingScheduled

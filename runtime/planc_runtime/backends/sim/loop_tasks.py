@@ -7,14 +7,14 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Coroutine, Generator
 from contextvars import Context
+from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar
-from weakref import WeakKeyDictionary, ref
+from weakref import WeakKeyDictionary
 
 from planc_runtime.backends.sim.deterministic_task_hashes import (
-    EagerTask,
     SimFuture,
     SimTask,
-    remember,
+    new_task,
 )
 from planc_runtime.backends.sim.process import PROCESS, Process
 
@@ -37,14 +37,13 @@ class TaskMixin(_Base):
     def __init__(self) -> None:
         super().__init__()
         self._task_number = 0
+        # Futures are created so often that a method in Python would be a noticeable cost.
+        self.create_future = partial(SimFuture, loop=self)  # type: ignore[method-assign]
         self._factories: dict[Process, Any] = {}
         self._foreign: WeakKeyDictionary[asyncio.Task[Any], tuple[int, Process]] = (
             WeakKeyDictionary()
         )
         """The sequence number and owner of each task that a program's own factory created."""
-
-    def create_future(self) -> asyncio.Future[Any]:
-        return SimFuture(loop=self)
 
     def create_task(
         self,
@@ -62,16 +61,7 @@ class TaskMixin(_Base):
             if factory is not _EAGER:
                 return self._create_with_factory(factory, process, coro, label, context, options)
             options.setdefault("eager_start", True)
-        if options:
-            options |= {"loop": self, "name": label, "context": context}
-            task: SimTask[T] = EagerTask(coro, process=process, **options)
-        else:
-            task = SimTask(coro, loop=self, name=label, context=context)
-            task.process = process
-        # Assign the task's number now, whether or not this Python version hashes new tasks.
-        hash(task)
-        remember(ref(task))
-        return task
+        return new_task(process, coro, loop=self, name=label, context=context, **options)
 
     def _create_with_factory(
         self,

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass
+from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.interfaces.message_summary import summarize_message
@@ -87,5 +88,5 @@ class MessageLog:
 
     def rows(self) -> Iterator[dict[str, Any]]:
         """Yield the messages in the order in which they were sent."""
-        for message in sorted(self._messages, key=lambda each: each.sent):
+        for message in sorted(self._messages, key=attrgetter("sent")):
             yield message.as_json()

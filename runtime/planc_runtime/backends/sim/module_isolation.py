@@ -18,6 +18,7 @@ import os
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from functools import cache
 from importlib.abc import MetaPathFinder
 from pathlib import Path
 from types import CodeType, ModuleType
@@ -26,6 +27,7 @@ from typing import Any
 from planc_runtime.backends.sim import ordered_sets
 from planc_runtime.backends.sim.code_cache import CODE_CACHE
 from planc_runtime.backends.sim.package_sharing_policy import (
+    ALWAYS_SHARED,
     PLANC,
     has_c_extension,
     is_always_shared,
@@ -59,7 +61,9 @@ class PrivateState:
             **_variables(),
             **{os.fsencode(name): os.fsencode(value) for name, value in environment.items()},
         }
-        self._folder_entries = {name for folder in self.folders for name in _names_in(folder)}
+        self._folder_modules = {
+            name.removesuffix(".py") for folder in self.folders for name in _names_in(folder)
+        }
         self._owned: dict[str, bool] = {}
         self._shadowed: tuple[int, list[str]] = (0, [])
 
@@ -68,13 +72,15 @@ class PrivateState:
         copies.
         """
         if self._shadowed[0] != len(sys.modules):
-            names = [name for name in sys.modules if self._owns(name.partition(".")[0])]
+            tops = set(map(_top_level, sys.modules))
+            owned = set(filter(self._owns, (tops - ALWAYS_SHARED) | (tops & self._folder_modules)))
+            names = [name for name in sys.modules if _top_level(name) in owned] if owned else []
             self._shadowed = len(sys.modules), names
         return self._shadowed[1]
 
     def _owns(self, top: str) -> bool:
         if top not in self._owned:
-            exists = f"{top}.py" in self._folder_entries or top in self._folder_entries
+            exists = top in self._folder_modules
             self._owned[top] = (exists and self.find(top) is not None) or _is_private(top)
         return self._owned[top]
 
@@ -123,7 +129,7 @@ class ModuleSwitch(MetaPathFinder):
             self.switch(None)
         elif self._in is not None and not self._left:
             self._left = True
-            _set_variables(self._environment)
+            os.environ._data = self._environment  # type: ignore[attr-defined]
             builtins.__import__ = self._import
 
     def _import(self, *args: Any, **keywords: Any) -> ModuleType:
@@ -138,7 +144,9 @@ class ModuleSwitch(MetaPathFinder):
             builtins.__import__ = _usual_import
         elif private_state is before:
             return
-        _set_variables(self._environment if private_state is None else private_state.environment)
+        # Other modules hold references to `os.environ`, so only its contents can be replaced.
+        variables = self._environment if private_state is None else private_state.environment
+        os.environ._data = variables  # type: ignore[attr-defined]
         if private_state is before:
             return
         if before is not None:
@@ -275,9 +283,9 @@ def _variables() -> dict[Any, Any]:
     return os.environ._data  # type: ignore[attr-defined, no-any-return]
 
 
-def _set_variables(variables: dict[Any, Any]) -> None:
-    """Replace the contents of `os.environ`, because other modules hold references to the object."""
-    os.environ._data = variables  # type: ignore[attr-defined]
+@cache
+def _top_level(module: str) -> str:
+    return module.partition(".")[0]
 
 
 def _is_namespace(spec: importlib.machinery.ModuleSpec) -> bool:

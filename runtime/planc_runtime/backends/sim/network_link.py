@@ -143,7 +143,7 @@ class Link:
         if self.impaired:
             if self.delay or self.jitter:
                 self.counts["delayed"] += 1
-                seconds += max(0.0, self.delay + self.jitter * self.random.uniform(-1.0, 1.0))
+                seconds += max(0.0, self.delay + self.jitter * (-1.0 + 2.0 * self.random.random()))
             if self.rate is not None:
                 queue = self._queue
                 queue._free_at = max(now, queue._free_at) + size * 8 / self.rate
@@ -167,7 +167,8 @@ class Link:
             self.counts["reordered"] += 1
             seconds += self._least + self._spread
         # The receiver discards a duplicate segment, so it is only counted.
-        self._hit("duplicated", self.duplicate)
+        if self.duplicate:
+            self._hit("duplicated", self.duplicate)
         return seconds
 
     def _repetitions(self, frames: int) -> float:

@@ -21,12 +21,23 @@ from planc_runtime.interfaces.node import Launch, NodeState, Placement, StopPoli
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.cluster_environment import SimWorld
 
+_RUNNING = NodeState.RUNNING
+
+
+class _SimLog(LocalLog):
+    """A log whose size is known without a system call while its only writer is alive."""
+
+    writer: Incarnation | None = None
+
+    def size(self) -> int:
+        return super().size() if self.writer is None or self.writer.dead else self.writer.log_size
+
 
 class SimNode:
     def __init__(self, world: SimWorld, placement: Placement, host: Host) -> None:
         self._world = world
         self._placement = placement
-        self.log = LocalLog(placement)
+        self.log = _SimLog(placement)
         self.files = LocalFiles(placement)
         self.host = host
         self.incarnation: Incarnation | None = None
@@ -45,7 +56,7 @@ class SimNode:
             return NodeState.CREATED
         if self.incarnation.dead:
             return self._exit_state
-        return NodeState.PAUSED if self.incarnation.pauses else NodeState.RUNNING
+        return NodeState.PAUSED if self.incarnation.pauses else _RUNNING
 
     @property
     def exit_status(self) -> int | None:
@@ -73,6 +84,7 @@ class SimNode:
         incarnation = self.incarnation = self._world.new_incarnation(
             self, self._incarnations, launch
         )
+        self.log.writer = incarnation
         main = self._load(incarnation, launch.entry)
         if main is not None:
             incarnation.begin(main, launch.info)

@@ -42,7 +42,7 @@ class Incarnation(Process):
         self.log = log
         self.wrote: Callable[[int, float], None] = lambda size, now: None
         """Called after each complete log line with the log's size and the time."""
-        self._size = log.tell()
+        self.log_size = log.tell()
         self.exited: asyncio.Future[int] = loop.create_future()
         self.began = loop.now
         self.leftovers = Leftovers()
@@ -126,9 +126,9 @@ class Incarnation(Process):
         if not self.dead:
             data = text.encode("utf-8", "backslashreplace")
             self.log.write(data)
-            self._size += len(data)
+            self.log_size += len(data)
             if data.endswith(b"\n"):
-                self.wrote(self._size, self.now())
+                self.wrote(self.log_size, self.now())
 
     def exit(self, status: int) -> None:
         """Terminate immediately without running any cleanup code. This is idempotent."""

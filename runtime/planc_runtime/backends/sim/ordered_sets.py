@@ -22,7 +22,7 @@ class OrderedSet(set[T]):
 
     def __init__(self, members: Iterable[T] = ()) -> None:
         self._order = dict.fromkeys(members)
-        super().__init__(self._order)
+        set.__init__(self, self._order)
 
     def _replace_members(self, members: Iterable[T]) -> None:
         OrderedSet.__init__(self, list(members))
@@ -34,11 +34,11 @@ class OrderedSet(set[T]):
         return reversed(self._order)
 
     def add(self, member: T) -> None:
-        super().add(member)
+        set.add(self, member)
         self._order[member] = None
 
     def discard(self, member: Any) -> None:
-        super().discard(member)
+        set.discard(self, member)
         self._order.pop(member, None)
 
     def remove(self, member: T) -> None:
@@ -71,11 +71,11 @@ class OrderedSet(set[T]):
 
     def difference(self, *others: Iterable[Any]) -> OrderedSet[T]:
         left = set(self._order).difference(*others)
-        return OrderedSet(member for member in self._order if member in left)
+        return OrderedSet(filter(left.__contains__, self._order))
 
     def intersection(self, *others: Iterable[Any]) -> OrderedSet[T]:
         left = set(self._order).intersection(*others)
-        return OrderedSet(member for member in self._order if member in left)
+        return OrderedSet(filter(left.__contains__, self._order))
 
     def symmetric_difference(self, other: Iterable[Any]) -> OrderedSet[Any]:
         others = dict.fromkeys(other)
@@ -106,7 +106,7 @@ class OrderedFrozenSet(frozenset[T]):
 
     def __new__(cls, members: Iterable[T] = ()) -> OrderedFrozenSet[T]:
         order = dict.fromkeys(members)
-        result = super().__new__(cls, order)
+        result = frozenset.__new__(cls, order)
         result._order = order
         return result
 
@@ -120,10 +120,12 @@ class OrderedFrozenSet(frozenset[T]):
         return OrderedFrozenSet(OrderedSet(self._order).union(*others))
 
     def difference(self, *others: Iterable[Any]) -> OrderedFrozenSet[T]:
-        return OrderedFrozenSet(OrderedSet(self._order).difference(*others))
+        left = set(self._order).difference(*others)
+        return OrderedFrozenSet(filter(left.__contains__, self._order))
 
     def intersection(self, *others: Iterable[Any]) -> OrderedFrozenSet[T]:
-        return OrderedFrozenSet(OrderedSet(self._order).intersection(*others))
+        left = set(self._order).intersection(*others)
+        return OrderedFrozenSet(filter(left.__contains__, self._order))
 
     def symmetric_difference(self, other: Iterable[Any]) -> OrderedFrozenSet[Any]:
         return OrderedFrozenSet(OrderedSet(self._order).symmetric_difference(other))
@@ -184,8 +186,9 @@ _TYPING_CALLS = frozenset({"isinstance", "issubclass", "cast", "TypeVar", "NewTy
 def compile_ordered(source: bytes | str, path: str) -> Any:
     """Compile a module so that the sets it creates are ordered. Line numbers are preserved."""
     tree = ast.parse(source, path)
-    if any(isinstance(node, _SET_DISPLAYS) or _names_a_set(node) for node in ast.walk(tree)):
-        tree = ast.fix_missing_locations(_Ordering(_bound_names(tree)).visit(tree))
+    nodes = list(ast.walk(tree))
+    if any(isinstance(node, _SET_DISPLAYS) or _names_a_set(node) for node in nodes):
+        tree = ast.fix_missing_locations(_Ordering(_bound_names(nodes)).visit(tree))
     return compile(tree, path, "exec", dont_inherit=True)
 
 
@@ -193,11 +196,11 @@ def _names_a_set(node: ast.AST) -> bool:
     return isinstance(node, ast.Name) and node.id in _REPLACEMENTS
 
 
-def _bound_names(tree: ast.AST) -> set[str]:
+def _bound_names(nodes: list[ast.AST]) -> set[str]:
     """Return the names that a module binds itself, except for method names."""
     bound: set[str] = set()
     methods: set[int] = set()
-    for node in ast.walk(tree):
+    for node in nodes:
         if isinstance(node, ast.ClassDef):
             methods.update(map(id, node.body))
         if isinstance(node, ast.Name):

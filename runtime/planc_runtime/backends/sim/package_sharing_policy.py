@@ -30,6 +30,7 @@ _STATELESS = frozenset({
 """These packages keep only caches and constants in their modules."""
 _FORK_UNSAFE = frozenset({"google", "grpc", "uvloop"})
 """These packages start threads or hold state that a fork breaks."""
+ALWAYS_SHARED = PLANC | _TEST_TOOLS | _STATELESS | sys.stdlib_module_names
 
 
 def is_fork_safe(top: str) -> bool:
@@ -39,7 +40,7 @@ def is_fork_safe(top: str) -> bool:
 
 def is_always_shared(top: str) -> bool:
     """Return whether a top-level module is shared even if it is pure Python."""
-    return top in PLANC or top in _TEST_TOOLS or top in _STATELESS or top in sys.stdlib_module_names
+    return top in ALWAYS_SHARED
 
 
 def has_c_extension(spec: ModuleSpec) -> bool:

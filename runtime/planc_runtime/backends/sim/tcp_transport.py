@@ -234,7 +234,9 @@ class StreamTransport(_FlowControlMixin):
         elif self._read_shut and self._fin_sent and data:
             self._send_reset()
             self._read()
-        elif self._segmenter is not None and self._may_merge(data):
+        elif self._segmenter is not None and (
+            self._read_scheduled or (self.peer.in_flight > len(data) and self._more_is_due())
+        ):
             self._inbox.append(data)
             if not self._read_scheduled:
                 self._read_scheduled = True
@@ -245,12 +247,9 @@ class StreamTransport(_FlowControlMixin):
         else:
             self._deliver(data)
 
-    def _may_merge(self, data: bytes) -> bool:
+    def _more_is_due(self) -> bool:
         """Return whether the program could read a segment together with others of this instant."""
-        if self._read_scheduled:
-            return True
-        process = self.process
-        return self.peer.in_flight > len(data) and bool(process.held or process.loop.has_due())
+        return bool(self.process.held or self.process.loop.has_due())
 
     def _scheduled_read(self) -> None:
         self._read_scheduled = False

@@ -26,21 +26,22 @@ class LogTimestamps:
     def __init__(self, path: Path, clock: Callable[[], float]) -> None:
         self._path = path
         self._clock = clock
-        self._sizes: dict[str, int] = {}
+        self._sizes: dict[Path, int] = {}
         self._file: IO[str] | None = None
         self._closed = False
 
     def record_size(self, node: ClusterNode) -> None:
         """Record the size of a node's log if it has changed."""
-        with contextlib.suppress(OSError):
+        try:
             size = node.log.size()
-            name = node.log_path.name
-            if size != self._sizes.get(name, 0) and node.log.exists():
-                self.grew(name, size, self._clock())
+            if size != self._sizes.get(node.log_path, 0) and node.log.exists():
+                self._sizes[node.log_path] = size
+                self.grew(node.log_path.name, size, self._clock())
+        except OSError:
+            return
 
     def grew(self, name: str, size: int, now: float) -> None:
         """Record the new size of a log and the time."""
-        self._sizes[name] = size
         self._write({"log": name, "size": size, "t": round(now, 6)})
 
     def close(self) -> None:

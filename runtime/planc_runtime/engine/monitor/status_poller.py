@@ -15,7 +15,7 @@ from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeFailed
-from planc_runtime.engine.probes.status import StatusProbe, role_of
+from planc_runtime.engine.probes.status import StatusProbe
 from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.interfaces.backend import World
@@ -115,7 +115,7 @@ class Observer:
             await asyncio.sleep(max(self._period - elapsed % self._period, 0.001))
 
     def _update(self, node: ClusterNode, status: Any) -> None:
-        role, unclear = role_of(node, status)
+        role, unclear = self._status_probe.role_of(node, status)
         if (
             unclear
             and role == "follower"

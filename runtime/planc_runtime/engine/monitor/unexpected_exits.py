@@ -54,6 +54,8 @@ class UnexpectedExits:
         self.all: list[NodeExit] = []
 
     def check(self, node: ClusterNode) -> None:
+        if node.running:
+            return
         key = (node, node.starts)
         if node.state is not NodeState.CRASHED or node.killed or key in self._seen:
             return

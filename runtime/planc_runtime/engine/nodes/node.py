@@ -39,6 +39,8 @@ from planc_runtime.plan.scope import Missing, Scope, StatusUnavailable
 
 UNKNOWN: Any = object()
 """The status of a node that has not responded since its last start."""
+_RUNNING = NodeState.RUNNING
+"""Polls and conditions compare with this constantly, and looking up a member of an enum is slow."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -185,16 +187,16 @@ class ClusterNode:
 
     @property
     def running(self) -> bool:
-        return self.node.state is NodeState.RUNNING
+        return self.node.state is _RUNNING
 
     @property
     def known(self) -> bool:
         """True if it is running and has responded since it was last started or resumed."""
-        return self.running and self._status is not UNKNOWN
+        return self._status is not UNKNOWN and self.node.state is _RUNNING
 
     @property
     def role(self) -> str | None:
-        return self._role if self.known else None
+        return self._role if self._role is None or self.node.state is _RUNNING else None
 
     @property
     def status(self) -> Any:
@@ -289,11 +291,17 @@ class ClusterNode:
         repeatable: bool = True,
     ) -> HttpResponse:
         """Send an HTTP request of the plan to this node. Raises ProbeFailed or Missing."""
-        _, port = host_and_port(self, request.port)
-        if port not in self._probe_clients:
-            self._probe_clients[port] = self.probe_client(request.port)
-        http_request = build_request(request, scope)
-        return await self._probe_clients[port].ask(http_request, timeout, repeatable=repeatable)
+        client = self.shared_probe_client(request.port)
+        return await client.ask(build_request(request, scope), timeout, repeatable=repeatable)
+
+    def shared_probe_client(self, port: str | None) -> ProbeClient:
+        """Return the client that all probes of a port share. Raises Missing."""
+        number = self.node.placement.ports.get(port) if port else None
+        if number is None:
+            _, number = host_and_port(self, port)
+        if number not in self._probe_clients:
+            self._probe_clients[number] = self.probe_client(port)
+        return self._probe_clients[number]
 
     def probe_client(self, port: str | None) -> ProbeClient:
         """Return a new probe client for one of its ports. Raises Missing."""

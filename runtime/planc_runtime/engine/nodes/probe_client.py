@@ -43,6 +43,8 @@ class ProbeClient:
         self._requests = RequestEncoder({})
         self._lock = asyncio.Lock()
         self._exchange: _ProbeExchange | None = None
+        self._encoded: tuple[HttpRequest, bytes, bool] | None = None
+        """The last request, its bytes, and whether it closes the connection."""
 
     async def ask(
         self,
@@ -59,14 +61,16 @@ class ProbeClient:
         try:
             if exchange is not None and exchange.idle and not self._lock.locked():
                 # This is the common case. The exchange enforces the timeout with one reused timer.
-                async with self._lock:
-                    try:
-                        return await self._over(exchange, request, timeout)
-                    except (OSError, EOFError, ValueError) as lost:
-                        # The peer may have closed the idle connection, so retry once on a new one.
-                        if isinstance(lost, TimeoutError) or not repeatable:
-                            raise
-                        self.drop()
+                await self._lock.acquire()
+                try:
+                    return await self._over(exchange, request, timeout)
+                except (OSError, EOFError, ValueError) as lost:
+                    # The peer may have closed the idle connection, so retry once on a new one.
+                    if isinstance(lost, TimeoutError) or not repeatable:
+                        raise
+                    self.drop()
+                finally:
+                    self._lock.release()
             remaining = timeout - (asyncio.get_running_loop().time() - began)
             async with asyncio.timeout(remaining), self._lock:
                 if self._exchange is None or not self._exchange.idle:
@@ -105,30 +109,24 @@ class ProbeClient:
     ) -> HttpResponse:
         """Send a request on an open connection. Raises OSError, EOFError or ValueError."""
         response: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
-        data = self._requests.encode(exchange.place, request)
-        exchange.expect(request.method)
+        if self._encoded is None or self._encoded[0] is not request:
+            data = self._requests.encode(exchange.place, request)
+            self._encoded = request, data, self._requests.closes(exchange.place, request)
+        _, data, closes = self._encoded
+        if request.method != "GET":
+            cast("ResponseParser", exchange.reader).expect(request.method)
         until = exchange.clock() + seconds
-        exchange.begin(data, _decline_fast_path, partial(resolve_future, response), until)
+        exchange.begin(data, None, partial(resolve_future, response), until)
         answer: HttpResponse = await response
-        if self._requests.closes(exchange.place, request):
+        if closes:
             exchange.abort()
         return answer
-
-
-def _decline_fast_path(data: bytes) -> bool:
-    """Disable the fast path, so that every response is parsed in full."""
-    return False
 
 
 class _ProbeExchange(TcpConnection):
     """An exchange that reports a missing response with the underlying exception."""
 
     _over = False
-
-    def expect(self, method: str) -> None:
-        """Prepare the parser for the response to a request with this method."""
-        if method != "GET":
-            cast("ResponseParser", self.reader).expect(method)
 
     def eof_received(self) -> None:
         self._over = True

@@ -3,20 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
-from planc_runtime.engine.nodes.http_request_builder import describe_request, quoted
+from planc_runtime.engine.nodes.http_request_builder import build_request, describe_request, quoted
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.nodes.probe_client import ProbeFailed, names_of
+from planc_runtime.engine.nodes.probe_client import HttpResponse, ProbeFailed, names_of
 from planc_runtime.engine.nodes.template_rendering import render_template
 from planc_runtime.engine.nodes.topology import OBSERVER
 from planc_runtime.engine.probes import grpc_probe
 from planc_runtime.engine.probes.node_commands import NodeCommands
+from planc_runtime.engine.probes.prepared_status import UNUSUAL, PreparedStatus
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun, StepFailed
+from planc_runtime.plan.entities import Service
 from planc_runtime.plan.expr import Var, value_of
 from planc_runtime.plan.requests import Command, Http, ProtocolRequest, Python
 from planc_runtime.plan.scope import Missing, Scope
@@ -33,15 +35,31 @@ class StatusProbe:
     context: EvalContext
     user_code: UserCode
     commands: NodeCommands
+    _prepared: dict[Service, PreparedStatus] = field(default_factory=dict)
+
+    def prepared(self, service: Service) -> PreparedStatus:
+        if (prepared := self._prepared.get(service)) is None:
+            prepared = self._prepared[service] = PreparedStatus(service)
+        return prepared
 
     async def read_status(self, node: ClusterNode) -> Any:
         """Request a node's status. Raises ProbeFailed with the request and its result."""
         declared = node.service.status
         assert declared is not None
-        scope = self.context.scope(names=node.names())
+        if isinstance(http := declared.request, Http):
+            prepared = self.prepared(node.service)
+            try:
+                client = node.shared_probe_client(http.port)
+                sent = prepared.request or build_request(http, self._scope(node))
+                answer = await client.ask(sent, STATUS_TIMEOUT)
+            except ProbeFailed as failure:
+                described = describe_request(http, self._scope(node))
+                raise ProbeFailed(f"{described}: {failure}") from None
+            if (status := prepared.status_of(answer)) is not UNUSUAL:
+                return status
+            return _http_status(answer, http, declared.returns, self._scope(node))
+        scope = self._scope(node)
         match declared.request:
-            case Http():
-                return await _read_http_status(node, declared.request, declared.returns, scope)
             case ProtocolRequest() as request:
                 names = await grpc_probe.call_node(node, request, scope, STATUS_TIMEOUT)
                 if declared.returns is None:
@@ -65,12 +83,29 @@ class StatusProbe:
                     raise ProbeFailed(failure.message) from failure
         raise ProbeFailed(f"{type(declared.request).__name__} cannot read a status")
 
+    def role_of(self, node: ClusterNode, status: Any) -> tuple[str | None, str]:
+        """Return the first role whose condition holds, and why other roles could not be evaluated.
 
-async def _read_http_status(node: ClusterNode, request: Http, returns: Any, scope: Scope) -> Any:
-    try:
-        answer = await node.ask(request, scope, STATUS_TIMEOUT)
-    except ProbeFailed as failure:
-        raise ProbeFailed(f"{describe_request(request, scope)}: {failure}") from None
+        A service that declares a leader has an implicit follower role.
+        """
+        prepared = self.prepared(node.service)
+        if (usual := prepared.role_of(status)) is not UNUSUAL:
+            return usual, ""
+        scope = Scope({**node.names(), "status": status})
+        role_errors: list[str] = []
+        for role, condition in node.service.roles.items():
+            try:
+                if value_of(condition, scope):
+                    return role, "; ".join(role_errors)
+            except Missing as missing:
+                role_errors.append(f"the role {role} could not be evaluated: {missing.message}")
+        return prepared.default_role, "; ".join(role_errors)
+
+    def _scope(self, node: ClusterNode) -> Scope:
+        return self.context.scope(names=node.names())
+
+
+def _http_status(answer: HttpResponse, request: Http, returns: Any, scope: Scope) -> Any:
     names = names_of(answer)
 
     def describe_response() -> str:
@@ -103,20 +138,3 @@ def _read(
 
 def _is_not_json(names: dict[str, Any]) -> bool:
     return names["json"] is None and names["text"].strip("\ufeff \t\r\n") != "null"
-
-
-def role_of(node: ClusterNode, status: Any) -> tuple[str | None, str]:
-    """Return the first role whose condition holds, and why other roles could not be evaluated.
-
-    A service that declares a leader has an implicit follower role.
-    """
-    scope = Scope({**node.names(), "status": status})
-    role_errors: list[str] = []
-    for role, condition in node.service.roles.items():
-        try:
-            if value_of(condition, scope):
-                return role, "; ".join(role_errors)
-        except Missing as missing:
-            role_errors.append(f"the role {role} could not be evaluated: {missing.message}")
-    implied = "leader" in node.service.roles and "follower" not in node.service.roles
-    return ("follower" if implied else None), "; ".join(role_errors)

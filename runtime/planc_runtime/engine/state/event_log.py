@@ -41,8 +41,12 @@ class EventLog:
         event = {"t": round(self._clock(), 6), "kind": kind, **fields}
         if not self._version_written:
             event["version"], self._version_written = EVENTS, True
-        with writing(self._path):
+        try:
             self._write(_encode(event))
+        except OSError:
+            # Entering the context for every event would cost as much as encoding it.
+            with writing(self._path):
+                raise
         if self._listener is not None:
             self._listener(event)
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
@@ -27,6 +28,9 @@ class Visibility(StrEnum):
     AWAY = "away"
     """The node was not running, or had only just started."""
     SILENT = "silent"
+
+
+_KNOWN = Visibility.KNOWN
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,19 +70,27 @@ class RoleHolders:
 
     values: dict[str, Any] = field(default_factory=dict)
     seen: dict[str, dict[ClusterNode, float]] = field(default_factory=dict)
+    _largest: dict[float, tuple[Any, tuple[ClusterNode, ...]]] = field(default_factory=dict)
+    """The results of `largest_group` that are still valid."""
 
     def add(self, value: Any, node: ClusterNode, now: float) -> None:
         # Most values are integers, such as terms or versions.
         key = str(value) if type(value) is int else _encode(value)
         self.values[key] = value
-        self.seen.setdefault(key, {})[node] = now
+        nodes = self.seen.setdefault(key, {})
+        if self._largest and nodes.get(node, -math.inf) < max(self._largest):
+            self._largest.clear()
+        nodes[node] = now
 
     def largest_group(self, since: float) -> tuple[Any, tuple[ClusterNode, ...]]:
+        if since in self._largest:
+            return self._largest[since]
         best: tuple[Any, tuple[ClusterNode, ...]] = (None, ())
         for key, nodes in self.seen.items():
             recent = tuple(node for node, last in nodes.items() if last >= since)
             if len(recent) > len(best[1]):
                 best = (self.values[key], recent)
+        self._largest[since] = best
         return best
 
 
@@ -100,13 +112,13 @@ class Observations:
         """Record that a node reported a status, with the reason if its role is unclear."""
         record = self._of(node)
         record.answered, record.unclear = node.starts, unclear
-        if node.role is not None:
-            self._seen_roles.add((node.cluster, node.role))
+        if (role := node.role) is not None:
+            self._seen_roles.add((node.cluster, role))
         self.note(node)
 
     def note(self, node: ClusterNode) -> None:
         """Record a node's current visibility."""
-        record, visibility = self._of(node), self.visibility(node)
+        record, visibility = self._of(node), _KNOWN if node.known else self.visibility(node)
         if not record.changes or record.changes[-1][1] is not visibility:
             record.changes.append((self._clock(), visibility))
 
@@ -179,8 +191,6 @@ class Observations:
         return value, NodeSet(holders)
 
     def record_role(self, node: ClusterNode) -> None:
-        if not node.known:
-            return
         for (cluster, role, by), holders in self._holders.items():
             if node.cluster == cluster and node.role == role:
                 with contextlib.suppress(Missing):

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
+from itertools import chain
+from operator import attrgetter
 
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys
 from planc_runtime.engine.overload.detector import OVERLOAD_SHARE
@@ -161,7 +164,11 @@ class InconclusiveReasons:
             if block is None:
                 continue
             end = (window.end if window.end is not None else block.end) + SETTLE
-            if not any(_overlaps(o, window.start, end) for o in self.oplog.history):
+            # The history is almost in order of invocation, so this operation usually decides it.
+            operations = self.oplog.history.operations
+            likely = bisect_left(operations, window.start, key=attrgetter("invoked"))
+            candidates = chain(operations[likely : likely + 1], operations)
+            if not any(_overlaps(o, window.start, end) for o in candidates):
                 yield f"{window.line}: no operation was attempted during `{window.name}`"
 
     def _block_at(self, moment: float) -> BlockRecord | None:

@@ -13,9 +13,16 @@ from importlib.machinery import ModuleSpec, PathFinder
 from typing import Any
 
 from planc_runtime.backends.sim.halt_errors import ProcessGone
+from planc_runtime.backends.sim.package_sharing_policy import is_always_shared
 from planc_runtime.backends.sim.process import PROCESS
 
 _SIM_PACKAGE = "planc_runtime.backends.sim"
+_REFERENCES: dict[frozenset[int], dict[str, tuple[tuple[int, int] | None, list[str]]]] = {}
+"""For each set of patched functions, the globals of well-known modules that refer to them.
+
+Searching all modules takes a tenth of a second in a fork, because it touches every memory page. A
+module is searched again when its number of globals changes, and the user's modules always are.
+"""
 
 
 class Patches:
@@ -84,14 +91,21 @@ class Patches:
         self._exchange({id(new): old for old, new in self._replaced.values()})
 
     def _exchange(self, replacements: dict[int, Any]) -> None:
+        known = _REFERENCES.setdefault(frozenset(self._replaced), {})
         for name, module in list(sys.modules.items()):
             if name.startswith(_SIM_PACKAGE) or not hasattr(module, "__dict__"):
                 continue
             namespace = module.__dict__
-            if replacements.keys().isdisjoint(map(id, namespace.values())):
-                continue
-            for key in [key for key, value in namespace.items() if id(value) in replacements]:
-                namespace[key] = replacements[id(namespace[key])]
+            size, keys = known.get(name, (None, []))
+            if size != (id(namespace), len(namespace)):
+                keys = []
+                if not replacements.keys().isdisjoint(map(id, namespace.values())):
+                    keys = [key for key, value in namespace.items() if id(value) in replacements]
+                if is_always_shared(name.partition(".")[0]) and name != "__main__":
+                    known[name] = (id(namespace), len(namespace)), keys
+            for key in keys:
+                if id(namespace.get(key)) in replacements:
+                    namespace[key] = replacements[id(namespace[key])]
 
 
 class _ImportWatch(MetaPathFinder):
