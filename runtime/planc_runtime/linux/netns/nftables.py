@@ -6,12 +6,13 @@ one atomic message, and each element's counter shows how many packets it affecte
 
 from __future__ import annotations
 
+import contextlib
 import os
+import socket
 import struct
 from collections.abc import Iterable
 
 from planc_runtime.linux.netns.netlink import (
-    ACK,
     APPEND,
     CREATE,
     DUMP,
@@ -31,20 +32,21 @@ INET, NETDEV, BRIDGE = 1, 5, 7
 """The families of tables that are used here."""
 INGRESS, LOCAL_IN, FORWARD = 0, 1, 2
 """Hook numbers in the families NETDEV, INET and BRIDGE, respectively."""
+LOCAL_OUT = 3
 LINK_HEADER, NETWORK_HEADER, TRANSPORT_HEADER = 0, 1, 2
-IN_INTERFACE, OUT_INTERFACE, PROTOCOL = 4, 5, 16
+MARK, IN_INTERFACE, OUT_INTERFACE, IP_VERSION, PROTOCOL = 3, 4, 5, 15, 16
 """The keys that `meta` can load."""
 
 _NETFILTER = 12
 _SUBSYSTEM = 10
 _BEGIN, _END = 16, 17
-_NEW_TABLE, _NEW_CHAIN, _NEW_RULE, _NEW_SET = 0, 3, 6, 9
+_NEW_TABLE, _DEL_TABLE, _NEW_CHAIN, _NEW_RULE, _NEW_SET = 0, 2, 3, 6, 9
 _NEW_ELEMENT, _GET_ELEMENT, _DEL_ELEMENT = 12, 13, 14
 _CONCATENATED = (9 << 6) | 9
 """A key type that only the `nft` program uses, when it lists the set."""
-_DROP = 0
+_DROP, _ACCEPT = 0, 1
+_OWNED_TABLE, _SET_WITH_TIMEOUTS = 0x2, 0x10
 _RESET = 1
-_LAST = 0xFFF_FFFF
 _ELEMENT_HEAD = 12
 """The offset of the key in a set element, after three nested attribute headers."""
 
@@ -97,6 +99,10 @@ def load(data: bytes, into: int) -> bytes:
 
 def drop() -> bytes:
     return expression("immediate", big(1, 0), nested(2, nested(2, big(1, _DROP))))
+
+
+def accept() -> bytes:
+    return expression("immediate", big(1, 0), nested(2, nested(2, big(1, _ACCEPT))))
 
 
 def match_multicast(into: int) -> tuple[bytes, ...]:
@@ -154,16 +160,27 @@ _COUNTER = nested(7, text(1, "counter"))
 class Table(Netlink):
     """One nf_tables table in the network namespace in which it was opened."""
 
-    def __init__(self, family: int, name: str = "planc") -> None:
+    def __init__(self, family: int, name: str = "planc", *, owned: bool = False) -> None:
+        """Create the table. The kernel deletes an `owned` table when this object's socket closes.
+
+        Owned tables need Linux 5.13.
+        """
         super().__init__(_NETFILTER)
         self._family = family
         self._name_attribute = text(1, name)
         self._ids = 0
-        self.commit([self._message(_NEW_TABLE, CREATE, self._name_attribute)])
+        flags = big(2, _OWNED_TABLE) if owned else b""
+        self.commit([self._message(_NEW_TABLE, CREATE, self._name_attribute + flags)])
 
-    def add_set(self, name: str, key_length: int) -> None:
+    def delete(self) -> None:
+        self.commit([self._message(_DEL_TABLE, 0, self._name_attribute)])
+
+    def add_set(
+        self, name: str, key_length: int, *, key_type: int = _CONCATENATED, timeouts: bool = False
+    ) -> None:
         self._ids += 1
-        body = text(2, name) + big(3, 0) + big(4, _CONCATENATED) + big(5, key_length)
+        flags = _SET_WITH_TIMEOUTS if timeouts else 0
+        body = text(2, name) + big(3, flags) + big(4, key_type) + big(5, key_length)
         self.commit(
             [self._message(_NEW_SET, CREATE, self._name_attribute + body + big(10, self._ids))]
         )
@@ -200,6 +217,13 @@ class Table(Netlink):
             batch.append(self._elements(_NEW_ELEMENT, CREATE, name, new))
         return batch
 
+    def replacement(self, name: str, keys: Iterable[bytes], seconds: float) -> list[bytes]:
+        """Return the messages that replace all keys of a set with keys that expire."""
+        batch = [self._message(_DEL_ELEMENT, 0, self._name_attribute + text(2, name))]
+        if new := _encode_elements(keys, attribute(4, struct.pack(">Q", int(seconds * 1000)))):
+            batch.append(self._elements(_NEW_ELEMENT, CREATE, name, new))
+        return batch
+
     def counts(self, name: str) -> dict[bytes, int]:
         """Return the number of packets that matched each key of a set."""
         head = struct.pack(">BBH", self._family, 0, 0) + self._name_attribute + text(2, name)
@@ -215,16 +239,17 @@ class Table(Netlink):
         """Send a batch, which the kernel applies atomically."""
         batch_header = struct.pack(">BBH", 0, 0, _SUBSYSTEM)
         begin = message(_BEGIN, 0, batch_header, 0)
-        end = message(_END, ACK, batch_header, _LAST)
+        end = message(_END, 0, batch_header, 0)
         self.socket.send(begin + b"".join(batch) + end)
+        # The kernel handles the batch within `send`, so all errors have been queued by now. Older
+        # kernels do not acknowledge the end of a batch.
         code = 0
-        while True:
-            for _, sequence, body in messages(self.socket.recv(1 << 16)):
-                code = code or failure(body)
-                if sequence == _LAST or code:
-                    if code:
-                        raise OSError(code, os.strerror(code), "nf_tables")
-                    return
+        with contextlib.suppress(BlockingIOError):
+            while True:
+                for _, _, body in messages(self.socket.recv(1 << 16, socket.MSG_DONTWAIT)):
+                    code = code or failure(body)
+        if code:
+            raise OSError(code, os.strerror(code), "nf_tables")
 
     def _rule(self, chain: str, rule: tuple[bytes, ...]) -> bytes:
         body = self._name_attribute + text(2, chain) + nested(4, *rule)

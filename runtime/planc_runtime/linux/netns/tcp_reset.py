@@ -5,21 +5,27 @@ Both ends are destroyed, because the RST from one end would not cross a link tha
 
 from __future__ import annotations
 
+import contextlib
 import errno
 import operator
 import socket
 import struct
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from typing import TYPE_CHECKING
 
 from planc_runtime.linux.netns import namespaces
-from planc_runtime.linux.netns.bridge import Bridge
 from planc_runtime.linux.netns.netlink import DUMP, Netlink
 from planc_runtime.linux.netns.rtnetlink import packed_address
+
+if TYPE_CHECKING:
+    from planc_runtime.linux.netns.bridge import Bridge
 
 _INET_DIAG = 4
 _LIST, _DESTROY = 20, 21
 _ESTABLISHED_AND_CLOSING = 0b0001_1011_1110
 """A mask of the TCP states from SYN_SENT to LAST_ACK, without SYN_RECV and the waiting states."""
+_CONNECTED = 0b1011_0111_0010
+"""A mask of the TCP states that follow a completed handshake, including TIME_WAIT."""
 _IDENTITY = slice(4, 52)
 _GONE = errno.ENOENT
 _IPV4_IN_IPV6 = bytes(10) + b"\xff\xff"
@@ -35,6 +41,20 @@ def reset_port(bridge: Bridge, a: str, b: str, port_a: int | None, port_b: int |
     return _end(bridge, a, b, (port_a, port_b)) + _end(bridge, b, a, (port_b, port_a))
 
 
+def reset_peer(addresses: Iterable[str], ports: tuple[int | None, int | None] | None) -> int:
+    """Reset this namespace's ends of its connections with some addresses, and return their number.
+
+    With `ports`, only connections that use the local or the remote port are reset.
+    """
+    return _reset(Netlink(_INET_DIAG), addresses, ports)
+
+
+def has_connected(addresses: Iterable[str]) -> bool:
+    """Return whether this namespace has an open or recently closed connection with an address."""
+    with contextlib.closing(Netlink(_INET_DIAG)) as diagnosis:
+        return bool(list(_sockets(diagnosis, set(map(_mapped, addresses)), _CONNECTED)))
+
+
 def _end(
     bridge: Bridge,
     local_host: str,
@@ -43,8 +63,14 @@ def _end(
 ) -> int:
     with namespaces.inside(bridge.hosts[local_host].network):
         diagnosis = Netlink(_INET_DIAG)
+    return _reset(diagnosis, bridge.hosts[peer_host].addresses, ports)
+
+
+def _reset(
+    diagnosis: Netlink, addresses: Iterable[str], ports: tuple[int | None, int | None] | None
+) -> int:
     try:
-        peers = {_mapped(address) for address in bridge.hosts[peer_host].addresses}
+        peers = {_mapped(address) for address in addresses}
         return sum(
             _destroy(diagnosis, identity)
             for identity in _sockets(diagnosis, peers)
@@ -60,9 +86,11 @@ def _mapped(address: str) -> bytes:
     return packed if family == socket.AF_INET6 else _IPV4_IN_IPV6 + packed
 
 
-def _sockets(diagnosis: Netlink, peers: set[bytes]) -> Iterator[bytes]:
+def _sockets(
+    diagnosis: Netlink, peers: set[bytes], states: int = _ESTABLISHED_AND_CLOSING
+) -> Iterator[bytes]:
     for family in (socket.AF_INET, socket.AF_INET6):
-        body = _request(family, bytes(48))
+        body = _request(family, bytes(48), states)
         for answer in diagnosis.request(_LIST, DUMP, body, "connections"):
             identity = answer.body[_IDENTITY]
             target = identity[20:36]
@@ -82,6 +110,6 @@ def _destroy(diagnosis: Netlink, which: bytes) -> int:
     return 1
 
 
-def _request(family: int, identity: bytes) -> bytes:
-    head = struct.pack("=BBBxI", family, socket.IPPROTO_TCP, 0, _ESTABLISHED_AND_CLOSING)
+def _request(family: int, identity: bytes, states: int = _ESTABLISHED_AND_CLOSING) -> bytes:
+    head = struct.pack("=BBBxI", family, socket.IPPROTO_TCP, 0, states)
     return head + identity
