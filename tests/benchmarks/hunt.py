@@ -24,7 +24,6 @@ from tables import put
 
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.base_scenario_loader import load_base_scenarios
-from planc.hunt.fault_schedule_strategies import RANDOM_FAULTS
 from planc.hunt.finding_store import FindingStore
 from planc.hunt.parameter_variation import parse_ranges
 from planc.hunt.search import Search
@@ -84,8 +83,7 @@ def measure(project: Project, bases: list[BaseScenario], bug: str, options: Any)
     with local_executor(project) as executor:
         store = FindingStore(project, None, "")
         search = Search(bases, executor, store, options.seed, planted, ranges)
-        if options.way == "random":
-            search.generator.choose_strategy = lambda random, strategies: RANDOM_FAULTS
+        search.generator.is_plain = options.way == "random"
         start, failures = cpu_time(executor), []
         while cpu_time(executor) - start < options.seconds and not (failures and planted):
             trial, result = search.run_next_trial()

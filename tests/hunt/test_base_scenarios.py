@@ -155,36 +155,45 @@ def test_a_fault_waits_for_the_changed_node_and_the_failover_is_measured(read):
         excessive = executor.run(Trial(base, crashes, 2000, 1, base.invariants))
 
     _, _, elected, paused = (each.split() for each in result.timeline[:4])
-    assert paused == [elected[0], "s", "pause", elected[2], "(leader)"]
+    assert paused[:3] == [elected[0], "s", "pause"]
+    assert paused[-4:] == ["for", "100ms:", elected[2], "(leader)"]
     assert result.violations[0].check == base.invariants[0]
     assert result.failover.epoch_fields == ("term",)
     assert 300 <= result.failover.duration <= 700
-    assert (excessive.verdict, excessive.violations) == ("inconclusive", ())
+    assert (excessive.verdict, excessive.excess_down, result.excess_down) == ("failed", 2, 0)
 
 
 @pytest.mark.parametrize("deterministic", [True, False])
-def test_an_intermittent_failure_is_a_finding_only_on_real_servers(read, deterministic):
+def test_an_intermittent_failure_is_a_finding_that_states_its_rate(read, deterministic):
     [base] = read(LOAD_WITH_CRASH)
     violation = TrialViolation("expect history is linearizable", "a stale read", base.steps[-1])
     replays = iter(range(99))
 
     def run(trial, plan):
-        fails = plan and next(replays) % 2
+        fails = plan and trial.schedule and next(replays) % 2
         return TrialResult("failed", (violation,)) if fails else TrialResult("passed")
 
     confirmer = Confirmer(run, FindingStore(Project.find(), None, "", "local"), deterministic)
-    finding = confirmer.confirm(Trial(base, (fault(500, 500, "crash", "n1"),), 2000, 1), violation)
+    trial = Trial(base, (fault(500, 500, "crash", "n1"),), 2000, 1)
+    finding = confirmer.confirm(trial, TrialResult("failed", (violation,)), violation)
 
-    assert finding is None if deterministic else "It failed in 5 of 10 runs" in finding.plan.text
+    assert f"It failed in {'1 of 3' if deterministic else '5 of 10'} runs" in finding.plan.text
 
 
 @pytest.mark.parametrize(
-    ("verdicts", "status"), [("passed error", 0), ("error skipped", 2), ("inconclusive error", 3)]
+    ("verdicts", "status"),
+    [
+        ("passed", 0),
+        ("error skipped", 2),
+        ("", 3),
+        *(
+            (f"passed {each}", 3)
+            for each in ("error", "skipped", "inconclusive", "interrupted", "failed")
+        ),
+    ],
 )
-def test_the_exit_status_reflects_whether_any_run_was_conclusive(verdicts, status):
-    assert (
-        exit_status(HuntStats(Counter(verdicts.split()), last_reasons={"error": "why"})) == status
-    )
+def test_the_exit_status_is_0_only_if_every_schedule_passed(verdicts, status):
+    assert exit_status(HuntStats(outcomes=Counter(verdicts.split()))) == status
 
 
 def test_only_the_scratch_folders_of_killed_hunts_are_removed(tmp_path):

@@ -68,3 +68,13 @@ def test_mistakes_are_reported(plan: Path, planc: Planc, old: str, new: str, mes
     done = planc("check")
     assert done.status != 0
     assert message in done.out + done.err
+
+
+def test_the_keywords_remain_valid_names(plan: Path, planc: Planc) -> None:
+    declared = "let tolerates = 1s\nlet down = 1s\nfault invariant(n) { pause n for down }\n"
+    text = PLAN.replace("let patience", f"{declared}let patience")
+    plan.write_text(
+        text.replace("  invariant expect", "  invariant(n1)\n  wait tolerates\n  expect")
+    )
+    done = planc("check")
+    assert done.status == 0, done.out + done.err

@@ -15,7 +15,6 @@ from tests.hunt.schedules import fault
 from planc.cli.verbs.hunt import _seconds
 from planc.errors import UsageError
 from planc.format import format_source
-from planc.hunt import failure_confirmation
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.corpus import Corpus
@@ -62,7 +61,6 @@ def bases(project: Path) -> list[BaseScenario]:
 def test_a_generated_crash_is_found_and_saved_as_a_plan(
     starter: Path, planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(failure_confirmation, "REPLAYS", 2)
     monkeypatch.setattr("planc.hunt.shrinker.SEEDS_PER_CANDIDATE", 1)
     monkeypatch.setattr("planc.hunt.trial_generator._MAX_WINDOW", 3000)
     plan = starter / "plans/first.plan"

@@ -160,8 +160,9 @@ def test_a_real_failure_keeps_the_full_length_of_the_fault_that_it_needs(stack) 
         return TrialResult("failed", (violation,)) if fails else TrialResult("passed")
 
     store = FindingStore(Project.find(), None, "planc hunt")
-    finding = Confirmer(run, store, deterministic=False).confirm(trial, violation)
+    failed = TrialResult("failed", (violation,))
+    finding = Confirmer(run, store, deterministic=False).confirm(trial, failed, violation)
 
     assert finding.trial.schedule == (needed,)
     assert "It failed in 3 of 3 runs." in finding.plan.text
-    assert len(runs) <= 10
+    assert len(runs) <= 11  # Seven shrink it, three replay it, and one is the control.

@@ -5,10 +5,12 @@
     base scenario -> trial      trial_generator, with parameter_variation and
                                 fault_schedule_strategies
     trial -> trial result       plan_printer, then trial_executor or dask_executor
-    failure -> finding          failure_confirmation, with shrinker and finding_store
+    failure -> finding          failure_triage, with failure_causes; then failure_confirmation,
+                                with shrinker and finding_store
 
-`search` runs this loop, `summary` reports on it, and `corpus` accumulates state coverage across
-hunts. `planc run --shrink` enters at the last step (failed_run_shrinking, run_to_trial_converter).
+`search` runs this loop within a `time_budget`. `overview` introduces it, `summary` reports on it,
+and `corpus` accumulates state coverage across hunts.
+`planc run --shrink` enters at the last step (failed_run_shrinking, run_to_trial_converter).
 
 Base scenarios and schedules consist of syntax nodes. Only `plan_printer` turns them into text.
 """

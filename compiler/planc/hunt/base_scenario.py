@@ -7,11 +7,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
+from planc.hunt.check_selection import CheckNote
 from planc.hunt.fault_model import FaultModel
 from planc.hunt.fault_schedule import Schedule, ScheduledFault
 from planc.hunt.syntax_node_helpers import CHECKS
 from planc.hunt.syntax_printer import Sources
 from planc.syntax import nodes as n
+from planc.syntax.traversal import walk
 
 COUNTED_LOAD_SECONDS = 3.0
 """The time in which faults are injected into a load that ends after a number of operations."""
@@ -88,6 +90,11 @@ class BaseScenario:
     """The same scenario on the clusters that other plans build from the same services."""
     known_params: frozenset[str] = frozenset()
     """The parameters of all services in the project."""
+    has_faults: bool = False
+    """Whether the original scenario injects faults."""
+    planned_workloads: tuple[n.Workload, ...] = ()
+    """The workloads before any variation."""
+    notes: tuple[CheckNote, ...] = field(default=(), compare=False)
 
     @property
     def location(self) -> str:
@@ -105,8 +112,7 @@ class BaseScenario:
     @property
     def has_checks(self) -> bool:
         return bool(self.invariants) or any(
-            step.invariants if isinstance(step, Load) else isinstance(step, CHECKS)
-            for step in self.steps
+            isinstance(each, CHECKS) for each in walk(tuple(self.step_nodes()))
         )
 
     @property

@@ -14,6 +14,7 @@ from planc.cache import Inputs
 from planc.errors import UsageError
 from planc.hunt.base_scenario import COUNTED_LOAD_SECONDS, BaseScenario, LibraryUse, Load, Step
 from planc.hunt.case_expansion import expand_cases
+from planc.hunt.check_selection import explain_checks
 from planc.hunt.cluster_retention import retaining_steps
 from planc.hunt.cluster_variants import apply_cluster_variants, collect_cluster_variants
 from planc.hunt.compose_stacks import stack_use, with_compose_links
@@ -30,8 +31,10 @@ from planc.hunt.fault_schedule import ScheduledFault
 from planc.hunt.invariant_collector import ServiceInvariants
 from planc.hunt.plan_printer import FINDING_TITLE_PREFIX
 from planc.hunt.statement_filter import (
+    has_declared,
     holds_under_any_faults,
     is_cross_service_check,
+    is_declared,
     is_history_check,
     is_recovery_check,
     retained_parts,
@@ -62,6 +65,7 @@ _SETTLE_SECONDS = 5
 _SETTLE = n.Wait(GENERATED, quantity(_SETTLE_SECONDS, "s"))
 """Replaces a wait for a condition that may never hold under other faults. It also precedes the
 calls after the load."""
+_NO_LOAD = "it has no `run` outside a block"
 _CHECKS_AND_MARKS = (n.Always, n.Never, n.Expect, n.Eventually, n.Stays, n.Mark)
 _MAY_NAME_FILES = (
     n.Version,
@@ -76,13 +80,18 @@ _MAY_NAME_FILES = (
 
 
 def load_base_scenarios(
-    project: Project, plans: Sequence[str], backend: str = "sim"
+    project: Project,
+    plans: Sequence[str],
+    backend: str = "sim",
+    unused: dict[str, str] | None = None,
 ) -> list[BaseScenario]:
     """Return the base scenarios of some plans that run on a backend, in source order.
 
     Fault models, invariants and cluster variants are derived from all plans of the project, except
-    saved findings: a finding does not specify what a service must tolerate.
+    saved findings: a finding does not specify what a service must tolerate. `unused` receives the
+    location of each other scenario of the plans, with the reason why it is left out.
     """
+    unused = {} if unused is None else unused
     root = project.root.absolute()
     build = Build(Inputs(str(root)), None, project.config)
     others = (os.path.relpath(path.absolute(), root) for path in _plan_files(project))
@@ -102,15 +111,22 @@ def load_base_scenarios(
         base
         for path in plans
         if path in models
-        for base in _PlanLoader(facts, models[path]).base_scenarios(backend)
+        for base in _PlanLoader(facts, models[path]).base_scenarios(backend, unused)
     ]
-    bases = [base for base in bases if base.target_load.workloads] or bases
+    loaded = [base for base in bases if base.target_load.workloads] or bases
+    checked = [base for base in loaded if base.has_checks] or loaded
+    for base in bases:
+        if not any(each.location == base.location for each in checked):
+            is_loaded = any(each is base for each in loaded)
+            omitted = "; ".join(f"`{e.text}`: {e.reason}" for e in base.notes if not e.is_checked)
+            no_checks = f"it has no invariant{f' ({omitted})' if omitted else ''}"
+            unused[base.location] = no_checks if is_loaded else _NO_LOAD
     variants = collect_cluster_variants(authored, trees, sources)
     services = (e for plan in authored for e in plan.declarations if isinstance(e, m.Service))
     params = frozenset(name for service in services for name, _ in service.params)
     return [
         replace(base, variants=tuple(apply_cluster_variants(base, variants)), known_params=params)
-        for base in [base for base in bases if base.has_checks] or bases
+        for base in checked
     ]
 
 
@@ -140,20 +156,27 @@ class _PlanLoader:
         self._config = facts.build.config.hunt
         self._file = facts.build.project.load(plan.path)
 
-    def base_scenarios(self, backend: str) -> Iterator[BaseScenario]:
+    def base_scenarios(self, backend: str, unused: dict[str, str]) -> Iterator[BaseScenario]:
         nodes = [each for each in self._file.tree.declarations if isinstance(each, n.Scenario)]
         for index, (node, scenario) in enumerate(zip(nodes, self._plan.scenarios, strict=True)):
+            location = f"{self._plan.path}:{node.span.line}"
             excluded = backend in dict(scenario.skip_on)
             if excluded or backend not in (scenario.only_on or (backend,)):
+                unused[location] = f"it does not run on {backend}"
                 continue
             has_load = any(isinstance(each, n.Run) for each in node.body)
             if not has_load and not is_stack(clusters_of(self._plan, scenario)):
+                unused[location] = _NO_LOAD
                 continue
+            unused[location] = "the values of its cases are not literals"
+            bases = []
             for plain, plan in self._expand(node, scenario):
+                unused[location] = "it has no cluster"
                 loaded = plain if has_load else _with_idle_period(plain)
-                base = self._base_scenario(loaded, plan, plan.scenarios[index])
-                if base.fault_models:
-                    yield base
+                bases.append(self._base_scenario(loaded, plan, plan.scenarios[index]))
+            if bases := [base for base in bases if base.fault_models]:
+                del unused[location]
+                yield from bases
 
     def _expand(
         self, node: n.Scenario, scenario: m.Scenario
@@ -196,6 +219,9 @@ class _PlanLoader:
         workloads = list(_workloads(plan, scenario))
         header = self._file.tree.header.body if self._file.tree.header else ()
         paths = {each.span.path for each in (node, *invariants)}
+        sources = {path: self._facts.sources[path] for path in paths}
+        kept = [e for s in steps.steps for e in (s.invariants if isinstance(s, Load) else (s,))]
+        notes = explain_checks(node, (*invariants, *kept), SyntaxPrinter(sources), has_faults)
         return BaseScenario(
             plan=plan.path,
             line=node.span.line,
@@ -235,7 +261,10 @@ class _PlanLoader:
             own_schedule=tuple(self._own_schedule(target)),
             upgrades=upgrade_entry(target),
             inferred_checks=frozenset(steps.inferred_checks),
-            sources={path: self._facts.sources[path] for path in paths},
+            sources=sources,
+            has_faults=has_faults,
+            planned_workloads=tuple(e for e in declarations if isinstance(e, n.Workload)),
+            notes=tuple(notes),
         )
 
     def _own_schedule(self, run: n.Run) -> Iterator[ScheduledFault]:
@@ -299,6 +328,7 @@ class _Steps:
         self._invariants = invariants
         self._has_faults = has_faults
         self._in_stack = in_stack
+        self._is_guess = not any(map(is_declared, walk(scenario)))
         self._variables = {each.name.id for each in scenario.body if isinstance(each, n.Let)}
 
     def add(self, statement: n.Node, *, is_target: bool) -> None:
@@ -314,11 +344,12 @@ class _Steps:
         elif is_history_check(statement) or not any(isinstance(e, Load) for e in self.steps):
             self.steps.append(statement)
         else:
-            step = self._with_recovery_time(statement)
+            declared = has_declared(statement)
+            step = statement if declared else self._with_recovery_time(statement)
             if not isinstance(step, n.Wait | n.Eventually) and _SETTLE not in self.steps:
                 self.steps.append(_SETTLE)
             self.steps.append(step)
-            if isinstance(step, n.Expect | n.Eventually):
+            if isinstance(step, n.Expect | n.Eventually) and not declared:
                 self.inferred_checks.append(step)
 
     def _load(self, run: n.Run) -> Load:
@@ -326,7 +357,7 @@ class _Steps:
             each
             for each in run.body
             if isinstance(each, n.Always | n.Never)
-            and self._has_faults
+            and (self._has_faults or each.invariant)
             and each not in self._invariants
         )
         seconds = (seconds_of(run.duration) or _DEFAULT_LOAD_SECONDS) if run.duration else None
@@ -336,6 +367,7 @@ class _Steps:
         """Adapt a statement after the load, so that the nodes have time to recover."""
         holds = holds_under_any_faults(statement, self._variables, self._has_faults)
         holds = holds or (self._in_stack and is_recovery_check(statement))
+        holds = holds and self._is_guess
         match statement:
             case n.Eventually(within=n.Name()) if holds and self._in_stack:
                 return statement
@@ -367,7 +399,8 @@ def _with_longer_bound(check: n.Node) -> n.Node:
     """Give an invariant across services the time that services need to recover from any fault."""
     assert isinstance(check, n.Expect)
     assert isinstance(check.expectation, n.ExpectAppears | n.ExpectAgrees)
-    if (seconds_of(check.expectation.within) or _MIN_RECOVERY_SECONDS) >= _MIN_RECOVERY_SECONDS:
+    seconds = seconds_of(check.expectation.within) or _MIN_RECOVERY_SECONDS
+    if check.invariant or seconds >= _MIN_RECOVERY_SECONDS:
         return check
     within = quantity(round(_MIN_RECOVERY_SECONDS), "s")
     return with_fields(check, expectation=with_fields(check.expectation, within=within))

@@ -8,7 +8,7 @@ import os
 import time
 from collections.abc import Collection, Sequence
 from contextlib import ExitStack, closing
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from random import SystemRandom
 from typing import Protocol
@@ -19,12 +19,16 @@ from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.corpus import Corpus
 from planc.hunt.finding_store import Finding, FindingStore
+from planc.hunt.overview import overview_lines
 from planc.hunt.parameter_variation import parse_ranges
-from planc.hunt.search import Budget, Search
+from planc.hunt.search import Search
 from planc.hunt.state_coverage import StateCoverage
 from planc.hunt.stats import HuntStats
 from planc.hunt.summary import markdown_report
+from planc.hunt.time_budget import Budget
 from planc.hunt.trial_executor import TrialExecutor, local_executor
+from planc.hunt.trial_result import RUN_ENDS
+from planc.hunt.unresolved_schedules import UnresolvedSchedules
 from planc.project.project import Project
 from planc.runner.pytest_supervisor import on_stop_signal
 
@@ -45,6 +49,10 @@ class HuntRequest:
     dask_address: str | None = None
     planted_bug: str | None = None
     findings_folder: Path | None = None
+    first_only: bool = False
+    plain_random: bool = False
+    started: float = field(default_factory=time.monotonic)
+    """The time on the monotonic clock from which `seconds` count."""
 
 
 @dataclass(frozen=True)
@@ -53,6 +61,8 @@ class HuntResult:
     coverage: StateCoverage
     """Includes the coverage of the corpus, if there is one."""
     report: Path
+    unresolved: Path | None = None
+    """The folder with the schedules that neither passed nor became a finding, if there are any."""
 
 
 class HuntObserver(Protocol):
@@ -76,21 +86,29 @@ class Hunt:
         plans = [
             plan for plan in request.plans if not self._store.is_finding(plan)
         ] or request.plans
-        self.bases = _select(load_base_scenarios(project, plans, request.backend), request)
+        unused: dict[str, str] = {}
+        bases = load_base_scenarios(project, plans, request.backend, unused)
+        self.bases = _select(bases, request)
+        selected = {base.location for base in self.bases}
+        for location in (base.location for base in bases if base.location not in selected):
+            unused[location] = f"its services do not have the planted bug `{request.planted_bug}`"
+        self.overview = list(overview_lines(self.bases, unused))
         self._ranges = list(parse_ranges(project.config.hunt.get("vary", {}), self.bases))
 
     def run(self, observer: HuntObserver) -> HuntResult:
-        stats = self._search(observer)
+        unresolved = UnresolvedSchedules(self._project.reports(None) / "hunted" / "unresolved")
+        stats = self._search(observer, unresolved)
         if self._corpus is not None:
             self._corpus.add(self._request.seed, stats)
         coverage = self._corpus.coverage if self._corpus else stats.coverage
         report = self._project.reports(None) / "hunt.md"
         write_atomically(
-            report, markdown_report(stats, coverage, self.bases, self._request.command)
+            report,
+            markdown_report(stats, coverage, self.bases, self._request.command, self.overview),
         )
-        return HuntResult(stats, coverage, report)
+        return HuntResult(stats, coverage, report, unresolved.folder if unresolved.counts else None)
 
-    def _search(self, observer: HuntObserver) -> HuntStats:
+    def _search(self, observer: HuntObserver, unresolved: UnresolvedSchedules) -> HuntStats:
         request = self._request
         with ExitStack() as stack:
             # The reports of findings are always produced on this host.
@@ -104,22 +122,32 @@ class Hunt:
                 remote = DaskTrialExecutor(self._project, request.dask_address, request.backend)
                 executor = stack.enter_context(closing(remote))
                 workers = remote.threads
-            deadline = None
-            if request.seconds is not None or request.schedules is None:
-                deadline = time.monotonic() + (request.seconds or DEFAULT_SECONDS)
+            seconds = request.seconds or (None if request.schedules else DEFAULT_SECONDS)
+            budget = Budget(request.schedules, seconds, request.started, request.backend == "sim")
             stack.enter_context(on_stop_signal(executor.stop))
             search = Search(
-                self.bases, executor, self._store, request.seed, request.planted_bug, self._ranges
+                self.bases,
+                executor,
+                self._store,
+                request.seed,
+                request.planted_bug,
+                self._ranges,
+                budget,
+                unresolved,
             )
+            search.generator.is_plain = request.plain_random
             search.stats.known_states = frozenset(
                 self._corpus.coverage.states if self._corpus else ()
             )
-            return search.run(
-                request.workers or workers,
-                Budget(request.schedules, deadline),
-                observer.tick,
-                lambda finding: observer.found(finding, local.write_report(finding)),
-            )
+
+            def report(finding: Finding) -> None:
+                page = None
+                if budget.has_time(finding.result.seconds) and finding.violation.text != RUN_ENDS:
+                    page = local.write_report(finding, lambda _: not budget.has_time(0.0))
+                observer.found(finding, page)
+
+            workers = request.workers or workers
+            return search.run(workers, observer.tick, report, first_only=request.first_only)
 
 
 def unused_seed(used: Collection[int]) -> int:

@@ -63,12 +63,12 @@ def _shrink(
             trial = trial_from_run(base, summary, read_events(folder), request.plant)
             if trial is None:
                 return "not shrunk: a fault was injected before the load started"
-            violations = confirmer.run(trial, None).violations
+            result = confirmer.run(trial, None)
         except InvalidTrialError as error:
             return f"not shrunk: {error}"
-        if violations:
-            if path := confirmer.known_finding(trial, violations[0]):
-                return f"found before: {path}"
-            if finding := confirmer.confirm(trial, violations[0]):
-                return f"shrunk: {finding.plan.path}"
+        for violation in result.violations[:1]:
+            for plan, _ in confirmer.store.earlier_findings(trial, violation, own=True):
+                if confirmer.recheck(trial, plan, violation):
+                    return f"found before: {plan.path}"
+            return f"shrunk: {confirmer.confirm(trial, result, violation).plan.path}"
     return "not shrunk: the failure does not reproduce with the faults at fixed times"

@@ -1,88 +1,258 @@
-"""Confirmation step of `planc hunt`, which shrinks a failing fault schedule, replays it, and saves
-it if the failure reproduces.
+"""Confirmation step of `planc hunt`, which saves a failure, shrinks it, and runs its controls.
+
+The failure is saved before anything else, so that no interruption can lose it. Each later step
+improves that finding if there is time.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import suppress
-from dataclasses import dataclass
-from functools import cache
+from dataclasses import dataclass, replace
 
 from planc.hunt.finding_store import Finding, FindingStore
+from planc.hunt.parameter_variation import with_planned_clients
 from planc.hunt.shrinker import isolate_faults, shrink
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
-from planc.hunt.trial_result import TrialResult, TrialViolation
+from planc.hunt.trial_result import NOT_STARTED, RUN_ENDS, TrialResult, TrialViolation
+from planc.hunt.unclaimed_faults import unclaimed_needs
 
+Run = Callable[[Trial, PlanFile | None], TrialResult]
+"""See `TrialExecutor.run`."""
 REPLAYS = 10
-"""On `sim`, all replays must fail. On real servers they measure the rate, and one is enough."""
+"""On real servers, the replays measure how often a finding fails."""
+_SIM_REPLAYS = 3
+"""On `sim`, they only expose a service that is not deterministic."""
 _REAL_SHRINK_RUNS = 12
 """The limit on shrinking runs on real servers, where each run takes real time."""
 _REAL_RECHECKS = 3
 _STACK_SHRINK_RUNS, _STACK_REPLAYS = 7, 3
 """The limits for a real stack, which is slow to start. Replays continue until one has failed."""
+_RUNAWAY_SHRINK_RUNS = 5
+"""Each failing run of a livelock spends the whole budget of a run."""
+_CONTROL_RUNS = 3
+"""A bug that depends on timing may not show in the first run without the planted bug."""
+_UNFINISHED = ("interrupted", NOT_STARTED)
+_NOT_SHRUNK = "It is not shrunk, because the hunt ended."
 
 
 @dataclass(frozen=True)
 class Confirmer:
-    run: Callable[[Trial, PlanFile | None], TrialResult]
-    """See `TrialExecutor.run`."""
+    run: Run
     store: FindingStore
     deterministic: bool
     """Whether the same plan always gives the same run."""
+    has_time: Callable[[float], bool] = lambda seconds: True
 
-    def known_finding(self, trial: Trial, violation: TrialViolation) -> str | None:
-        """Return the path of a saved finding that still reproduces the violation."""
-        attempts = range(1 if self.deterministic else _REAL_RECHECKS)
-        for plan in self.store.earlier_findings(trial, violation):
-            # An edit may have broken the saved plan. `planc check` reports that.
-            with suppress(InvalidTrialError):
-                if any(self.run(trial, plan).reproduced(violation) for _ in attempts):
-                    return plan.path
+    def recheck(
+        self, trial: Trial, plan: PlanFile, violation: TrialViolation
+    ) -> TrialViolation | None:
+        """Replay a saved finding, and return its violation of the same check if it still fails."""
+        # An edit may have broken the saved plan. `planc check` reports that.
+        with suppress(InvalidTrialError):
+            for _ in range(1 if self.deterministic else _REAL_RECHECKS):
+                for each in self.run(trial, plan).violations:
+                    if each.key == violation.key:
+                        return each
         return None
 
-    def confirm(self, trial: Trial, violation: TrialViolation) -> Finding | None:
-        """Shrink a failure and save it. Return None if it does not reproduce."""
-        is_inferred = violation.check in trial.base.inferred_checks
-        limit = _STACK_SHRINK_RUNS if trial.base.is_stack else _REAL_SHRINK_RUNS
+    def confirm(
+        self, trial: Trial, result: TrialResult, violation: TrialViolation, remark: str = ""
+    ) -> Finding:
+        """Save a failed trial as a finding that is as small and as well tested as time allows."""
+        return _Confirmation(self, trial, result, violation, remark).finish()
 
-        @cache
-        def fails(candidate: Trial) -> bool:
-            if not self.deterministic and fails.cache_info().misses > limit:
-                return False
-            if is_inferred and len(candidate.operator_actions) < len(trial.operator_actions):
-                # Nodes may legitimately disagree after an incomplete operator procedure.
-                return False
-            try:
-                return bool(self.run(candidate, None).reproduced(violation))
-            except InvalidTrialError:
-                return False
 
-        if trial.base.is_stack and not self.deterministic:
-            smaller = isolate_faults(trial, fails)
+class _ShrinkingEndedError(Exception):
+    """No more shrinking runs may start."""
+
+
+class _Confirmation:
+    def __init__(
+        self,
+        confirmer: Confirmer,
+        trial: Trial,
+        result: TrialResult,
+        violation: TrialViolation,
+        remark: str,
+    ) -> None:
+        self._confirmer = confirmer
+        self._store = confirmer.store
+        self._original = trial, result
+        self._violation = violation
+        self._remark = remark
+        self._trial, self._result = trial, result
+        """The smallest trial that has failed so far."""
+        self._consequences = result.violations
+        self._outcomes: dict[Trial, bool] = {}
+        self._is_real_stack = trial.base.is_stack and not confirmer.deterministic
+        self._is_cut_short = False
+        self._catches = False
+
+    def finish(self) -> Finding:
+        draft = self._format([_NOT_SHRUNK])
+        self._store.save(draft)
+        if self._violation.text == RUN_ENDS:
+            self._is_cut_short = True
+            notes = ["It is neither shrunk nor replayed, because each run would take as long."]
         else:
-            smaller = shrink(trial, fails, violation.check)
-        for candidate in dict.fromkeys((smaller, trial)):
-            if (finding := self._replay(candidate, violation)) is not None:
-                self.store.save(finding)
-                return finding
-        return None
+            notes = [*self._shrink()]
+            notes += self._control_without_bug()
+            notes += self._control_without_faults()
+            notes += self._describe_replays()
+        finding = self._format(notes, draft)
+        self._store.save(finding, replacing=draft)
+        return finding
 
-    def _replay(self, trial: Trial, violation: TrialViolation) -> Finding | None:
-        path = self.store.reserve_path(trial, violation)
-        draft = self.store.format(trial, violation, path)
-        failures: list[TrialResult] = []
-        enough = _STACK_REPLAYS if trial.base.is_stack and not self.deterministic else REPLAYS
-        runs = 0
-        while runs < (enough if failures else REPLAYS):
-            runs += 1
-            if (result := self.run(trial, draft.plan)).reproduced(violation):
-                failures.append(result)
-            elif self.deterministic:
-                return None
-        if not failures:
-            return None
-        # The finding describes the shrunk schedule, not the original one.
-        violation = failures[0].reproduced(violation) or violation
-        rate = [] if self.deterministic else [f"It failed in {len(failures)} of {runs} runs."]
-        return self.store.format(trial, violation, path, [*failures[0].timeline, *rate])
+    def _format(self, notes: list[str], draft: Finding | None = None) -> Finding:
+        trial, result = self._trial, self._result
+        violation = result.reproduced(self._violation) or self._violation
+        if needs := unclaimed_needs(trial, result):
+            notes = [f"It needs {needs}, which the plans do not claim to tolerate.", *notes]
+        notes = [*notes, self._remark] if self._remark else notes
+        path = self._store.reserve_path(trial, violation, draft)
+        details = (*violation.evidence, *result.timeline, *notes)
+        return replace(
+            self._store.format(trial, violation, path, details, catches=self._catches),
+            result=replace(result, violations=self._consequences),
+            is_shrunk=not self._is_cut_short,
+        )
+
+    # --- shrinking --------------------------------------------------------------------------------
+
+    def _shrink(self) -> Iterator[str]:
+        trial = self._trial
+        with suppress(_ShrinkingEndedError):
+            if self._is_real_stack or self._violation.is_runaway:
+                isolate_faults(trial, self._fails)
+            else:
+                real_time = not self._confirmer.deterministic
+                shrink(trial, self._fails, self._violation.check, real_time=real_time)
+        if with_planned_clients(self._trial.base) != self._trial.base and not self._is_cut_short:
+            yield "It is not fully shrunk: it failed only with more clients than the plan has."
+        elif self._is_cut_short and self._trial == trial:
+            yield _NOT_SHRUNK
+        elif self._is_cut_short:
+            yield "It is not fully shrunk, because the hunt ended."
+
+    def _shrink_limit(self) -> float:
+        if self._violation.is_runaway:
+            return _RUNAWAY_SHRINK_RUNS
+        if self._confirmer.deterministic:
+            return float("inf")
+        return _STACK_SHRINK_RUNS if self._is_real_stack else _REAL_SHRINK_RUNS
+
+    def _fails(self, candidate: Trial) -> bool:
+        if candidate in self._outcomes:
+            return self._outcomes[candidate]
+        original = self._original[0]
+        is_inferred = self._violation.check in original.base.inferred_checks
+        if is_inferred and len(candidate.operator_actions) < len(original.operator_actions):
+            # Nodes may legitimately disagree after an incomplete operator procedure.
+            return False
+        if len(self._outcomes) >= self._shrink_limit():
+            raise _ShrinkingEndedError
+        # One replay, the controls and the report matter more than a smaller schedule.
+        result = self._attempt(candidate, None, reserve=3 + bool(original.planted_bug))
+        if result.verdict in _UNFINISHED:
+            self._is_cut_short = True
+            raise _ShrinkingEndedError
+        within_limit = result.excess_down <= self._result.excess_down
+        fails = self._outcomes[candidate] = within_limit and self._reproduces(result)
+        if fails:
+            if _check_count(candidate) == _check_count(original):
+                self._consequences = result.violations
+            self._trial, self._result = candidate, result
+        return fails
+
+    def _reproduces(self, result: TrialResult) -> bool:
+        return result.reproduced(self._violation) is not None
+
+    def _attempt(self, trial: Trial, plan: PlanFile | None, reserve: int = 0) -> TrialResult:
+        if not self._confirmer.has_time(self._result.seconds * (1 + reserve)):
+            return TrialResult(NOT_STARTED)
+        try:
+            return self._confirmer.run(trial, plan)
+        except InvalidTrialError as error:
+            return TrialResult("error", reason=str(error))
+
+    def _run_as_finding(self, trial: Trial, reserve: int = 0) -> TrialResult:
+        return self._attempt(trial, self._store.unsaved(trial), reserve)
+
+    # --- replays ----------------------------------------------------------------------------------
+
+    def _replay(self, count: int, reserve: int = 0) -> list[bool]:
+        """Return for each replay that could finish whether it failed."""
+        outcomes: list[bool] = []
+        while len(outcomes) < count:
+            if (result := self._run_as_finding(self._trial, reserve)).verdict in _UNFINISHED:
+                break
+            outcomes.append(self._reproduces(result))
+        return outcomes
+
+    def _describe_replays(self) -> Iterator[str]:
+        enough = _STACK_REPLAYS if self._is_real_stack else REPLAYS
+        enough = _SIM_REPLAYS if self._confirmer.deterministic else enough
+        enough = 1 if self._violation.is_runaway else enough
+        outcomes = self._replay(1)
+        outcomes += self._replay(enough - 1, reserve=1) if outcomes else []
+        while outcomes and not any(outcomes) and len(outcomes) < min(REPLAYS, 4 * enough):
+            if not (more := self._replay(1)):
+                break
+            outcomes += more
+        if not outcomes:
+            yield "It was not replayed, because the hunt ended."
+        elif not any(outcomes):
+            if self._trial.schedule != self._original[0].schedule:
+                # The smaller schedule has failed only by luck.
+                (self._trial, self._result), self._is_cut_short = self._original, True
+                self._catches = False
+                yield "This is the original schedule. The other results are those of a smaller one."
+            yield f"It failed once, but in none of {len(outcomes)} replays."
+        elif not (all(outcomes) and self._confirmer.deterministic):
+            yield f"It failed in {sum(outcomes)} of {len(outcomes)} runs."
+
+    # --- controls ---------------------------------------------------------------------------------
+
+    def _control_without_bug(self) -> Iterator[str]:
+        trial, bug = self._trial, self._trial.planted_bug
+        if bug is None:
+            return
+        is_slow = self._is_real_stack or self._violation.is_runaway
+        verdicts = []
+        for offset in range(1 if is_slow else _CONTROL_RUNS):
+            control = replace(trial, planted_bug=None, seed=trial.seed + offset)
+            result = self._run_as_finding(control, reserve=2 if offset else 0)
+            if same := [each for each in result.violations if each.key == self._violation.key]:
+                self._trial, self._result, self._violation = control, result, same[0]
+                yield f"Control: it also fails without the planted bug `{bug}`."
+                return
+            verdicts.append(result.verdict)
+        self._catches = "passed" in verdicts and "failed" not in verdicts
+        if self._catches:
+            yield f"Control: it passes without the planted bug `{bug}`."
+        else:
+            verdict = "failed" if "failed" in verdicts else verdicts[0]
+            yield f"Control: without the planted bug `{bug}`, {_describe_verdict(verdict)}."
+
+    def _control_without_faults(self) -> Iterator[str]:
+        trial = self._trial
+        if trial.schedule != trial.operator_actions:
+            control = replace(trial, schedule=trial.operator_actions)
+            result = self._run_as_finding(control)
+            if not self._reproduces(result):
+                yield f"Control: without faults, {_describe_verdict(result.verdict)}."
+                return
+            self._trial, self._result = control, result
+        yield "Control: it also fails without any fault."
+
+
+def _describe_verdict(verdict: str) -> str:
+    if verdict in _UNFINISHED:
+        return "it was not run, because the hunt ended"
+    descriptions = {"passed": "it passes", "failed": "it fails in another way"}
+    return descriptions.get(verdict, "the run is inconclusive")
+
+
+def _check_count(trial: Trial) -> int:
+    return len(trial.invariants) + len(trial.base.steps)

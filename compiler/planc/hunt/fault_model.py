@@ -1,18 +1,19 @@
 """Inference of the faults that each cluster must tolerate, which are those that `planc hunt` may
 inject.
 
-A finding must be a bug, so a hunt injects only faults that the services are meant to tolerate.
+A finding should be a bug, so a hunt starts with the faults that the services are meant to tolerate.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from planc import model as m
 from planc.errors import UsageError, suggestion
+from planc_vocabulary.hunt_faults import DELAY_KINDS, GENERATED_KINDS, KINDS_BY_NAME
 
 RELATED_KINDS = (
     ("crash", "restart", "stop"),
@@ -21,30 +22,6 @@ RELATED_KINDS = (
     ("duplicate", "reorder"),
 )
 """A service that must tolerate one fault of a group must tolerate the others."""
-DELAY_KINDS = frozenset(
-    {
-        "pause",
-        "partition",
-        "partition_one_way",
-        "isolate",
-        "bridge",
-        "slow",
-        "drop",
-        "cut",
-        "slow_disk",
-    }
-)
-"""Faults that any network, disk or scheduler causes. They destroy no state, so every service must
-tolerate them."""
-GENERATED_KINDS = DELAY_KINDS | {
-    "crash",
-    "restart",
-    "lose_unsynced",
-    "skew",
-    "duplicate",
-    "reorder",
-}
-"""The faults that strategies can generate."""
 DOWN_KINDS = ("crash", "restart", "lose_unsynced", "stop")
 """Faults in which a node loses its memory."""
 _MIN_TIME_SCALE, _MAX_TIME_SCALE = 0.1, 10.0
@@ -74,7 +51,7 @@ class FaultModel:
     roles: tuple[str, ...]
     tolerated: FaultKinds
     configured_max_down: int | None = None
-    """The value of `hunt.down` in planc.yaml."""
+    """The value of `hunt.down` in planc.yaml, or else of `with N down`."""
     neighbours: tuple[str, ...] = ()
     """The nodes of the scenario's other clusters."""
     time_scales: tuple[int, ...] = (1000,)
@@ -86,6 +63,20 @@ class FaultModel:
     """Whether the cluster is a service of a stack, which has its own kind of schedule."""
     dependencies: tuple[str, ...] = ()
     """The clusters of the stack that it connects to."""
+    origin: str = "a guess from the plans; declare them with `tolerates`"
+    unclaimed: frozenset[str] = frozenset()
+    """The faults to try after the tolerated ones. There are none unless those are a guess."""
+
+    def with_kind(self, kind: str, *, alone: bool = False) -> FaultModel:
+        """Return the model for a trial with an unclaimed fault. A power cut may hit all nodes."""
+        if kind not in self.unclaimed:
+            return self
+        added = FaultKinds(frozenset({kind}), frozenset({kind}) & {"lose_unsynced"})
+        return replace(self, tolerated=added if alone else self.tolerated | added)
+
+    def without_kinds(self, kinds: Collection[str]) -> FaultModel:
+        remaining = self.tolerated.kinds.difference(kinds)
+        return replace(self, tolerated=replace(self.tolerated, kinds=remaining))
 
     @property
     def has_leader(self) -> bool:
@@ -134,19 +125,19 @@ def build_fault_models(
     time_scales = _time_scales(plan, scenario, clusters)
     for cluster in clusters:
         services = list(services_of(plan, [cluster]))
-        tolerated, *others = (infer_tolerated(tested.get(e.key, FaultKinds())) for e in services)
+        tolerated, *others = (_tolerated_by(e, tested, cluster, in_stack) for e in services)
         for other in others:
             tolerated &= other
-        if in_stack:
-            # Every deployment restarts a service.
-            tolerated |= FaultKinds(frozenset({"restart"}))
         tolerated = _apply_config(tolerated, config.get("faults", ()), config.get("without", ()))
-        yield FaultModel(
+        declared = [each.tolerates for each in services if each.tolerates]
+        limits = [each.down for each in declared if each.down is not None]
+        down = config.get("down")
+        model = FaultModel(
             cluster=cluster.name,
             nodes=nodes[cluster.name],
             roles=tuple(dict.fromkeys(role for each in services for role in each.role_names())),
             tolerated=tolerated if cluster.counted else FaultKinds(),
-            configured_max_down=config.get("down"),
+            configured_max_down=min(limits, default=None) if down is None else down,
             neighbours=tuple(
                 node for name in nodes if name != cluster.name for node in nodes[name]
             ),
@@ -155,6 +146,35 @@ def build_fault_models(
             in_stack=in_stack,
             dependencies=tuple(dict.fromkeys(_dependencies(plan, cluster))),
         )
+        if not cluster.counted:
+            yield replace(model, origin="its size is not known at compile time")
+        elif config.get("faults"):
+            yield replace(model, origin="`hunt.faults` in planc.yaml")
+        elif declared:
+            yield replace(model, origin="declared")
+        else:
+            yield replace(model, unclaimed=_unclaimed(model, config.get("without", ())))
+
+
+def _tolerated_by(
+    service: m.Service, tested: Mapping[str, FaultKinds], cluster: m.Cluster, in_stack: bool
+) -> FaultKinds:
+    if declared := service.tolerates:
+        kinds = frozenset(declared.kinds)
+        all_may_be_down = (declared.down or 0) >= len(cluster.node_names)
+        return FaultKinds(kinds, kinds.intersection(DOWN_KINDS if all_may_be_down else ()))
+    inferred = infer_tolerated(tested.get(service.key, FaultKinds()))
+    # Every deployment restarts a service.
+    return inferred | FaultKinds(frozenset({"restart"})) if in_stack else inferred
+
+
+def _unclaimed(model: FaultModel, without: Collection[str]) -> frozenset[str]:
+    kinds = {"crash", "skew", "lose_unsynced"} - model.tolerated.kinds
+    if model.configured_max_down is None and model.max_down < len(model.nodes):
+        kinds.add("lose_unsynced")
+    if "crash" in without or not model.max_down:
+        kinds -= {"crash", "lose_unsynced"}
+    return frozenset(kinds.difference(KINDS_BY_NAME[name] for name in without))
 
 
 def is_stack(clusters: Sequence[m.Cluster]) -> bool:
@@ -225,7 +245,7 @@ def _apply_config(
     tolerated: FaultKinds, only: Collection[str], without: Collection[str]
 ) -> FaultKinds:
     """Apply `hunt.faults` and `hunt.without`. Raise UsageError for an unknown fault name."""
-    known = {kind.replace("_", " "): kind for kind in GENERATED_KINDS}
+    known = KINDS_BY_NAME
     for name in (*only, *without):
         if name not in known:
             raise UsageError(

@@ -5,15 +5,16 @@ from __future__ import annotations
 import os
 import re
 import textwrap
+import threading
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from planc.atomic_write import write_atomically
 from planc.errors import UsageError
 from planc.hunt.plan_printer import FINDING_TITLE_PREFIX, fault_keywords, print_plan
 from planc.hunt.trial import PlanFile, Trial
-from planc.hunt.trial_result import TrialViolation
+from planc.hunt.trial_result import TrialResult, TrialViolation
 from planc.pipeline.lint_driver import lint_files
 from planc.project.lint_selection import selection_of
 from planc.project.project import Project
@@ -30,11 +31,15 @@ _COMMENT_WIDTH = 96
 
 @dataclass(frozen=True)
 class Finding:
-    """A shrunk trial that reproducibly causes a violation."""
+    """A trial that causes a violation, and the plan in which it is saved."""
 
     plan: PlanFile
     violation: TrialViolation
     trial: Trial
+    details: tuple[str, ...] = ()
+    """The timeline, and the results of the controls and replays."""
+    result: TrialResult = field(default_factory=lambda: TrialResult("failed"))
+    is_shrunk: bool = True
 
 
 class FindingStore:
@@ -49,7 +54,9 @@ class FindingStore:
         default = self._root / project.config.plans / DEFAULT_FOLDER
         self._folder = Path(os.path.abspath(folder)) if folder else default
         self._command = command
-        self._reserved: set[Path] = set()
+        self._written: set[Path] = set()
+        """Every path that this hunt has used, including those of drafts that it has replaced."""
+        self._lock = threading.Lock()
         if not self._folder.is_relative_to(self._root):
             raise UsageError(
                 f"`{folder}` is outside the project", "choose a folder inside the project"
@@ -59,58 +66,83 @@ class FindingStore:
         header = self._read(self._root / plan)[1].header
         return header is not None and _literal(header.title).startswith(FINDING_TITLE_PREFIX)
 
-    def earlier_findings(self, trial: Trial, violation: TrialViolation) -> Iterator[PlanFile]:
-        """Yield the saved findings that use the same library and record the same violation."""
+    def earlier_findings(
+        self, trial: Trial, violation: TrialViolation, *, own: bool = False
+    ) -> Iterator[tuple[PlanFile, n.File]]:
+        """Yield the findings of earlier hunts that use the same library and violate the check.
+
+        With `own`, those of this store are included.
+        """
         libraries = {bundled_libraries.written(use.path) for use in trial.base.uses[:1]}
-        for path in sorted(self._folder_for(trial).glob("*.plan")):
-            plan, tree = self._read(path)
+        with self._lock:
+            paths = set(self._folder_for(trial).glob("*.plan")) - (set() if own else self._written)
+        for plan, tree in map(self._read, sorted(paths)):
             used = {_literal(each.path) for each in tree.declarations if isinstance(each, n.Use)}
             # The comment is wrapped at arbitrary points, so white space is ignored.
             comments = "".join(each.text.removeprefix("#") for each in tree.comments)
             recorded = "".join(comments.split()).startswith("".join(_headline(violation).split()))
             if recorded and libraries <= used:
-                yield plan
+                yield plan, tree
 
-    def reserve_path(self, trial: Trial, violation: TrialViolation) -> str:
-        """Return an unused path that is named after the violation and the faults."""
+    def reserve_path(
+        self, trial: Trial, violation: TrialViolation, draft: Finding | None = None
+    ) -> str:
+        """Return a path that is named after the violation and the faults, and is not in use except
+        by the draft of the same finding.
+        """
+        own = self._root / draft.plan.path if draft else None
         keywords = fault_keywords(trial)
         words = " ".join([_subject(violation), *(["after", *keywords] if keywords else [])])
         words = re.sub(r"[^a-z0-9]+", " ", words.lower())
         name = "_".join(textwrap.shorten(words, _MAX_NAME_LENGTH, placeholder="").split())
         name, folder = name or "finding", self._folder_for(trial)
         number, path = 1, folder / f"{name}.plan"
-        while path.exists() or path in self._reserved:
-            number += 1
-            path = folder / f"{name}_{number}.plan"
-        self._reserved.add(path)
+        with self._lock:
+            while path != own and (path in self._written or path.exists()):
+                number += 1
+                path = folder / f"{name}_{number}.plan"
+            self._written.add(path)
         return path.relative_to(self._root).as_posix()
 
+    def unsaved(self, trial: Trial) -> PlanFile:
+        """Return the plan with which a trial is replayed, in the folder of its finding."""
+        path = (self._folder_for(trial) / "replay.plan").relative_to(self._root).as_posix()
+        return PlanFile(path, print_plan(trial))
+
     def format(
-        self, trial: Trial, violation: TrialViolation, path: str, details: Sequence[str] = ()
+        self,
+        trial: Trial,
+        violation: TrialViolation,
+        path: str,
+        details: Sequence[str] = (),
+        *,
+        catches: bool = True,
     ) -> Finding:
         """Return a finding whose plan is formatted and passes lint. `details` are comment lines."""
         on = "" if self._backend == self._project.config.backend else f" --on {self._backend}"
         plant = f" --plant {trial.planted_bug}" if trial.planted_bug else ""
         comments = [
             *textwrap.wrap(f"{_headline(violation)} {violation.measured}", _COMMENT_WIDTH),
-            *details,
+            *(line for each in details for line in _wrap(each)),
             f"Found by: {self._command}",
             f"Replay with: planc run {path}{on}{plant}",
         ]
         keywords = fault_keywords(trial)
         title = _subject(violation) + (f" through {' and '.join(keywords)}" if keywords else "")
         allowed = [("fixed-seed", "a schedule that was found, kept as it was")]
-        text = print_plan(trial, comments, allowed, title)
+        text = print_plan(trial, comments, allowed, title, catches=catches)
         if rules := self._violated_lint_rules(path, text):
             allowed += [(rule, "as it was found") for rule in rules]
-            text = print_plan(trial, comments, allowed, title)
-        return Finding(PlanFile(path, text), violation, trial)
+            text = print_plan(trial, comments, allowed, title, catches=catches)
+        return Finding(PlanFile(path, text), violation, trial, tuple(details))
 
-    def save(self, finding: Finding) -> None:
+    def save(self, finding: Finding, replacing: Finding | None = None) -> None:
         path = self._root / finding.plan.path
         try:
             path.parent.mkdir(parents=True, exist_ok=True)
             write_atomically(path, finding.plan.text)
+            if replacing is not None and replacing.plan.path != finding.plan.path:
+                (self._root / replacing.plan.path).unlink(missing_ok=True)
         except OSError as error:
             raise UsageError(f"cannot write `{finding.plan.path}`: {error.strerror}") from error
 
@@ -131,12 +163,16 @@ class FindingStore:
         return sorted({each.code for each in linted.found})
 
 
+def _wrap(line: str) -> list[str]:
+    return textwrap.wrap(line, _COMMENT_WIDTH, subsequent_indent=" " * 10, break_on_hyphens=False)
+
+
 def _literal(string: n.Text) -> str:
     return "".join(part for part in string.parts if isinstance(part, str))
 
 
 def _subject(violation: TrialViolation) -> str:
-    return violation.text.removeprefix("expect ")
+    return violation.text.removeprefix("invariant ").removeprefix("expect ")
 
 
 def _headline(violation: TrialViolation) -> str:

@@ -1,9 +1,9 @@
 """Collector of the `always` and `never` invariants in a project's plans, so that `planc hunt` can
 check them on every cluster of the same services.
 
-An `always` or `never` statement is a service invariant if its scenario has faults and it refers to
-nothing but one cluster. A hunt checks it on every cluster of the same services. For example, a load
-that was written to detect lost writes then also detects two leaders in one term.
+An `always` or `never` is a service invariant if it is declared or its scenario has faults,
+and it refers to nothing but one cluster. A hunt checks it on every cluster of the same services.
+For example, a load that was written to detect lost writes then also detects two leaders in a term.
 """
 
 from __future__ import annotations
@@ -32,11 +32,10 @@ class ServiceInvariants:
                 if isinstance(node, n.Always | n.Never)
             }
             for scenario in plan.scenarios:
-                if not faults_of(plan, scenario):
-                    continue
+                has_faults = bool(faults_of(plan, scenario))
                 clusters = {cluster.key: cluster for cluster in clusters_of(plan, scenario)}
                 for key, span, references in _single_cluster_invariants(scenario):
-                    if key in clusters:
+                    if key in clusters and (has_faults or statements[span].invariant):
                         template = _with_placeholder(statements[span], references)
                         self._by_services[frozenset(clusters[key].node_services)][template] = None
 

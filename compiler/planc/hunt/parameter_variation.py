@@ -58,6 +58,29 @@ def scale_workloads(
     return _edit_declarations(base, edit)
 
 
+def with_planned_clients(base: BaseScenario) -> BaseScenario:
+    """Undo any increase in the number of clients."""
+    planned = {each.name.id: each for each in base.planned_workloads}
+
+    def clients(workload: n.Workload) -> n.Setting | None:
+        settings = (each for each in workload.body if isinstance(each, n.Setting))
+        return next((each for each in settings if each.word == "clients"), None)
+
+    def count(value: n.Expr) -> float:
+        if isinstance(value, n.Binary):
+            return count(value.left)
+        return value.value if isinstance(value, n.Number) else 0
+
+    def edit(node: n.Node) -> n.Node:
+        if isinstance(node, n.Workload) and node.name.id in planned:
+            now, before = clients(node), clients(planned[node.name.id])
+            if now and before and count(now.arguments[0]) > count(before.arguments[0]):
+                return with_fields(node, body=tuple(before if e is now else e for e in node.body))
+        return node
+
+    return _edit_declarations(base, edit)
+
+
 def set_parameter(base: BaseScenario, parameter: str, value: Amount) -> BaseScenario:
     """Set a parameter in each cluster whose services have it."""
     clusters = {model.cluster for model in base.fault_models if parameter in model.params}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from itertools import pairwise
 
 from planc.format import format_source
@@ -24,13 +25,16 @@ def print_plan(
     comments: Sequence[str] = (),
     allowed_rules: Sequence[tuple[str, str]] = (),
     title: str = "",
+    *,
+    catches: bool = True,
 ) -> str:
     """Return the formatted plan, with `comments` as its first lines.
 
     `allowed_rules` are lint rules with their reasons. A plan with its own `title` is a different
     scenario than its base, so it does not inherit `covers`.
     """
-    return format_source("\n".join(_PlanPrinter(trial).lines(comments, allowed_rules, title)))
+    printer = _PlanPrinter(trial if catches else replace(trial, planted_bug=None))
+    return format_source("\n".join(printer.lines(comments, allowed_rules, title)))
 
 
 def fault_keywords(trial: Trial) -> list[str]:

@@ -10,7 +10,7 @@ from planc.runner.result import RunProgress
 
 Cancel = Callable[[float], bool]
 """Receives the seconds for which a run has been executing, and returns whether it must end."""
-_SIM_GRACE, _REAL_GRACE = 0.15, 60.0
+_SIM_GRACE, _REAL_GRACE = 1.0, 60.0
 """Seconds between the interrupt and the kill. Only real servers leave something to clean up."""
 
 

@@ -9,40 +9,35 @@ import time
 from collections import Counter
 from collections.abc import Callable, Sequence
 from concurrent.futures import FIRST_EXCEPTION, ThreadPoolExecutor, wait
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from random import Random
 
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.failover_measurement import Failover
 from planc.hunt.failure_confirmation import Confirmer
+from planc.hunt.failure_triage import Triage
 from planc.hunt.finding_store import Finding, FindingStore
 from planc.hunt.parameter_variation import ParameterRange
 from planc.hunt.stats import HuntStats, RunPurpose
+from planc.hunt.time_budget import Budget
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
 from planc.hunt.trial_executor import TrialExecutor
 from planc.hunt.trial_generator import TrialGenerator
-from planc.hunt.trial_result import TrialResult, TrialViolation, ViolationKey
+from planc.hunt.trial_result import (
+    NOT_STARTED,
+    RUN_ENDS,
+    TrialResult,
+    TrialViolation,
+    ViolationKey,
+)
+from planc.hunt.unclaimed_faults import unclaimed_kinds
+from planc.hunt.unresolved_schedules import UnresolvedSchedules
+from planc.syntax import nodes as n
 
 _ANY_NODE_WEIGHT = 3
 """The relative weight of a base scenario whose clients call any node."""
 _MAX_CONSECUTIVE_ERRORS = 5
 """A base scenario is excluded after this many consecutive errors or skips."""
-
-
-@dataclass(frozen=True)
-class Budget:
-    """The limits on generating new schedules. A failure that is being shrunk is always finished."""
-
-    schedules: int | None = None
-    deadline: float | None = None
-    """A time on the monotonic clock."""
-
-    def is_spent(self, schedules: int) -> bool:
-        is_late = self.deadline is not None and time.monotonic() >= self.deadline
-        return is_late or schedules == self.schedules
-
-
-UNLIMITED = Budget()
 
 
 class Search:
@@ -54,11 +49,16 @@ class Search:
         seed: int,
         planted_bug: str | None,
         ranges: Sequence[ParameterRange] = (),
+        budget: Budget | None = None,
+        unresolved: UnresolvedSchedules | None = None,
     ) -> None:
-        self.stats = HuntStats()
         deterministic = executor.backend == "sim"
+        self.budget = budget or Budget(deterministic=deterministic)
+        self.stats = HuntStats(started=self.budget.started)
         self.generator = TrialGenerator(planted_bug, ranges, self._calibrate, deterministic)
-        self._confirmer = Confirmer(self._replay, store, deterministic)
+        self._unresolved = unresolved or UnresolvedSchedules()
+        confirmer = Confirmer(self._replay, store, deterministic, self._has_time)
+        self._triage = Triage(confirmer, self.stats, self._unresolved)
         self._bases = [
             base
             for base in bases
@@ -67,28 +67,34 @@ class Search:
         Random(seed).shuffle(self._bases)
         self._executor = executor
         self._seed = seed
-        self._generated = 0
+        self._generated: Counter[bool] = Counter()
+        """The number of schedules, by whether they belong to the last stage."""
+        self._is_satisfied = False
         self._lock = threading.Lock()
         self._generator_lock = threading.Lock()
         self._consecutive_errors: Counter[str] = Counter()
-        self._claimed: set[tuple[frozenset[str], ViolationKey]] = set()
-        """The violations, by services, that have a finding or are being confirmed."""
-        self._invalid_checks: set[tuple[str, ViolationKey]] = set()
-        """The inferred checks, by base scenario, that fail without any fault."""
+        self._failed_checks: set[tuple[frozenset[str], ViolationKey]] = set()
 
     def run(
         self,
         workers: int,
-        budget: Budget,
         on_tick: Callable[[HuntStats], None],
         on_finding: Callable[[Finding], None],
+        *,
+        first_only: bool = False,
     ) -> HuntStats:
         """Search until the budget is spent or the executor is stopped."""
 
         def work() -> None:
-            while (attempt := self.run_next_trial(budget)) is not None:
-                if (finding := self.investigate(*attempt)) is not None:
+            while True:
+                if (attempt := self.run_next_trial()) is not None:
+                    self._triage.submit(*attempt)
+                for finding in self._triage.findings():
+                    self._is_satisfied = first_only
                     on_finding(finding)
+                self._is_satisfied |= first_only and bool(self.stats.known_findings)
+                if attempt is None:
+                    return
 
         with ThreadPoolExecutor(workers, "worker") as pool:
             pending = {pool.submit(work) for _ in range(workers)}
@@ -99,73 +105,64 @@ class Search:
                     for future in done:
                         future.result()
             except BaseException:
+                self._is_satisfied = True
                 self._executor.stop()
                 raise
         return self.stats
 
-    def run_next_trial(self, budget: Budget = UNLIMITED) -> tuple[Trial, TrialResult] | None:
+    def run_next_trial(self) -> tuple[Trial, TrialResult] | None:
         """Generate and run one trial. Return None when the search is over."""
-        while True:
-            try:
-                # The lock makes a schedule depend on the seed and its number, not on thread timing.
-                with self._generator_lock:
-                    bases = [e for e in self._bases if e.location not in self.stats.excluded]
-                    if budget.is_spent(self._generated) or self._executor.stops or not bases:
-                        return None
-                    self._generated += 1
-                    base = bases[self._generated % len(bases)]
-                    trial = self.generator.generate(base, Random(f"{self._seed}/{self._generated}"))
-                result = self._run(trial, None, RunPurpose.SCHEDULE)
-            except InvalidTrialError as error:
-                self._track_errors(base, TrialResult("error", reason=str(error)))
-                self.stats.last_reasons["error"] = str(error)
-            else:
-                self._track_errors(base, result)
-                return trial, result
+        if (trial := self._next_trial()) is None:
+            return None
+        try:
+            result = self._run(trial, None)
+        except InvalidTrialError as error:
+            result = TrialResult("error", reason=str(error))
+        if result.verdict == NOT_STARTED:
+            return None
+        if self._is_satisfied and result.verdict == "interrupted":
+            return None
+        if result.verdict == "skipped" and (kind := _unsupported_kind(trial, result.reason)):
+            with self._generator_lock:
+                self.stats.unsupported.setdefault(kind, result.reason)
+                self.generator.unsupported.add(kind)
+            self._record(trial, result, RunPurpose.CALIBRATION)
+            return trial, result
+        self._record(trial, result, RunPurpose.SCHEDULE)
+        self._track_errors(trial.base, result)
+        if result.verdict != "interrupted" and not any(e.is_runaway for e in result.violations):
+            self.budget.record(result.seconds)
+        if result.verdict != "passed" and not result.violations:
+            self._unresolved.add(result.verdict, trial, result.reason)
+        return trial, result
 
     def investigate(self, trial: Trial, result: TrialResult) -> Finding | None:
-        """Return the finding for a trial that caused a new violation.
+        """Examine a failed trial, and return the first new finding that it leads to."""
+        self._triage.submit(trial, result)
+        return next(iter(list(self._triage.findings())), None)
 
-        Violations that occur together are assumed to have one cause.
-        """
-        base = trial.base
-        violations = [
-            e for e in result.violations if (base.location, e.key) not in self._invalid_checks
-        ]
-        keys = {(base.services, each.key) for each in violations}
-        with self._lock:
-            if not keys or keys & self._claimed:
-                self.stats.duplicates += bool(keys)
+    def _next_trial(self) -> Trial | None:
+        # The lock makes a schedule depend on the seed and its number, not on thread timing.
+        with self._generator_lock:
+            bases = [e for e in self._bases if e.location not in self.stats.excluded]
+            total = self._generated.total()
+            if self._is_satisfied or self._executor.stops or not bases:
                 return None
-            self._claimed |= keys
-        violation = violations[0]
-        if self._fails_without_faults(trial, violation):
-            self._invalid_checks.add((base.location, violation.key))
-            self.stats.excluded[f"{base.location}: `{violation.text}`"] = (
-                "it fails without any fault"
-            )
-        elif path := self._confirmer.known_finding(trial, violation):
-            self.stats.known_findings[path] = violation.text
-            return None
-        else:
-            self.stats.shrinking.append(violation)
-            finding = self._confirmer.confirm(trial, violation)
-            self.stats.shrinking.remove(violation)
-            if finding is not None:
-                self.stats.findings.append(finding)
-                return finding
-            if not self._executor.stops:
-                self.stats.unreproduced.append(violation)
-        with self._lock:
-            self._claimed -= keys
-        return None
-
-    def _fails_without_faults(self, trial: Trial, violation: TrialViolation) -> bool:
-        """Return whether an inferred check depends on the scenario's own faults."""
-        if violation.check not in trial.base.inferred_checks:
-            return False
-        control = replace(trial, schedule=trial.operator_actions, planted_bug=None)
-        return self._replay(control, None).reproduced(violation) is not None
+            if not self.budget.allows_schedule(total):
+                return None
+            extras = [
+                (base, kind)
+                for base in (bases if self.budget.is_in_last_stage(total) else ())
+                for kind in unclaimed_kinds(base)
+                if kind not in self.generator.unsupported
+            ]
+            self._generated[bool(extras)] += 1
+            number = self._generated[bool(extras)]
+            if not extras:
+                base = bases[number % len(bases)]
+                return self.generator.generate(base, Random(f"{self._seed}/{number}"))
+            base, kind = extras[number % len(extras)]
+            return self.generator.generate(base, Random(f"{self._seed}/extra/{number}"), kind)
 
     def _track_errors(self, base: BaseScenario, result: TrialResult) -> None:
         with self._lock:
@@ -175,15 +172,67 @@ class Search:
             if errors >= _MAX_CONSECUTIVE_ERRORS:
                 self.stats.excluded[base.location] = result.reason
 
+    def _has_time(self, seconds: float) -> bool:
+        return not self._is_satisfied and self.budget.has_time(seconds)
+
     def _calibrate(self, trial: Trial) -> Failover | None:
-        return self._run(trial, None, RunPurpose.CALIBRATION).failover
+        try:
+            result = self._run(trial, None)
+        except InvalidTrialError:
+            # The schedules of this base scenario report the same error.
+            return None
+        self._record(trial, result, RunPurpose.CALIBRATION)
+        self._triage.submit(trial, result, is_schedule=False)
+        if result.verdict == "interrupted":
+            self._unresolved.add(result.verdict, trial, result.reason)
+        return result.failover
 
     def _replay(self, trial: Trial, finding: PlanFile | None) -> TrialResult:
-        return self._run(trial, finding, RunPurpose.REPLAY)
-
-    def _run(self, trial: Trial, finding: PlanFile | None, purpose: RunPurpose) -> TrialResult:
-        result = self._executor.run(trial, finding)
-        if result.verdict not in ("interrupted", "not started"):
-            with self._lock:
-                self.stats.record(result, purpose)
+        """Run a variant of a failure. If it violates a check for the first time, examine that."""
+        result = self._run(trial, finding)
+        new = self._record(trial, result, RunPurpose.REPLAY)
+        # An inferred check may fail only because shrinking has removed a step that it needs.
+        new = tuple(each for each in new if each.check not in trial.base.inferred_checks)
+        self._triage.submit(trial, replace(result, violations=new), is_schedule=False)
         return result
+
+    def _run(self, trial: Trial, finding: PlanFile | None) -> TrialResult:
+        limit, started = self.budget.silence_limit(), time.monotonic()
+        is_silent = False
+
+        def cancel(seconds: float) -> bool:
+            nonlocal is_silent
+            is_silent = seconds > limit
+            return is_silent or not self._has_time(0.0)
+
+        result = self._executor.run(trial, finding, cancel)
+        seconds = time.monotonic() - started
+        if result.verdict == "interrupted" and is_silent:
+            measured = f"its process was stopped after {limit:.0f} s without a result"
+            result = TrialResult("failed", (TrialViolation(RUN_ENDS, measured, None, "liveness"),))
+        elif result.verdict == "interrupted":
+            cause = "an interrupt" if self._executor.stops else "the time limit"
+            result = replace(result, reason=f"{cause} ended it after {seconds:.1f} s")
+        return replace(result, seconds=seconds)
+
+    def _record(
+        self, trial: Trial, result: TrialResult, purpose: RunPurpose
+    ) -> tuple[TrialViolation, ...]:
+        """Count a run, and return its violations of checks that had not failed before."""
+        services = trial.base.services
+        with self._lock:
+            if result.verdict != NOT_STARTED:
+                self.stats.record(result, purpose)
+            new = tuple(
+                e for e in result.violations if (services, e.key) not in self._failed_checks
+            )
+            self._failed_checks.update((services, each.key) for each in new)
+        return new
+
+
+def _unsupported_kind(trial: Trial, reason: str) -> str:
+    """Return the generated kind of fault because of which the backend skipped a trial, or ""."""
+    generated = (each.statements[0] for each in trial.schedule if not each.from_scenario)
+    kinds = [each.kind for each in generated if isinstance(each, n.Fault)]
+    named = (e for e in sorted(kinds, key=len, reverse=True) if e.replace("_", " ") in reason)
+    return trial.extra_kind if trial.extra_kind in kinds else next(named, "")

@@ -8,9 +8,15 @@ from functools import partial
 from random import Random
 
 from planc.hunt.fault_schedule import ScheduledFault, expected_end, round_up_to_seconds
-from planc.hunt.parameter_variation import WorkloadAmount, resize_cluster, scale_workloads
+from planc.hunt.parameter_variation import (
+    WorkloadAmount,
+    resize_cluster,
+    scale_workloads,
+    with_planned_clients,
+)
 from planc.hunt.trial import Trial
 from planc.syntax import nodes as n
+from planc.syntax.traversal import with_fields
 
 FailurePredicate = Callable[[Trial], bool]
 
@@ -20,6 +26,8 @@ _READABLE_FAULTS = 3
 """The shrinker stops trying random excerpts at this number of faults."""
 _MAX_EXCERPTS = 150
 """The number of attempts to reproduce a timing-dependent failure with fewer faults."""
+_CLIENT_SEEDS = 60
+"""The number of attempts to reproduce a failure with the plan's own number of clients."""
 _MIN_CLUSTER_SIZE = 3
 _MIN_AMOUNTS: Mapping[WorkloadAmount, int] = {"keys": 1, "clients": 2, "rate": 10, "operations": 10}
 """The smallest load that still gives a conclusive verdict after the bug is fixed."""
@@ -32,15 +40,23 @@ def isolate_faults(trial: Trial, fails: FailurePredicate) -> Trial:
 
     In real time, a shorter fault or a lighter load may fail once by luck, and rarely again.
     """
-    trial = _remove_faults(_shortest_prefix(trial, fails), fails)
+    trial = _first_failing(_planned_clients(trial), fails, 1) or trial
+    trial = _first_failing(_claimed_faults_only(trial), fails, 1) or trial
+    trial = _remove_faults(_shortest_prefix(trial, fails, shorten=True), fails)
     return _first_failing(list(_shorter_loads(trial))[-1:], fails, 1) or trial
 
 
-def shrink(trial: Trial, fails: FailurePredicate, check: n.Node | None = None) -> Trial:
+def shrink(
+    trial: Trial, fails: FailurePredicate, check: n.Node | None = None, *, real_time: bool = False
+) -> Trial:
     """Return a smaller trial that still fails. `check` is the statement that `trial` violates."""
-    trial = _shortest_prefix(trial, fails)
+    trial = _first_failing(_planned_clients(trial), fails, 1 if real_time else None) or trial
+    trial = _first_failing(_claimed_faults_only(trial), fails, 1) or trial
+    trial = _shortest_prefix(trial, fails, shorten=real_time)
     trial = _first_failing(_shorter_loads(trial), fails, 1) or trial
     trial = _remove_faults(trial, fails)
+    # This precedes the steps that leave a schedule with no more than it needs to fail.
+    trial = _first_failing(_planned_clients(trial), fails, _CLIENT_SEEDS) or trial
     random = Random(trial.seed)
     for _ in range(1, _MAX_EXCERPTS):
         if len(trial.schedule) <= _READABLE_FAULTS:
@@ -67,16 +83,45 @@ def _first_failing(
     return None
 
 
-def _shortest_prefix(trial: Trial, fails: FailurePredicate) -> Trial:
-    """Bisect away the faults after the decisive one. This leaves the run up to there unchanged."""
+def _planned_clients(trial: Trial) -> Iterator[Trial]:
+    if (base := with_planned_clients(trial.base)) != trial.base:
+        yield replace(trial, base=base)
+
+
+def _claimed_faults_only(trial: Trial) -> Iterator[Trial]:
+    """Remove the faults that no plan claims to tolerate, or turn power cuts into crashes."""
+    kinds = [getattr(each.statements[0], "kind", None) for each in trial.schedule]
+    if trial.extra_kind not in kinds:
+        return
+    entries = list(zip(kinds, trial.schedule, strict=True))
+    yield replace(trial, schedule=tuple(e for kind, e in entries if kind != trial.extra_kind))
+    can_crash = all("crash" in each.tolerated.kinds for each in trial.base.fault_models)
+    if trial.extra_kind == "lose_unsynced" and can_crash:
+        crashes = (
+            replace(each, statements=(with_fields(each.statements[0], kind="crash"),))
+            if kind == trial.extra_kind and not each.from_scenario
+            else each
+            for kind, each in entries
+        )
+        yield replace(trial, schedule=tuple(crashes))
+
+
+def _shortest_prefix(trial: Trial, fails: FailurePredicate, *, shorten: bool) -> Trial:
+    """Bisect away the faults after the decisive one. This leaves the run up to there unchanged.
+
+    With `shorten`, the load ends correspondingly earlier, which saves real time.
+    """
     low, high = 0, len(trial.schedule)
     while low < high:
         middle = (low + high) // 2
-        if fails(replace(trial, schedule=trial.schedule[:middle])):
-            high = middle
+        candidate = replace(trial, schedule=trial.schedule[:middle])
+        if shorten:
+            candidate = [candidate, *_shorter_loads(candidate)][-1]
+        if fails(candidate):
+            trial, high = candidate, middle
         else:
             low = middle + 1
-    return replace(trial, schedule=trial.schedule[:high])
+    return trial
 
 
 def _remove_faults(trial: Trial, fails: FailurePredicate) -> Trial:

@@ -12,7 +12,7 @@ from random import Random
 
 from planc.hunt.fault_model import DOWN_KINDS, FaultModel
 from planc.hunt.fault_schedule import Schedule, ScheduledFault
-from planc.hunt.syntax_node_helpers import GENERATED, duration, name
+from planc.hunt.syntax_node_helpers import GENERATED, duration, name, quantity
 from planc.syntax import nodes as n
 
 _FAULTS = 5
@@ -20,7 +20,8 @@ _DURATIONS = (1000, 2000, 3000)
 """Milliseconds. The longer ones exceed the timeouts with which services usually call each other."""
 _DELAYS = (100, 300, 1000)
 _GAPS = (500, 1000, 2000)
-_SERVICE_KINDS = ("restart", "crash", "pause", "isolate", "cut")
+_SERVICE_KINDS = ("restart", "crash", "pause", "isolate", "cut", "lose_unsynced", "skew")
+_SKEWS = (-10, -1, 1, 10)
 _LINK_KINDS = ("partition", "partition_one_way", "slow")
 
 
@@ -44,7 +45,8 @@ def _service_faults(random: Random, models: Sequence[FaultModel]) -> Iterator[n.
     for model in models:
         for kind in _SERVICE_KINDS:
             if kind in model.usable_kinds and (model.max_down or kind not in DOWN_KINDS):
-                yield n.Fault(GENERATED, kind, (name(random.choice(model.nodes)),))
+                amount = quantity(random.choice(_SKEWS), "s") if kind == "skew" else None
+                yield n.Fault(GENERATED, kind, (name(random.choice(model.nodes)),), None, amount)
 
 
 def _link_faults(random: Random, models: Sequence[FaultModel]) -> Iterator[n.Fault]:

@@ -28,10 +28,12 @@ def select_statements(scenario: n.Scenario, has_faults: bool) -> list[n.Node]:
     stale: set[str] = set()
     dropped: set[str] = set()
     after_load = after_fault = False
-    for statement in scenario.body:
+    is_guess = not any(map(is_declared, walk(scenario)))
+    required = _declared_with_inputs(scenario)
+    for index, statement in enumerate(scenario.body):
         if isinstance(statement, n.Run):
             keep = after_load = True
-        elif isinstance(statement, n.Wait) or is_history_check(statement):
+        elif index in required or isinstance(statement, n.Wait) or is_history_check(statement):
             keep = True
         elif is_cross_service_check(statement):
             keep = after_load and dropped.isdisjoint(names_in(statement))
@@ -51,7 +53,7 @@ def select_statements(scenario: n.Scenario, has_faults: bool) -> list[n.Node]:
             is_current = not after_fault and stale.isdisjoint(names_in(statement))
             keep = is_current and (
                 isinstance(statement, n.Let | n.CallStatement)
-                or holds_under_any_faults(statement, (), has_faults)
+                or (is_guess and holds_under_any_faults(statement, (), has_faults))
             )
         if isinstance(statement, n.Let) and not (keep and after_load):
             stale.add(statement.name.id)
@@ -60,6 +62,32 @@ def select_statements(scenario: n.Scenario, has_faults: bool) -> list[n.Node]:
         if keep:
             selected.append(statement)
     return _without_unused(selected)
+
+
+def is_declared(node: n.Node) -> bool:
+    """Return whether a statement is a check with the word `invariant`."""
+    return getattr(node, "invariant", False)
+
+
+def has_declared(statement: n.Node) -> bool:
+    """Return whether a statement outside a timeline is or contains a declared invariant."""
+    parts = list(walk(statement))
+    has_timeline = any(isinstance(each, n.Run) or is_fault(each) for each in parts)
+    return any(map(is_declared, parts)) and not has_timeline
+
+
+def _declared_with_inputs(scenario: n.Scenario) -> set[int]:
+    """Return the positions of the declared invariants, and of the variables that they need."""
+    positions, needed = set[int](), set[str]()
+    for index, statement in reversed(list(enumerate(scenario.body))):
+        if has_declared(statement) or (
+            isinstance(statement, n.Let) and statement.name.id in needed
+        ):
+            positions.add(index)
+            needed.update(names_in(statement))
+        elif isinstance(statement, n.Run):
+            needed.update(names_in(tuple(filter(is_declared, statement.body))))
+    return positions
 
 
 def _without_unused(statements: list[n.Node]) -> list[n.Node]:
@@ -76,7 +104,8 @@ def _without_unused(statements: list[n.Node]) -> list[n.Node]:
         if keep:
             needed.append(statement)
             used_names.update(names_in(retained_parts(statement)))
-            if isinstance(statement, n.Run | n.Expect) and not is_history_check(statement):
+            observes = isinstance(statement, n.Run | n.Expect) or has_declared(statement)
+            if observes and not is_history_check(statement):
                 observed_later = True
     return needed[::-1]
 
@@ -116,6 +145,13 @@ def _is_invariant(condition: n.Node | None, has_faults: bool) -> bool:
             return True
         case n.Binary(op="==" | "<=", right=n.Number(value=0) | n.ListLiteral(items=())):
             return has_faults
+        case n.Binary(
+            op="==",
+            left=n.Attribute(name=one, value=n.Attribute(name="status")),
+            right=n.Attribute(name=other, value=n.Attribute(name="status")),
+        ) if one == other:
+            # This is `same` for two nodes.
+            return True
         case n.Binary(op="==", left=left, right=right):
             return has_faults and not any(isinstance(side, _LITERALS) for side in (left, right))
     return False

@@ -20,7 +20,7 @@ class RunPurpose(Enum):
     REPLAY = auto()
     """A run that shrinks, confirms or rechecks a failure."""
     CALIBRATION = auto()
-    """A run that measures the failover time of a cluster."""
+    """A run that measures the failover time of a cluster, or shows that a fault is unsupported."""
 
 
 @dataclass
@@ -37,11 +37,14 @@ class HuntStats:
     """The failures that are being shrunk."""
     duplicates: int = 0
     """The number of schedules that violated a check which already has a finding."""
-    unreproduced: list[TrialViolation] = field(default_factory=list)
+    outcomes: Counter[str] = field(default_factory=Counter)
+    """The number of schedules by verdict. It includes calibration runs that did not finish."""
+    unsupported: dict[str, str] = field(default_factory=dict)
+    """The kinds of faults that the backend has refused, each with the reason."""
     excluded: dict[str, str] = field(default_factory=dict)
     """The base scenarios and inferred checks that the hunt has dropped, each with the reason."""
     last_reasons: dict[str, str] = field(default_factory=dict)
-    """For each verdict, the reason that its last run gave."""
+    """For each verdict, the reason that its last schedule gave."""
     coverage: StateCoverage = field(default_factory=StateCoverage)
     known_states: frozenset[str] = frozenset()
     """The states that earlier hunts have covered."""
@@ -59,5 +62,7 @@ class HuntStats:
         new_states = result.coverage.states - self.coverage.states - self.known_states
         self.new_state_times += [time.monotonic()] * len(new_states)
         self.coverage.add(result.coverage)
-        if result.reason:
+        is_cut = purpose is RunPurpose.CALIBRATION and result.verdict == "interrupted"
+        if purpose is RunPurpose.SCHEDULE or is_cut:
+            self.outcomes[result.verdict] += 1
             self.last_reasons[result.verdict] = result.reason

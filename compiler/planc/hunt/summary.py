@@ -12,11 +12,15 @@ from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.state_coverage import StateCoverage
 from planc.hunt.stats import HuntStats, RunPurpose
 
-_WITHOUT_VERDICT = {"inconclusive": "inconclusive", "error": "could not run", "skipped": "skipped"}
-_OPT_IN_FAULTS = ("crash", "lose_unsynced", "skew")
+_WITHOUT_VERDICT = {
+    "inconclusive": "inconclusive",
+    "interrupted": "did not finish",
+    "error": "could not run",
+    "skipped": "skipped",
+}
 _CONCLUSIONS = {
     CLEAN: "nothing was found",
-    INCONCLUSIVE: "the hunt is inconclusive",
+    INCONCLUSIVE: "the hunt is inconclusive, because not every schedule finished and passed",
     CANNOT_RUN: "nothing could run",
 }
 
@@ -24,9 +28,10 @@ _CONCLUSIONS = {
 def exit_status(stats: HuntStats) -> int:
     if stats.findings or stats.known_findings:
         return FINDINGS
-    if stats.verdicts["passed"] or stats.verdicts["failed"]:
-        return INCONCLUSIVE if stats.unreproduced else CLEAN
-    return CANNOT_RUN if stats.last_reasons and not stats.verdicts["inconclusive"] else INCONCLUSIVE
+    verdicts = set(stats.outcomes)
+    if verdicts == {"passed"}:
+        return CLEAN
+    return CANNOT_RUN if verdicts and verdicts <= {"error", "skipped"} else INCONCLUSIVE
 
 
 def progress_line(stats: HuntStats) -> str:
@@ -58,11 +63,12 @@ def summary_lines(
             kinds_by_role[role] = kinds_by_role.get(role, frozenset()) | model.usable_kinds
     if coverage.injections:
         yield from (f"not covered: {gap}" for gap in coverage.describe_gaps(kinds_by_role))
-    if unused := [
-        kind for kind in _OPT_IN_FAULTS if not any(kind in e.usable_kinds for e in models)
-    ]:
-        names = ", ".join(unused).replace("_", " ")
-        yield f"not injected: {names}; use one in a scenario, or list it in `hunt.faults`"
+    for kind, reason in stats.unsupported.items():
+        yield f"not injected: {kind.replace('_', ' ')}: {reason}"
+    injected = {kind for kind, _ in stats.coverage.injections}
+    missed = {kind for each in models for kind in each.unclaimed} - injected - {*stats.unsupported}
+    if missed and not stats.findings:
+        yield f"not injected: {', '.join(sorted(missed)).replace('_', ' ')}: the hunt ended first"
     if not any(base.has_checks for base in bases):
         yield "these scenarios have no invariants, so the hunt checked only for unexpected exits"
     yield progress_line(stats)
@@ -74,17 +80,21 @@ def summary_lines(
         if verdict in stats.last_reasons:
             # The first of several reasons is enough.
             reason = stats.last_reasons[verdict].partition("; ")[0]
-            yield f"{stats.verdicts[verdict] or 'some'} {description}; last reason: {reason}"
-    for violation in stats.unreproduced:
-        yield f"failed once but did not reproduce: `{violation.text}`: {violation.measured}"
+            yield f"{stats.outcomes[verdict]} {description}; last reason: {reason}"
     for path, check in stats.known_findings.items():
         yield f"found before: {path}: `{check}` does not hold"
-    if conclusion := _CONCLUSIONS.get(exit_status(stats)):
+    if not stats.outcomes and exit_status(stats) != FINDINGS:
+        yield "no schedule has run; allow more time with `--for`"
+    elif conclusion := _CONCLUSIONS.get(exit_status(stats)):
         yield conclusion
 
 
 def markdown_report(
-    stats: HuntStats, coverage: StateCoverage, bases: Sequence[BaseScenario], command: str
+    stats: HuntStats,
+    coverage: StateCoverage,
+    bases: Sequence[BaseScenario],
+    command: str,
+    overview: Sequence[str] = (),
 ) -> str:
     """Return the summary, followed by a table of injections by fault and role."""
     models = [model for base in bases for model in base.fault_models]
@@ -97,6 +107,7 @@ def markdown_report(
         f"- found `{e.plan.path}`: `{e.violation.text}` does not hold" for e in stats.findings
     )
     lines += (f"- {' '.join(line.split())}" for line in summary_lines(stats, coverage, bases))
+    lines += ["", "## Checks and faults", "", *(f"    {line}" for line in overview)]
     lines += ["", "## Coverage", ""]
     lines += [
         f"{len(coverage.states):,} states were observed. Injections by the target's role:",

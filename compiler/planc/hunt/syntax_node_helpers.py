@@ -16,7 +16,7 @@ GENERATED = Span("", 0, 0, 0, 0, 0, 0)
 """The span of a node that has no source text."""
 OTHERS = n.Others(GENERATED)
 CALLS = (n.ClientCall, n.HttpCall, n.ExecCall, n.PythonCall)
-CHECKS = (n.Expect, n.Eventually, n.Always, n.Never)
+CHECKS = (n.Expect, n.Eventually, n.Always, n.Never, n.Stays)
 """The statements that a finding can violate."""
 UPGRADE_KINDS = ("upgrade", "roll_back")
 

@@ -24,6 +24,8 @@ class Trial:
     planted_bug: str | None = None
     simulator: int = CURRENT
     """The version of the simulator for which the seed is valid."""
+    extra_kind: str = ""
+    """The kind of fault that was tried although the plans do not claim to tolerate it."""
 
     @property
     def operator_actions(self) -> Schedule:

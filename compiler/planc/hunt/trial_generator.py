@@ -6,10 +6,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace
+from functools import partial
 from random import Random
 
 from planc.hunt.base_scenario import COUNTED_LOAD_SECONDS, BaseScenario
 from planc.hunt.failover_measurement import Failover
+from planc.hunt.fault_model import FaultModel
 from planc.hunt.fault_schedule import (
     Schedule,
     ScheduledFault,
@@ -24,6 +26,7 @@ from planc.hunt.fault_schedule_strategies import (
     generate_schedule,
 )
 from planc.hunt.parameter_variation import NODES, ParameterRange, resize_cluster, scale_workloads
+from planc.hunt.random_schedules import random_schedule
 from planc.hunt.stack_schedules import stack_schedule
 from planc.hunt.syntax_node_helpers import GENERATED, call, name
 from planc.hunt.trial import Trial
@@ -38,6 +41,7 @@ _OWN_FAULTS_PROBABILITY = 0.1
 _WINDOW_TIME_SCALES, _MAX_WINDOW = 14, 20_000
 """The window in which faults are injected, in time scales and at most in milliseconds. Many short
 runs find more bugs than one long run."""
+_EXTRA_ATTEMPTS = 30
 _CALIBRATION_OUTAGE = 10_000
 """Milliseconds for which the leader is removed to measure the failover time."""
 
@@ -57,24 +61,50 @@ class TrialGenerator:
         self._calibrate = calibrate
         self._deterministic = deterministic
         self._failovers: dict[object, Failover | None] = {}
+        self.unsupported: set[str] = set()
+        """The kinds of faults that the backend has refused."""
+        self.is_plain = False
+        """Whether to generate plain random schedules instead of following strategies."""
 
-    def generate(self, base: BaseScenario, random: Random) -> Trial:
+    def generate(self, base: BaseScenario, random: Random, extra_kind: str = "") -> Trial:
+        """Generate a trial. With `extra_kind`, it contains that unclaimed kind of fault."""
+        for _ in range(_EXTRA_ATTEMPTS):
+            # Some bugs need the fault together with others, and others are clearest without them.
+            alone = bool(extra_kind) and not self.is_plain and random.random() < 0.4
+            adjust = partial(self._models, extra_kind, alone)
+            trial = self._trial(base, random, adjust)
+            kinds = [getattr(each.statements[0], "kind", None) for each in trial.schedule]
+            if not extra_kind or extra_kind in kinds:
+                break
+        return replace(trial, extra_kind=extra_kind)
+
+    def _models(self, extra_kind: str, alone: bool, base: BaseScenario) -> list[FaultModel]:
+        """Return the fault models for generation. Those of the trial remain the claimed ones."""
+        models = (each.with_kind(extra_kind, alone=alone) for each in base.fault_models)
+        return [each.without_kinds(self.unsupported) for each in models]
+
+    def _trial(
+        self,
+        base: BaseScenario,
+        random: Random,
+        models_of: Callable[[BaseScenario], list[FaultModel]],
+    ) -> Trial:
         sizes = {len(variant.fault_models[0].nodes) for variant in base.variants}
         sizes.update(int(size.value) for e in self._ranges if e.name == NODES for size in e.values)
         base = self._vary_cluster(base, random)
-        if base.is_stack:
-            return self._stack_trial(base, random)
-        usable = [index for index, model in enumerate(base.fault_models) if model.usable_kinds]
+        if base.is_stack or self.is_plain:
+            return self._trial_without_strategy(base, random, models_of(base))
+        usable = [index for index, model in enumerate(models_of(base)) if model.usable_kinds]
         index = random.choice(usable or [0])
         strategies = applicable_strategies(
-            base.fault_models[index],
+            models_of(base)[index],
             deterministic=self._deterministic,
             max_size=max(sizes, default=0),
         )
-        strategy = self.choose_strategy(random, strategies)
+        strategy = random.choice(strategies)
         if strategy.cluster_size and strategy.cluster_size in sizes and random.random() < 0.9:
             base = resize_cluster(base, strategy.cluster_size)
-        model = base.fault_models[index]
+        model = models_of(base)[index]
         if model.has_leader and (failover := self._failover(base, index)):
             model = replace(
                 model, time_scales=(failover.duration,), epoch_fields=failover.epoch_fields
@@ -86,7 +116,7 @@ class TrialGenerator:
         schedule: Schedule = ()
         if model.usable_kinds:
             schedule = generate_schedule(random, model, strategy, time_scale, window)
-        for other in base.fault_models:
+        for other in models_of(base):
             if other.cluster != model.cluster and other.usable_kinds and random.random() < 0.3:
                 schedule += generate_schedule(random, other, RANDOM_FAULTS, time_scale, window)
         schedule = sort_by_time(_merge_own_schedule(random, base, schedule, time_scale))
@@ -102,12 +132,18 @@ class TrialGenerator:
             planted_bug=self._planted_bug,
         )
 
-    def _stack_trial(self, base: BaseScenario, random: Random) -> Trial:
+    def _trial_without_strategy(
+        self, base: BaseScenario, random: Random, models: Sequence[FaultModel]
+    ) -> Trial:
         window = int(COUNTED_LOAD_SECONDS * 1000) if base.is_counted else _MAX_WINDOW
-        schedule = stack_schedule(random, base.fault_models, window)
+        if self.is_plain:
+            schedule = random_schedule(random, models, min(window, _WINDOW_TIME_SCALES * 1000))
+        else:
+            schedule = stack_schedule(random, models, window)
         schedule = sort_by_time(_merge_own_schedule(random, base, schedule, 1000))
         if base.upgrades:
-            schedule = sort_by_time(with_upgrades(random, base.upgrades, schedule, None))
+            max_down = None if base.is_stack else min(each.max_down for each in models)
+            schedule = sort_by_time(with_upgrades(random, base.upgrades, schedule, max_down))
         load_duration = round_up_to_seconds(expected_end(schedule) + 2000)
         return Trial(
             base=base,
@@ -118,15 +154,12 @@ class TrialGenerator:
             planted_bug=self._planted_bug,
         )
 
-    def choose_strategy(self, random: Random, strategies: Sequence[Strategy]) -> Strategy:
-        return random.choice(strategies)
-
     def _vary_cluster(self, base: BaseScenario, random: Random) -> BaseScenario:
         if base.variants and random.random() < _VARIANT_PROBABILITY:
             # Small clusters are cheap, and a fault is more likely to hit the node that matters.
             weights = [1 / len(variant.fault_models[0].nodes) ** 2 for variant in base.variants]
             [variant] = random.choices(base.variants, weights)
-            base = base if self._fails_over_slowly(variant) else variant
+            base = base if not self.is_plain and self._fails_over_slowly(variant) else variant
         for each in self._ranges:
             base = each.apply(base, random.choices(each.values, (3, 1, 2))[0])
         return replace(base, variants=())

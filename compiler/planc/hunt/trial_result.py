@@ -4,6 +4,7 @@ its summary and event log.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path, PurePosixPath
@@ -13,18 +14,36 @@ from planc.hunt.fault_model import DOWN_KINDS
 from planc.hunt.state_coverage import StateCoverage, measure_coverage
 from planc.hunt.syntax_node_helpers import CHECKS
 from planc.hunt.trial import PlanFile, Trial
-from planc.runner.violation_classification import SAFETY, violations_of
+from planc.runner.violation_classification import SAFETY
 from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc.syntax.traversal import walk
-from planc_runtime.results.events import Event, FaultEvent, StatusEvent, read_events
+from planc_runtime.results.events import Event, StatusEvent, read_events
 from planc_runtime.results.progress_messages import ScenarioResult
-from planc_runtime.results.summary import FaultSummary, ScenarioSummary
+from planc_runtime.results.summary import (
+    WITHIN_BUDGET,
+    ExpectationSummary,
+    FaultSummary,
+    ScenarioSummary,
+)
 
 ViolationKey = n.Node | str
 NOT_STARTED = "not started"
 """The verdict of a run that the executor declined, because the hunt is ending."""
+RUN_ENDS = "the run ends"
+"""The implicit check that a run violates if its process stops responding."""
+_SUSPECTED_RUNAWAY = "interrupted in a suspected"
+"""The start of the remark with which the simulator describes a run that it was about to stop."""
+_SYMPTOM = re.compile(
+    r"\b(?:[A-Z]\w*(?:Error|Exception)|SIG[A-Z]+|G(?:0|1[abc]|2(?:-item)?|-single)"
+    r"|lost|twice|duplicated?|never written)\b"
+)
+"""Words that tell different violations of one check apart, and do not vary with the schedule."""
+_EXCEPTION = re.compile(r"\b[A-Z]\w*(?:Error|Exception)\b")
+_REASON_START = re.compile(
+    r"; (?=[\w./-]+\.plan:\d+: |the workload |no operation of |the load generator |no expectation )"
+)
 
 
 @dataclass(frozen=True)
@@ -36,28 +55,41 @@ class TrialViolation:
     check: n.Node | None = None
     """The statement, or None if the trial's plan has none, as for a node that exits by itself."""
     concern: str = SAFETY
+    symptom: str = ""
+    """How the check failed, such as the type of an exception. Different bugs often differ in it."""
+    evidence: tuple[str, ...] = ()
+    """The busiest lines and messages of a runaway run."""
 
     @property
     def key(self) -> ViolationKey:
-        """Identifies the same violation in other trials, in which it is on another line."""
+        """Identifies the same check in other trials, in which it is on another line."""
         return self.check or self.text
+
+    @property
+    def is_runaway(self) -> bool:
+        return self.text in (WITHIN_BUDGET, RUN_ENDS)
 
 
 @dataclass(frozen=True)
 class TrialResult:
     verdict: str
     violations: tuple[TrialViolation, ...] = ()
-    """Safety violations first, then those of inferred checks."""
+    """Those of checks that the hunt has inferred come last."""
     reason: str = ""
     simulated_seconds: float = 0.0
     coverage: StateCoverage = field(default_factory=StateCoverage)
     failover: Failover | None = None
     timeline: tuple[str, ...] = ()
     """For a failed trial, one line for each injected fault and each new leader."""
+    excess_down: int = 0
+    """The number of nodes that were down at once, if the clusters need not tolerate so many."""
+    seconds: float = 0.0
+    """The wall-clock time of the run."""
 
     def reproduced(self, violation: TrialViolation) -> TrialViolation | None:
-        """Return this trial's occurrence of a violation, if it has one."""
-        return next((each for each in self.violations if each.key == violation.key), None)
+        """Return this trial's occurrence of a violation, if it has one with the same symptom."""
+        wanted = violation.key, violation.symptom
+        return next((e for e in self.violations if (e.key, e.symptom) == wanted), None)
 
 
 def read_trial_result(
@@ -65,90 +97,156 @@ def read_trial_result(
 ) -> TrialResult:
     """Evaluate a scenario's folder for a hunt.
 
-    Unlike in a normal run, faults without an effect and calls without a response are expected.
+    Unlike in a normal run, a generated fault may miss its target or have no effect.
     """
     summary = ScenarioSummary.find(folder)
     if summary is None:
         return TrialResult("error", reason=outcome.because)
-    verdict, reason = outcome.verdict, outcome.because
-    failed = list(_violations(summary, plan)) if verdict == "failed" else []
-    inferred = [e for e in failed if e.check in trial.base.inferred_checks and e.concern != "step"]
-    violations = [*(e for e in failed if e.concern == SAFETY and e not in inferred), *inferred]
-    if violations and _exceeded_fault_model(trial, summary.faults):
-        violations, reason = [], "more nodes were down at once than the cluster must tolerate"
-    if verdict in ("failed", "inconclusive") and not violations:
-        results = [each.result for each in summary.expectations]
-        held = not failed and (not results or "passed" in results)
-        injected = any(fault.hold == "installed" for fault in summary.faults)
-        verdict = "passed" if held and injected else "inconclusive"
+    verdict = outcome.verdict
+    # After an error of the backend, the nodes' behaviour proves nothing.
+    violations = _violations(trial, summary, plan) if verdict != "error" else ()
+    if violations:
+        verdict = "failed"
+    elif verdict == "failed":
+        # A step such as a call has failed, so the checks after it were not evaluated.
+        verdict = "inconclusive"
+    elif verdict == "inconclusive" and _only_faults_were_idle(summary, plan):
+        verdict = "passed"
     events = list(read_events(folder))
     return TrialResult(
         verdict,
-        tuple(violations),
-        reason,
+        violations,
+        "" if verdict == "passed" else outcome.because,
         summary.duration,
         measure_coverage(events),
         measure_failover(events),
-        tuple(_timeline(events)) if violations else (),
+        _timeline(summary, events) if violations else (),
+        _excess_down(trial, summary.faults),
     )
 
 
 def read_interrupted_run(trial: Trial, plan: PlanFile, reports: Path) -> TrialResult:
     """Return the result of a run that was stopped, with the violations that it had recorded."""
     for path in reports.rglob("summary.json"):
-        summary = ScenarioSummary.find(path.parent)
-        if summary and (failed := [e for e in _violations(summary, plan) if e.concern != "step"]):
-            return TrialResult("failed", tuple(failed))
+        if (summary := ScenarioSummary.find(path.parent)) is None:
+            continue
+        violations = _violations(trial, summary, plan) + tuple(
+            TrialViolation(WITHIN_BUDGET, remark, concern="liveness")
+            for remark in summary.remarks
+            if remark.startswith(_SUSPECTED_RUNAWAY)
+        )
+        if violations:
+            timeline = _timeline(summary, list(read_events(path.parent)))
+            excess = _excess_down(trial, summary.faults)
+            return TrialResult("failed", violations, timeline=timeline, excess_down=excess)
     return TrialResult("interrupted")
 
 
-def _violations(summary: ScenarioSummary, plan: PlanFile) -> Iterator[TrialViolation]:
-    """Yield the violations with their statements. The runtime has no source file to quote from."""
+def _statements(plan: PlanFile) -> dict[str, n.Node]:
+    """Return the checks and waits of a plan by their location, as the runtime writes it."""
     tree, _ = parse(from_text(plan.text, plan.path))
-    checks = {str(node.span.line): node for node in walk(tree) if isinstance(node, CHECKS)}
-    lines = plan.text.split("\n")
-    for violation in violations_of(summary):
-        file, _, line = violation.line.rpartition(":")
-        is_own = PurePosixPath(file).name == PurePosixPath(plan.path).name
-        check = checks.get(line) if is_own else None
-        text = " ".join(lines[check.span.line - 1].split()) if check else violation.text
-        measured = violation.measured
-        if check is not None and not isinstance(check, n.Expect):
+    file = PurePosixPath(plan.path).name
+    nodes = (each for each in walk(tree) if isinstance(each, (*CHECKS, n.WaitUntil, n.Run)))
+    return {f"{file}:{node.span.line}": node for node in nodes}
+
+
+def _violations(
+    trial: Trial, summary: ScenarioSummary, plan: PlanFile
+) -> tuple[TrialViolation, ...]:
+    """Return the failed checks with their statements. The runtime has no source file to quote."""
+    failed = [each for each in summary.expectations if each.result == "failed"]
+    statements = _statements(plan) if failed else {}
+    violations = []
+    for each in failed:
+        statement = statements.get(PurePosixPath(each.line).name)
+        check = statement if isinstance(statement, CHECKS) else None
+        is_step = each.concern == "step" or isinstance(statement, n.WaitUntil | n.Run)
+        # The runtime reports an exception in the plan's Python as a failed step.
+        if is_step and not each.measured.startswith("python "):
+            continue
+        text = plan.text[check.span.start : check.span.end] if check else each.text
+        measured = each.measured.partition("\n")[0]
+        if check is not None and not isinstance(check, n.Expect) and each.evidence:
             # For a condition over time, `measured` only states when it failed.
-            for each in summary.expectations:
-                if each.line == violation.line and each.evidence:
-                    measured = f"{'; '.join(each.evidence[:2])} ({measured})"
-                    break
-        yield TrialViolation(text, measured, check, violation.concern)
+            measured = f"{'; '.join(each.evidence[:2])} ({measured})"
+        evidence = tuple(each.evidence) if each.text == WITHIN_BUDGET else ()
+        text = " ".join((text or measured.partition(":")[0]).split())
+        violations.append(
+            TrialViolation(text, measured, check, each.concern.value, _symptom(each), evidence)
+        )
+    return tuple(sorted(violations, key=lambda each: each.check in trial.base.inferred_checks))
 
 
-def _exceeded_fault_model(trial: Trial, faults: Sequence[FaultSummary]) -> bool:
-    """Return whether more nodes were down at once than the schedule allowed.
+def _symptom(failed: ExpectationSummary) -> str:
+    if "true_after" in failed.data:
+        return "late"
+    if failed.text == WITHIN_BUDGET:
+        return ""
+    if found := _SYMPTOM.search(failed.measured):
+        return found[0]
+    # The evidence of an exit is the end of the node's log.
+    is_exit = failed.text.startswith("no node ")
+    return next(reversed(_EXCEPTION.findall("\n".join(failed.evidence))), "") if is_exit else ""
 
-    Faults that were generated apart can overlap if one of them has to wait for a leader.
+
+def _only_faults_were_idle(summary: ScenarioSummary, plan: PlanFile) -> bool:
+    """Return whether every check has passed, and only some faults made the run inconclusive."""
+    omitted = [each.line for each in summary.not_executed]
+    faults = [f"{e.line}: `{e.name}` " for e in summary.faults]
+    harmless = (*(f"{line}: " for line in omitted), *faults)
+    statements = _statements(plan) if omitted else {}
+    reasons = _REASON_START.split(summary.because.partition("\n")[0])
+    return (
+        all(each.result == "passed" for each in summary.expectations)
+        and not summary.not_reached
+        and not any(isinstance(statements.get(PurePosixPath(e).name), CHECKS) for e in omitted)
+        and any(fault.hold == "installed" for fault in summary.faults)
+        and all(e.startswith(harmless) or ": no operation was attempted" in e for e in reasons)
+    )
+
+
+def _excess_down(trial: Trial, faults: Sequence[FaultSummary]) -> int:
+    """Return the most nodes that were down at once, or 0 if the fault models allow that many.
+
+    Faults that were generated apart can overlap if one of them is delayed.
     """
-    models = trial.base.fault_models
     if not any(fault.nodes_down and not fault.from_scenario for fault in trial.schedule):
-        return False
-    if all(model.max_down >= len(model.nodes) for model in models):
-        return False
-    limit = sum(min(model.max_down, len(model.nodes)) for model in models)
+        return 0
     outages = [each for each in faults if each.kind in DOWN_KINDS and each.hold == "installed"]
+    excess = 0
+    for time in (each.start for each in outages):
+        active = (e for e in outages if e.start <= time < (e.end or float("inf")))
+        down = {node for each in active for node in each.targets}
+        for model in trial.base.fault_models:
+            count = len(down.intersection(model.nodes))
+            excess = max(excess, count if count > model.max_down else 0)
+    return excess
 
-    def nodes_down(time: float) -> int:
-        return sum(len(e.targets) for e in outages if e.start <= time < (e.end or float("inf")))
 
-    return any(nodes_down(outage.start) > limit for outage in outages)
+def _timeline(summary: ScenarioSummary, events: Sequence[Event]) -> tuple[str, ...]:
+    statuses = [each for each in events if isinstance(each, StatusEvent) and each.role]
+    entries = [*_elections(statuses)]
+    for fault in (each for each in summary.faults if each.hold == "installed"):
+        roles = {each.node: str(each.role) for each in statuses if each.t <= fault.start}
+        entries.append((fault.start, _describe_fault(fault, roles, summary.duration)))
+    return tuple(f"{time:6.2f} s  {text}" for time, text in sorted(entries, key=lambda e: e[0]))
 
 
-def _timeline(events: Sequence[Event]) -> Iterator[str]:
-    roles: dict[str, str] = {}
-    for event in events:
-        match event:
-            case StatusEvent(node=node, role=str(role)):
-                if role == "leader" and roles.get(node) != role:
-                    yield f"{event.t:6.2f} s  {node} leads"
-                roles[node] = role
-            case FaultEvent(phase="start", fault_kind=str(kind), targets=[first, *others]):
-                role = f" ({roles[first]})" if not others and first in roles else ""
-                yield f"{event.t:6.2f} s  {kind.replace('_', ' ')} {', '.join(event.targets)}{role}"
+def _elections(statuses: Sequence[StatusEvent]) -> Iterator[tuple[float, str]]:
+    roles: dict[str, object] = {}
+    for each in statuses:
+        if each.role == "leader" and roles.get(each.node) != each.role:
+            yield each.t, f"{each.node} leads"
+        roles[each.node] = each.role
+
+
+def _describe_fault(fault: FaultSummary, roles: dict[str, str], end_of_run: float) -> str:
+    """Return a fault with its amount, its duration, and the nodes or links that it hit."""
+    text = " ".join(fault.name.split())
+    if " for " not in text and fault.kind != "cut":
+        text += f" for {(end_of_run if fault.end is None else fault.end) - fault.start:.2f}s"
+    if links := re.findall(r"[\w.]+ ?<?-> ?[\w.]+", fault.proof):
+        hit = ", ".join(dict.fromkeys(links))
+    else:
+        hit = ", ".join(f"{e} ({roles[e]})" if e in roles else e for e in fault.targets)
+    return text if hit in text else f"{text}: {hit}"

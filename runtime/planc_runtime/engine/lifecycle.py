@@ -12,6 +12,7 @@ from typing import Any
 
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.monitor.abort_monitor import AbortMonitor
+from planc_runtime.engine.monitor.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.monitor.monitors import Monitors
 from planc_runtime.engine.monitor.restart_supervisor import RestartSupervisor
 from planc_runtime.engine.nodes.template_rendering import number
@@ -68,11 +69,14 @@ class Lifecycle:
     supervisor: RestartSupervisor
     crash_loops: CrashLoops
     aborts: AbortMonitor
+    missed_deadlines: MissedDeadlines
 
     async def run(self, parameters: Mapping[str, Any]) -> None:
+        completed = False
         try:
             await self._set_up()
             await self._drive(parameters)
+            completed = True
         except BaseException as error:
             record_error(self.recorder.summary, error, self.config.declaration)
             if self.recorder.summary.verdict is ScenarioVerdict.FAILED:
@@ -81,10 +85,15 @@ class Lifecycle:
                 raise
         finally:
             try:
-                await self._heal()
-                await self._check()
+                try:
+                    await self._heal()
+                    await self._check()
+                finally:
+                    self._store()
+                if completed:
+                    await self.missed_deadlines.finish(self.recorder.summary)
             finally:
-                self._store()
+                self.missed_deadlines.close()
                 await self._tear_down()
                 self.recorder.close()
 

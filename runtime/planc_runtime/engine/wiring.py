@@ -24,6 +24,7 @@ from planc_runtime.engine.loads.runner import LoadRunner
 from planc_runtime.engine.monitor.abort_monitor import AbortMonitor
 from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
+from planc_runtime.engine.monitor.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.monitor.monitors import Monitors
 from planc_runtime.engine.monitor.node_value_readers import ValueReaders
 from planc_runtime.engine.monitor.resource_gauges import ResourceGauges
@@ -207,8 +208,19 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     )
 
     # Steps and faults.
+    missed_deadlines = MissedDeadlines(config, conditions)
     steps = StepRunner(
-        context, recorder, oplog, phases, faults, controls, fanout, executor, conditions, evaluator
+        context,
+        recorder,
+        oplog,
+        phases,
+        faults,
+        controls,
+        fanout,
+        executor,
+        conditions,
+        evaluator,
+        missed_deadlines,
     )
     launch_builder = LaunchBuilder(config, world, context, certificates, time_limit)
     waiter = StartWaiter(topology, context, readiness, supervisor, progress_reporter(config))
@@ -327,4 +339,5 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         supervisor,
         CrashLoops(config, topology, context, recorder, faults, exits, supervisor),
         aborts,
+        missed_deadlines,
     )

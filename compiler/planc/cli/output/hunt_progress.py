@@ -33,6 +33,8 @@ class HuntProgress:
     def found(self, finding: Finding, report: Path | None) -> None:
         self.clear()
         print(f"found {finding.plan.path}: `{finding.violation.text}` does not hold", flush=True)
+        for line in (finding.violation.measured, *finding.details):
+            print(f"  {line}", flush=True)
         if report is not None:
             print(f"  report: {os.path.relpath(report)}", flush=True)
 

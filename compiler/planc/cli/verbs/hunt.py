@@ -4,28 +4,32 @@ from __future__ import annotations
 
 import os
 import shlex
+import time
 from collections.abc import Sequence
 from pathlib import Path
 
 from planc.cli import kubernetes_options
 from planc.cli.arguments import Parser, require_within, whole_number
-from planc.cli.output.diagnostics import compile_plans
-from planc.cli.output.hunt_progress import HuntProgress
 from planc.errors import UsageError
 from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS, INCONCLUSIVE
-from planc.hunt.campaign import Hunt, HuntRequest, unused_seed
-from planc.hunt.corpus import Corpus
-from planc.hunt.summary import exit_status, plural, summary_lines
-from planc.project.host_capabilities import require_backend
-from planc.project.project import Project
-from planc.runner.stack_backend import default_backends
 from planc_vocabulary import limits
 from planc_vocabulary.planted_bug_option import OnePlant
 from planc_vocabulary.units import UNITS
 
 
 def main(arguments: Sequence[str]) -> int:
+    started = time.monotonic()
     options = _parser().read(arguments)
+    # These imports take a noticeable part of a short time limit, so they must count towards it.
+    from planc.cli.output.diagnostics import compile_plans
+    from planc.cli.output.hunt_progress import HuntProgress
+    from planc.hunt.campaign import Hunt, HuntRequest, unused_seed
+    from planc.hunt.corpus import Corpus
+    from planc.hunt.summary import exit_status, plural, summary_lines
+    from planc.project.host_capabilities import require_backend
+    from planc.project.project import Project
+    from planc.runner.stack_backend import default_backends
+
     if options.on:
         require_backend(options.on)
     target = kubernetes_options.read_target(options, [options.on])
@@ -50,10 +54,14 @@ def main(arguments: Sequence[str]) -> int:
         dask_address=options.dask,
         planted_bug=options.plant,
         findings_folder=options.save,
+        first_only=options.first,
+        plain_random=options.random,
+        started=started,
     )
     hunt = Hunt(project, request, corpus)
     bases = plural(len(hunt.bases), "base scenario")
     print(f"hunting with {bases} on {options.on}, seed {seed}; press Ctrl-C to stop", flush=True)
+    print(*hunt.overview, sep="\n", flush=True)
     progress = HuntProgress()
     try:
         with kubernetes_options.runner_pod_for(options, target, project, compiled):
@@ -64,6 +72,8 @@ def main(arguments: Sequence[str]) -> int:
         totals = f"{corpus.runs} runs, {corpus.simulated_seconds / 3600:.1f} h simulated"
         print(f"{plural(corpus.hunts, 'hunt')} in {options.corpus}: {totals}")
     print(*summary_lines(result.stats, result.coverage, hunt.bases), sep="\n")
+    if result.unresolved is not None:
+        print(f"schedules that did not pass: {os.path.relpath(result.unresolved)}")
     print(f"report: {os.path.relpath(result.report)}")
     return exit_status(result.stats)
 
@@ -74,18 +84,21 @@ def _parser() -> Parser:
         "Search for fault schedules that violate an invariant, and save each finding as a plan.",
         examples=["planc hunt plans/store.plan --for 10m", "planc hunt --runs 100 --seed 7"],
         statuses={
-            CLEAN: "nothing was found",
+            CLEAN: "every schedule finished and passed",
             FINDINGS: "there is a new finding, or an earlier one still fails",
             CANNOT_RUN: "nothing could run",
-            INCONCLUSIVE: "no run was conclusive, or a failure did not reproduce",
+            INCONCLUSIVE: "a schedule was inconclusive, could not run, or did not finish",
         },
     )
     parser.paths()
     parser.section("search")
     parser.option("--for", dest="seconds", type=_seconds, metavar="TIME",
-                  help="time limit, as in 90s or 8h (default: 10m without --runs)")  # fmt: skip
+                  help="total time, as in 90s or 8h (default: 10m without --runs)")  # fmt: skip
     parser.option("--runs", type=whole_number(1, limits.CAP), metavar="N",
                   help="maximum number of schedules; replays do not count")  # fmt: skip
+    parser.option("-x", "--first", action="store_true", help="stop at the first finding")
+    parser.option("--random", action="store_true",
+                  help="use plain random schedules instead of the strategies")  # fmt: skip
     parser.option("--seed", type=whole_number(0), metavar="N",
                   help="seed from which the schedules are generated (default: random)")  # fmt: skip
     parser.option("--plant", action=OnePlant, metavar="BUG", help="enable a planted bug")

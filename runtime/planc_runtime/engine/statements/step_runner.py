@@ -12,6 +12,7 @@ from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.calls.unsent_call_detection import why_unsent
 from planc_runtime.engine.clients.not_found_tracker import is_not_found
+from planc_runtime.engine.monitor.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.nodes.template_rendering import number, render_template
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -21,7 +22,7 @@ from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
 from planc_runtime.engine.verdicts.expectation_kinds import compares_data, concern_of, is_invariant
 from planc_runtime.faults.active_fault_registry import ActiveFaults
-from planc_runtime.history.verdict import Concern
+from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import UNSENT_HELP
@@ -47,6 +48,7 @@ class StepRunner:
         executor: CallExecutor,
         conditions: Conditions,
         evaluator: ExpectationEvaluator,
+        missed_deadlines: MissedDeadlines,
     ) -> None:
         self._context = context
         self._recorder = recorder
@@ -58,6 +60,7 @@ class StepRunner:
         self._executor = executor
         self._conditions = conditions
         self._evaluator = evaluator
+        self._missed_deadlines = missed_deadlines
         self.thresholds: list[ExpectationSummary] = []
         """The expectations that `find largest` may exceed without failing the scenario."""
 
@@ -141,6 +144,8 @@ class StepRunner:
         with self._controls.check(location, condition):
             verdict = await self._conditions.eventually(condition, seconds)
             self._recorder.record_expectation(location, statement_text, verdict, Concern.LIVENESS)
+        if verdict.result is Result.FAILED:
+            self._missed_deadlines.add(self._recorder.summary.expectations[-1], condition, seconds)
 
     async def stays(self, location: SourceLocation | None, condition: Any, seconds: Any) -> None:
         length = check_limit(limits.DURATION, number(seconds, self._context.scope()))

@@ -1,0 +1,172 @@
+"""Triage of the failed runs of `planc hunt` into new findings, known findings and duplicates."""
+
+from __future__ import annotations
+
+import threading
+from collections import defaultdict
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+
+from planc.hunt.failure_causes import Cause, families_in, families_of, without_triggers
+from planc.hunt.failure_confirmation import Confirmer
+from planc.hunt.finding_store import Finding
+from planc.hunt.stats import HuntStats
+from planc.hunt.trial import InvalidTrialError, Trial
+from planc.hunt.trial_result import TrialResult, TrialViolation, ViolationKey
+from planc.hunt.unresolved_schedules import UnresolvedSchedules
+
+_MAX_FINDINGS_PER_CHECK = 5
+
+
+@dataclass(frozen=True)
+class _Failure:
+    trial: Trial
+    result: TrialResult
+    is_schedule: bool
+    """False if it occurred in a replay, which the summary does not count as a duplicate."""
+
+    @property
+    def checks(self) -> set[tuple[frozenset[str], ViolationKey]]:
+        return {(self.trial.base.services, each.key) for each in self.result.violations}
+
+    @property
+    def signature(self) -> object:
+        symptoms = {each.symptom for each in self.result.violations}
+        return self.checks, symptoms, families_of(self.trial, self.result)
+
+
+class Triage:
+    """A queue of failures. Only one worker at a time examines the failures of a check."""
+
+    def __init__(
+        self, confirmer: Confirmer, stats: HuntStats, unresolved: UnresolvedSchedules
+    ) -> None:
+        self._confirmer = confirmer
+        self._stats = stats
+        self._unresolved = unresolved
+        self._lock = threading.Lock()
+        self._queue: list[_Failure] = []
+        self._busy: set[tuple[frozenset[str], ViolationKey]] = set()
+        self._causes: dict[frozenset[str], list[Cause]] = defaultdict(list)
+        self._rechecked: set[tuple[str, ViolationKey]] = set()
+        self._invalid_checks: set[tuple[str, ViolationKey]] = set()
+        """The inferred checks, by base scenario, that hold only under its own faults."""
+
+    def submit(self, trial: Trial, result: TrialResult, *, is_schedule: bool = True) -> None:
+        if not result.violations:
+            return
+        failure = _Failure(trial, result, is_schedule)
+        with self._lock:
+            is_queued = any(each.signature == failure.signature for each in self._queue)
+            if not is_queued:
+                self._queue.append(failure)
+        if is_queued:
+            self._count_duplicate(failure)
+
+    def findings(self) -> Iterator[Finding]:
+        """Examine the failures that no other worker is responsible for, and yield new findings."""
+        while (failure := self._take()) is not None:
+            try:
+                yield from self._examine(failure)
+            finally:
+                with self._lock:
+                    self._busy -= failure.checks
+
+    def _take(self) -> _Failure | None:
+        with self._lock:
+            for index, failure in enumerate(self._queue):
+                if self._busy.isdisjoint(failure.checks):
+                    self._busy |= failure.checks
+                    return self._queue.pop(index)
+        return None
+
+    def _examine(self, failure: _Failure) -> Iterator[Finding]:
+        trial, result = failure.trial, failure.result
+        causes, families = self._causes[trial.base.services], families_of(trial, result)
+        explaining: list[Cause] = []
+        is_duplicate = True
+        for violation in result.violations:
+            if (trial.base.location, violation.key) in self._invalid_checks:
+                continue
+            if not any(each.explains(violation, families) for each in causes):
+                causes += self._earlier_causes(failure, violation)
+            related = [each for each in causes if each.covers(violation)]
+            if len(related) >= _MAX_FINDINGS_PER_CHECK:
+                continue
+            if known := [each for each in related if each.explains(violation, families)]:
+                explaining += known
+                continue
+            is_duplicate = False
+            if not self._needs_own_faults(trial, violation):
+                yield self._confirm(failure, violation, related)
+        if is_duplicate:
+            self._count_duplicate(failure)
+        if explaining and (rest := without_triggers(trial, explaining)):
+            # The known bug may hide another one, because a check reports its first violation.
+            self._run_remainder(rest, result.seconds)
+
+    def _confirm(
+        self, failure: _Failure, violation: TrialViolation, related: list[Cause]
+    ) -> Finding:
+        remark = ""
+        if related:
+            remark = f"{related[0].path} fails the same check, with other faults or symptoms."
+        self._stats.shrinking.append(violation)
+        finding = self._confirmer.confirm(failure.trial, failure.result, violation, remark)
+        self._stats.shrinking.remove(violation)
+        self._stats.findings.append(finding)
+        # It is unknown which faults a finding needs if it is not shrunk.
+        families = families_of(finding.trial, finding.result) if finding.is_shrunk else frozenset()
+        consequences = frozenset(each.key for each in finding.result.violations)
+        for each in {violation, finding.violation}:
+            cause = Cause(finding.plan.path, each, families, consequences)
+            known = self._causes[failure.trial.base.services]
+            if not any(e.path == cause.path and e.explains(each, families) for e in known):
+                known.append(cause)
+        return finding
+
+    def _run_remainder(self, trial: Trial, seconds: float) -> None:
+        if self._confirmer.has_time(seconds):
+            try:
+                self.submit(trial, self._confirmer.run(trial, None), is_schedule=False)
+            except InvalidTrialError:
+                # A statement of the scenario depends on a fault that was removed.
+                return
+
+    def _earlier_causes(self, failure: _Failure, violation: TrialViolation) -> Iterator[Cause]:
+        """Yield the findings of earlier hunts that still violate a check. Each is replayed once."""
+        for plan, tree in self._confirmer.store.earlier_findings(failure.trial, violation):
+            if (plan.path, violation.key) in self._rechecked:
+                continue
+            self._rechecked.add((plan.path, violation.key))
+            if not self._confirmer.has_time(failure.result.seconds):
+                return
+            if found := self._confirmer.recheck(failure.trial, plan, violation):
+                self._stats.known_findings[plan.path] = found.text
+                # The saved plan has only one check, so it cannot show which others fail with it.
+                others = frozenset(each.key for each in failure.result.violations)
+                yield Cause(plan.path, found, families_in(tree), others)
+
+    def _needs_own_faults(self, trial: Trial, violation: TrialViolation) -> bool:
+        """Return whether an inferred check fails without the scenario's own faults, and drop it."""
+        if not trial.base.has_faults or violation.check not in trial.base.inferred_checks:
+            return False
+        control = replace(trial, schedule=trial.operator_actions, planted_bug=None)
+        if self._confirmer.run(control, None).reproduced(violation) is None:
+            return False
+        reason = "it fails without any fault, so it seems to depend on the scenario's own faults"
+        self._invalid_checks.add((trial.base.location, violation.key))
+        self._stats.excluded[f"{trial.base.location}: `{violation.text}`"] = reason
+        self._unresolved.add("excluded", control, f"`{violation.text}`: {violation.measured}")
+        return True
+
+    def _count_duplicate(self, failure: _Failure) -> None:
+        location = failure.trial.base.location
+        valid = [
+            e for e in failure.result.violations if (location, e.key) not in self._invalid_checks
+        ]
+        if failure.is_schedule and valid:
+            with self._lock:
+                self._stats.duplicates += 1
+            reason = f"`{valid[0].text}`: {valid[0].measured}"
+            self._unresolved.add("duplicate", failure.trial, reason)

@@ -1,0 +1,46 @@
+"""The opening lines of `planc hunt`, which state what it checks and injects, what not, and why."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+
+from planc.hunt.base_scenario import BaseScenario
+from planc.hunt.fault_model import DOWN_KINDS, FaultModel
+from planc.hunt.unclaimed_faults import DESCRIPTIONS
+from planc_vocabulary.hunt_faults import DELAY_KINDS, GENERATED_KINDS
+
+
+def overview_lines(bases: Sequence[BaseScenario], unused: Mapping[str, str]) -> Iterator[str]:
+    """`unused` holds the scenarios that are no base scenario, each with the reason."""
+    # The cases of one scenario differ only in their values.
+    distinct = {base.location: base for base in reversed(bases)}
+    for base in reversed(distinct.values()):
+        yield f'{base.location}: "{base.title}"'
+        for note in sorted(dict.fromkeys(base.notes), key=lambda each: not each.is_checked):
+            label = "checked:    " if note.is_checked else "not checked:"
+            yield f"  {label} `{note.text}` ({note.reason})"
+    for location, reason in unused.items():
+        yield f"{location}: not used: {reason}"
+    yield "every run also checks that it ends, and that no node exits unless it is `mortal`"
+    models = (model for base in bases for model in base.fault_models)
+    yield from dict.fromkeys(map(_describe_faults, models))
+    notes = [note for base in bases for note in base.notes]
+    if any(not note.is_checked or note.reason == "a guess" for note in notes):
+        yield "to choose the checks, write `invariant` before each that must hold under any fault"
+
+
+def _describe_faults(model: FaultModel) -> str:
+    kinds = model.tolerated.kinds & GENERATED_KINDS
+    names = ["delays", *_names(kinds - DELAY_KINDS)] if kinds >= DELAY_KINDS else _names(kinds)
+    text = f"faults for {model.cluster}: {', '.join(names) or 'none'}"
+    if kinds.intersection(DOWN_KINDS):
+        text += f", with {min(model.max_down, len(model.nodes))} down"
+    text += f" ({model.origin})"
+    if model.unclaimed:
+        extras = ", ".join(DESCRIPTIONS[kind] for kind in sorted(model.unclaimed))
+        text += f"; in the last third also {extras}, which no plan claims to tolerate"
+    return text
+
+
+def _names(kinds: Iterable[str]) -> list[str]:
+    return sorted(kind.replace("_", " ") for kind in kinds)

@@ -1,0 +1,58 @@
+"""Limits on the duration and the number of schedules of `planc hunt`."""
+
+from __future__ import annotations
+
+import time
+from collections import deque
+from dataclasses import dataclass, field
+
+_MARGIN = 1.2
+"""The factor by which a run may take longer than similar ones."""
+_USUAL_SHARE = 2 / 3
+"""The share of the budget that is spent on the faults that the plans claim to tolerate."""
+_SIM_SILENCE, _REAL_SILENCE = 300.0, 1800.0
+"""The minimum seconds after which a run is considered unresponsive. They exceed what the budget of
+a simulated run and the default timeout of a scenario allow."""
+_SILENCE_FACTOR = 20
+_SIM_CLOSING, _REAL_CLOSING, _MAX_CLOSING_SHARE = 1.0, 10.0, 0.09
+"""The seconds that are reserved for stopping the last runs and saving their results."""
+
+
+@dataclass
+class Budget:
+    """A run starts only if it is likely to end in time, and is interrupted if it does not."""
+
+    schedules: int | None = None
+    seconds: float | None = None
+    started: float = field(default_factory=time.monotonic)
+    """The time on the monotonic clock at which the command started."""
+    deterministic: bool = True
+    _durations: deque[float] = field(default_factory=lambda: deque(maxlen=20))
+
+    def record(self, seconds: float) -> None:
+        """Record the duration of a schedule that has ended by itself."""
+        self._durations.append(seconds)
+
+    def has_time(self, seconds: float) -> bool:
+        """Return whether runs that are expected to take some seconds can still end in time."""
+        if self.seconds is None:
+            return True
+        closing = _SIM_CLOSING if self.deterministic else _REAL_CLOSING
+        closing = min(closing, self.seconds * _MAX_CLOSING_SHARE)
+        return time.monotonic() - self.started + seconds * _MARGIN < self.seconds - closing
+
+    def allows_schedule(self, generated: int) -> bool:
+        slowest = max(self._durations.copy(), default=0.0)
+        return generated != self.schedules and self.has_time(slowest)
+
+    def is_in_last_stage(self, generated: int) -> bool:
+        """Return whether it is time for the faults that the plans do not claim to tolerate."""
+        by_count = generated / self.schedules if self.schedules else 0.0
+        by_time = (time.monotonic() - self.started) / self.seconds if self.seconds else 0.0
+        return max(by_count, by_time) >= _USUAL_SHARE
+
+    def silence_limit(self) -> float:
+        """Return the seconds after which a run that has not ended is stopped."""
+        slowest = max(self._durations.copy(), default=0.0)
+        minimum = _SIM_SILENCE if self.deterministic else _REAL_SILENCE
+        return max(minimum, _SILENCE_FACTOR * slowest)

@@ -1,0 +1,42 @@
+"""Store for the schedules of `planc hunt` that neither passed nor became a finding."""
+
+from __future__ import annotations
+
+import shutil
+import textwrap
+import threading
+from collections import Counter
+from pathlib import Path
+
+from planc.atomic_write import write_atomically
+from planc.hunt.plan_printer import print_plan
+from planc.hunt.trial import Trial
+
+_MAX_PER_OUTCOME = 20
+_COMMENT_WIDTH = 96
+
+
+class UnresolvedSchedules:
+    """Writes them as plans into a folder, which holds those of the last hunt only."""
+
+    def __init__(self, folder: Path | None = None) -> None:
+        self.folder = folder
+        self.counts: Counter[str] = Counter()
+        self._lock = threading.Lock()
+        if folder is not None:
+            shutil.rmtree(folder, ignore_errors=True)
+
+    def add(self, outcome: str, trial: Trial, reason: str) -> None:
+        with self._lock:
+            self.counts[outcome] += 1
+            number = self.counts[outcome]
+        if self.folder is None or number > _MAX_PER_OUTCOME:
+            return
+        plant = f" with --plant {trial.planted_bug}" if trial.planted_bug else ""
+        comments = [
+            *textwrap.wrap(f"{outcome}: {reason}", _COMMENT_WIDTH, max_lines=20),
+            f"To replay it, copy it to the folder of {trial.base.plan} and run it{plant}.",
+        ]
+        self.folder.mkdir(parents=True, exist_ok=True)
+        text = print_plan(trial, comments, catches=False)
+        write_atomically(self.folder / f"{outcome}_{number}.plan", text)

@@ -1,0 +1,84 @@
+"""Monitor that finds out whether and when an `eventually` came true after its bound.
+
+The scenario continues at the bound, and its history and verdict are complete before any extra time
+is spent. A condition that makes requests is therefore repeated only after that.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from dataclasses import dataclass, field
+from typing import Any
+
+from planc_runtime.engine.monitor.condition_sampler import is_plain
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.temporal_condition_evaluator import Conditions
+from planc_runtime.errors import PlancError
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
+
+_MIN_SIMULATED, _MIN_REAL, _MAX_EXTRA = 20.0, 5.0, 60.0
+"""Seconds. Between these limits, the extra time equals the bound."""
+_LAST_ATTEMPT = 1.0
+"""Seconds for a condition whose extra time has passed before it could be repeated."""
+
+
+@dataclass
+class _Miss:
+    expectation: ExpectationSummary
+    condition: Any
+    began: float
+    deadline: float
+    watcher: asyncio.Task[None] | None = None
+    outcome: str = ""
+
+
+@dataclass
+class MissedDeadlines:
+    config: ScenarioConfig
+    conditions: Conditions
+    _misses: list[_Miss] = field(default_factory=list)
+
+    def add(self, expectation: ExpectationSummary, condition: Any, within: float) -> None:
+        """Keep watching a condition whose bound has just passed."""
+        options, now = self.config.options, self.conditions.context.now()
+        if options.survey or expectation.measured != f"not true after {within:g} s":
+            return
+        extra = min(
+            max(within, _MIN_SIMULATED if options.backend == "sim" else _MIN_REAL), _MAX_EXTRA
+        )
+        miss = _Miss(expectation, condition, now - within, now + extra)
+        self._misses.append(miss)
+        if is_plain(condition):
+            miss.watcher = asyncio.create_task(self._watch(miss))
+
+    async def finish(self, summary: ScenarioSummary) -> None:
+        """Wait for the conditions of a failed scenario, and add the results to its summary."""
+        if summary.verdict is not ScenarioVerdict.FAILED:
+            return
+        misses = [e for e in self._misses if any(e.expectation is x for x in summary.expectations)]
+        await asyncio.gather(*(each.watcher or self._watch(each) for each in misses))
+        for miss in (each for each in misses if each.outcome):
+            failed = miss.expectation
+            before = f"{failed.text}: {failed.measured}"
+            if f"{before}; " not in summary.because:
+                summary.because = summary.because.replace(before, f"{before}; {miss.outcome}", 1)
+            failed.measured += f"; {miss.outcome}"
+
+    def close(self) -> None:
+        for miss in self._misses:
+            if miss.watcher is not None:
+                miss.watcher.cancel()
+
+    async def _watch(self, miss: _Miss) -> None:
+        now = self.conditions.context.now
+        seconds = max(miss.deadline - now(), _LAST_ATTEMPT)
+        # The verdict is settled, and an error of the condition adds nothing to it.
+        with contextlib.suppress(PlancError):
+            after, _ = await self.conditions.becomes_true(miss.condition, seconds, miss.began)
+            elapsed = now() - miss.began
+            if after is None:
+                miss.outcome = f"still not true after {elapsed:.1f} s"
+            else:
+                miss.expectation.data = {**miss.expectation.data, "true_after": round(elapsed, 3)}
+                miss.outcome = f"it was true after {elapsed:.1f} s, so the bound may be too tight"
