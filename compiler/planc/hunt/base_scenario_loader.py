@@ -341,7 +341,11 @@ class _Steps:
             self.steps += map(_with_longer_bound, filter(is_cross_service_check, timed))
         elif is_cross_service_check(statement):
             self.steps.append(_with_longer_bound(statement))
-        elif is_history_check(statement) or not any(isinstance(e, Load) for e in self.steps):
+        elif (
+            isinstance(statement, n.Abort)
+            or is_history_check(statement)
+            or not any(isinstance(e, Load) for e in self.steps)
+        ):
             self.steps.append(statement)
         else:
             declared = has_declared(statement)

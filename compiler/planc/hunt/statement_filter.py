@@ -33,7 +33,11 @@ def select_statements(scenario: n.Scenario, has_faults: bool) -> list[n.Node]:
     for index, statement in enumerate(scenario.body):
         if isinstance(statement, n.Run):
             keep = after_load = True
-        elif index in required or isinstance(statement, n.Wait) or is_history_check(statement):
+        elif (
+            index in required
+            or isinstance(statement, n.Wait | n.Abort)
+            or is_history_check(statement)
+        ):
             keep = True
         elif is_cross_service_check(statement):
             keep = after_load and dropped.isdisjoint(names_in(statement))
