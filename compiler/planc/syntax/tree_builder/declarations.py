@@ -132,7 +132,7 @@ class Declarations(Statements):
         return n.Port(span, name, number, tls=True)
 
     def needs_binary(self, span: Span, children: Children) -> n.Needs:
-        return n.Needs(span, "binary", children[0].id, tuple(children[1:]))
+        return n.Needs(span, "binary", children[0], tuple(children[1:]))
 
     def needs_module(self, span: Span, children: Children) -> n.Needs:
         return n.Needs(span, "module", children[0], tuple(children[1:]))
