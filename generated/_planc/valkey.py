@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-valkey = planc.service(  # :6
+valkey = planc.service(  # :7
     "valkey",
     folder="@planc",
     command=planc.text(
@@ -25,6 +25,7 @@ valkey = planc.service(  # :6
         " --min-replicas-max-lag 1\n             --replica-priority ",
         planc.var("param")["replica_priority"],
     ),
+    python="planc_libraries.fake_redis:main",
     files={
         "redis.conf": planc.text(
             planc.var("param")["config"],
@@ -77,7 +78,7 @@ valkey = planc.service(  # :6
     },
 )
 
-sentinel = planc.service(  # :41
+sentinel = planc.service(  # :43
     "sentinel",
     folder="@planc",
     command=planc.text(
@@ -145,7 +146,7 @@ sentinel = planc.service(  # :41
     },
 )
 
-shard = planc.service(  # :68
+shard = planc.service(  # :70
     "shard",
     folder="@planc",
     command=planc.text(
@@ -184,11 +185,11 @@ shard = planc.service(  # :68
     roles={"leader": planc.var("status")["role"] == "primary"},
     stop=planc.stop("SIGTERM", kill_after=3.0),
     after_ready=lambda node: planc.sequence(
-        planc.do_python("planc_libraries.redis_cluster:form", node),  # :88
+        planc.do_python("planc_libraries.redis_cluster:form", node),  # :90
     ),
 )
 
-kv = planc.client(  # :93
+kv = planc.client(  # :95
     "kv",
     over="redis",
     port="redis",
@@ -210,7 +211,7 @@ kv = planc.client(  # :93
     connect={"password": planc.var("node")["password"]},
 )
 
-sharded_kv = planc.client(  # :102
+sharded_kv = planc.client(  # :104
     "sharded_kv",
     over="redis",
     port="redis",
@@ -231,7 +232,7 @@ sharded_kv = planc.client(  # :102
     connect={"password": planc.var("node")["password"]},
 )
 
-sets = planc.client(  # :110
+sets = planc.client(  # :112
     "sets",
     over="redis",
     port="redis",
@@ -253,7 +254,7 @@ sets = planc.client(  # :110
     connect={"password": planc.var("node")["password"]},
 )
 
-replicated_sets = planc.client(  # :119
+replicated_sets = planc.client(  # :121
     "replicated_sets",
     over="python",
     folder="@planc",
@@ -267,7 +268,7 @@ replicated_sets = planc.client(  # :119
     route="any",
 )
 
-sentinel_admin = planc.client(  # :127
+sentinel_admin = planc.client(  # :129
     "sentinel_admin",
     over="redis",
     port="sentinel",
@@ -278,14 +279,14 @@ sentinel_admin = planc.client(  # :127
     connect={"password": planc.var("node")["password"]},
 )
 
-valkey_nodes = planc.cluster("valkey_nodes", planc.nodes(1, valkey))  # :133
+valkey_nodes = planc.cluster("valkey_nodes", planc.nodes(1, valkey))  # :135
 
-sentinel_nodes = planc.cluster(  # :137
+sentinel_nodes = planc.cluster(  # :139
     "sentinel_nodes",
     planc.nodes(3, valkey),
     planc.nodes(3, sentinel, name="s"),
     after_ready=lambda node: planc.sequence(
-        planc.do_wait_until(  # :141
+        planc.do_wait_until(  # :143
             planc.both(
                 planc.both(
                     planc.status_of(
@@ -307,9 +308,9 @@ sentinel_nodes = planc.cluster(  # :137
     ),
 )
 
-shard_nodes = planc.cluster("shard_nodes", planc.nodes(6, shard))  # :145
+shard_nodes = planc.cluster("shard_nodes", planc.nodes(6, shard))  # :147
 
-valkey_load = planc.workload(  # :149
+valkey_load = planc.workload(  # :151
     "valkey_load",
     on=valkey_nodes,
     client=kv,
@@ -319,7 +320,7 @@ valkey_load = planc.workload(  # :149
     keys=planc.keys(20, "uniform"),
 )
 
-sentinel_load = planc.workload(  # :157
+sentinel_load = planc.workload(  # :159
     "sentinel_load",
     on=sentinel_nodes,
     client=kv,
@@ -329,7 +330,7 @@ sentinel_load = planc.workload(  # :157
     keys=planc.keys(20, "uniform"),
 )
 
-shard_load = planc.workload(  # :165
+shard_load = planc.workload(  # :167
     "shard_load",
     on=shard_nodes,
     client=sharded_kv,

@@ -146,7 +146,7 @@ module.exports = grammar({
 
     ports: $ => seq('ports', list($._port)),
 
-    needs_binary: $ => seq('needs', 'binary', $.id, 'from', $._source, repeat(seq('or', $._source))),
+    needs_binary: $ => seq('needs', 'binary', $.id, repeat(seq('.', $.id)), 'from', $._source, repeat(seq('or', $._source))),
 
     needs_module: $ => seq('needs', 'module', $.module, 'from', $._source, repeat(seq('or', $._source))),
 

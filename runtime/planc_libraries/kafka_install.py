@@ -27,7 +27,8 @@ _POM = """<project><modelVersion>4.0.0</modelVersion>
 """
 _LAUNCHER = """#!/bin/sh
 exec java $KAFKA_HEAP_OPTS $KAFKA_JVM_PERFORMANCE_OPTS $KAFKA_OPTS \\
-    -Dorg.slf4j.simpleLogger.showDateTime=true -Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS \\
+    -Dorg.slf4j.simpleLogger.showDateTime=true \\
+    -Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS \\
     -cp {jars} "$@"
 """
 

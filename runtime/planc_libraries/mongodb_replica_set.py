@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
-from contextlib import suppress
 from functools import partial
 from typing import Any
 
@@ -27,7 +25,10 @@ async def form(first: Any) -> None:
         for index, peer in enumerate(peers)
     ]
     timeout = int(info.params["election_timeout_ms"])
-    settings = {"electionTimeoutMillis": timeout, "heartbeatIntervalMillis": min(timeout // 4, 2000)}
+    settings = {
+        "electionTimeoutMillis": timeout,
+        "heartbeatIntervalMillis": min(timeout // 4, 2000),
+    }
     connections = [connect(peer.address, peer.ports["mongodb"], {}) for peer in peers]
     try:
         await retry("connect", partial(connections[0].admin.command, "hello"), DEADLINE)

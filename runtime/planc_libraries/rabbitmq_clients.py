@@ -81,7 +81,7 @@ class Queue:
                 await connection.close()
 
     async def _open(self) -> tuple[AbstractChannel, AbstractQueue]:
-        """Connect and declare the queue, as applications do. A queue that was lost is then empty."""
+        """Connect and declare the queue, as applications do. A lost queue is then empty."""
         if self._declared is None or self._declared[0].is_closed:
             await self.close()
             endpoint, params = self._endpoint, self._endpoint.params

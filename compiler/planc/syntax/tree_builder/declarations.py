@@ -132,7 +132,8 @@ class Declarations(Statements):
         return n.Port(span, name, number, tls=True)
 
     def needs_binary(self, span: Span, children: Children) -> n.Needs:
-        return n.Needs(span, "binary", children[0], tuple(children[1:]))
+        sources = tuple(child for child in children if isinstance(child, n.Source))
+        return n.Needs(span, "binary", self.module(span, children[: -len(sources)]), sources)
 
     def needs_module(self, span: Span, children: Children) -> n.Needs:
         return n.Needs(span, "module", children[0], tuple(children[1:]))
