@@ -5,8 +5,15 @@ from __future__ import annotations
 import pytest
 
 from support.kubernetes import KubernetesCluster, require_cluster
+from support.kubernetes_runs import load_runner_image
 
 
 @pytest.fixture(scope="session")
 def cluster() -> KubernetesCluster:
     return require_cluster()
+
+
+@pytest.fixture(scope="session")
+def runner_image(cluster: KubernetesCluster, tmp_path_factory: pytest.TempPathFactory) -> str:
+    """Build the runner image from this checkout, and load it into the cluster."""
+    return load_runner_image(cluster, tmp_path_factory.mktemp("image"))

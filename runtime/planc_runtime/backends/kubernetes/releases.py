@@ -82,7 +82,7 @@ class Releases:
     async def attach(self, target: ClusterTarget, pods: Pods) -> AttachedCluster:
         """Deploy or find the pods of a cluster, and give each node one. Raises CannotRun."""
         release = None if self._run.adopt else target.release
-        installation = release and await self._install(release, pods)
+        installation = None if release is None else await self._install(release, pods)
         cluster = AttachedCluster(target, pods, await self._group(target, pods), installation)
         await self._tracker.follow(cluster.group)
         found = await self._wait_for_pods(cluster)

@@ -7,6 +7,7 @@ import time
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Any
 
 from planc_runtime.backend_support.local_storage import LocalLog
 from planc_runtime.backend_support.pause_handle import PauseHandle
@@ -235,7 +236,7 @@ class ImageNode:
             return indeterminate(f"container {incarnation.id[:12]} did not end after SIGKILL")
         if not count:
             return skipped(f"{self._name} had already exited")
-        return installed(f"SIGKILL ended the {count} processes of container {incarnation.id[:12]}")
+        return installed(f"SIGKILL ended all processes of container {incarnation.id[:12]}")
 
     async def stop(self) -> Evidence:
         if (incarnation := self.incarnation) is None:
@@ -264,7 +265,7 @@ class ImageNode:
     async def pause(self) -> PauseHandle:
         async def resume() -> Evidence | None:
             count = await self._signal("SIGCONT")
-            return installed(f"{count} processes of {self._name} run again") if count else None
+            return installed(f"the processes of {self._name} run again") if count else None
 
         evidence = skipped(f"{self._name} was already {self.state.value}")
         if self.incarnation is not None:
@@ -289,7 +290,9 @@ class ImageNode:
         return {"exit": code, "output": output, "errors": output if code else ""}
 
     async def close(self) -> None:
-        probes = [*self._shared.entry_points.values(), *self._shared.volumes.values()]
+        shared = self._shared
+        probes: list[asyncio.Future[Any]] = [*shared.entry_points.values()]
+        probes += shared.volumes.values()
         for task in (*self._tasks, *probes):
             task.cancel()
         await asyncio.gather(*self._tasks, *probes, return_exceptions=True)
