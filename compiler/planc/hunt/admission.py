@@ -7,14 +7,18 @@ the others to end, and keeps new ones from starting.
 
 from __future__ import annotations
 
+import math
 import os
+import re
 import threading
 from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from planc.hunt.host_load import Reading
+from planc.hunt.trial_result import NOT_STARTED, TrialResult
+from planc.runner.violation_classification import SAFETY
 
 PERIOD = 0.25
 """Seconds between two readings."""
@@ -27,10 +31,14 @@ _MAX_BUSY = 0.85
 _SATURATED = 0.95
 _MAX_SATURATED_SHARE = 0.25
 """The share of a run's readings in which the CPUs may be saturated."""
+_RUNS_TO_RECOVER = 10
+"""The number of unsaturated runs after which one more may execute at once."""
 _MEMORY_RESERVE = 256 << 20
 _RUNS_PER_CORE = 3
 _SEPARATE_CLUSTERS = ("local", "docker")
 """The backends that start a separate cluster on this host for each run."""
+_OVERLOAD = re.compile("less busy host|was overloaded for|the load generator")
+"""The phrases with which the runtime attributes an inconclusive verdict to the host."""
 
 
 @dataclass(eq=False)
@@ -38,8 +46,8 @@ class Slot:
     """One run's permission to execute."""
 
     alone: bool
-    shared: bool = False
-    """True if another run has executed at the same time."""
+    peak: int = 1
+    """The largest number of runs that executed at once during this one."""
     readings: int = 0
     saturated_readings: int = 0
 
@@ -50,7 +58,7 @@ class Slot:
 
 
 class Admission:
-    """First-come queue of runs. Without `by_load`, only runs that must be alone cause waits."""
+    """First-come queue of runs. Without `by_load`, the caller limits their number itself."""
 
     def __init__(self, read: Callable[[], Reading], *, by_load: bool = True) -> None:
         self._read = read
@@ -61,6 +69,8 @@ class Admission:
         self._running: list[Slot] = []
         self._last_admission = self._readings[0]
         self._memory_without_runs = self._readings[0].memory
+        self._limit = math.inf
+        """The number of concurrent runs. It falls after a saturation and then recovers slowly."""
 
     @contextmanager
     def slot(self, *, alone: bool, cancelled: Callable[[], bool]) -> Iterator[Slot | None]:
@@ -73,7 +83,33 @@ class Admission:
                 for slots in (self._waiting, self._running):
                     if slot in slots:
                         slots.remove(slot)
+                if slot.peak > 1 and slot.saturated:
+                    self._limit = min(self._limit, slot.peak - 1)
+                elif slot.readings and not slot.saturated:
+                    self._limit += 1 / _RUNS_TO_RECOVER
                 self._changed.notify_all()
+
+    def run(
+        self, start: Callable[[], TrialResult], cancelled: Callable[[], bool], *, alone: bool
+    ) -> TrialResult:
+        """Execute a run in its turn. Repeat it alone if other runs may have changed its result."""
+        with self.slot(alone=alone, cancelled=cancelled) as slot:
+            if slot is None:
+                return TrialResult(NOT_STARTED)
+            result = start()
+        is_crowded = slot.peak > 1 and (slot.saturated or _OVERLOAD.search(result.reason))
+        # No lack of CPU time excuses a violation of safety.
+        is_certain = any(each.concern == SAFETY for each in result.violations)
+        if not is_crowded or is_certain or result.verdict in ("interrupted", "skipped"):
+            return result
+        repeated = self.run(start, cancelled, alone=True)
+        is_finished = repeated.verdict not in ("interrupted", NOT_STARTED)
+        if repeated.violations or (is_finished and not result.violations):
+            return repeated
+        outcome = f"`{result.violations[0].text}` failed" if result.violations else "it ran"
+        again = "it did not fail alone" if is_finished else "there was no time to repeat it alone"
+        reason = f"{outcome} while other runs saturated the host, and {again}"
+        return replace(result, verdict="inconclusive", violations=(), reason=reason)
 
     def sample(self) -> None:
         """Take a reading if one is due. Running and waiting runs call this regularly."""
@@ -108,8 +144,8 @@ class Admission:
         if not self._running:
             self._memory_without_runs = self._last_admission.memory
         self._running.append(self._waiting.pop(0))
-        for each in self._running if len(self._running) > 1 else ():
-            each.shared = True
+        for each in self._running:
+            each.peak = max(each.peak, len(self._running))
         self._changed.notify_all()
 
     def _has_room(self, slot: Slot) -> bool:
@@ -120,7 +156,7 @@ class Admission:
             return False
         if not self._by_load:
             return True
-        if now.time - self._last_admission.time < SPACING:
+        if running + 1 > self._limit or now.time - self._last_admission.time < SPACING:
             return False
         # The load of other programs counts as the runs' own, which errs towards fewer runs.
         recent = next(each for each in self._readings if now.time - each.time <= SPACING)

@@ -4,7 +4,6 @@ them fail, and writes the reports.
 
 from __future__ import annotations
 
-import os
 import time
 from collections.abc import Collection, Sequence
 from contextlib import ExitStack, closing
@@ -15,6 +14,7 @@ from typing import Protocol
 
 from planc.atomic_write import write_atomically
 from planc.errors import UsageError, suggestion
+from planc.hunt.admission import default_workers
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.corpus import Corpus
@@ -112,10 +112,11 @@ class Hunt:
         request = self._request
         with ExitStack() as stack:
             # The reports of findings are always produced on this host.
-            local = stack.enter_context(local_executor(self._project, request.backend))
+            local = stack.enter_context(
+                local_executor(self._project, request.backend, by_load=not request.workers)
+            )
             executor: TrialExecutor = local
-            # Real servers need cores of their own.
-            workers = max(1, (os.cpu_count() or 1) // (1 if request.backend == "sim" else 2))
+            workers = default_workers(request.backend)
             if request.dask_address is not None:
                 from planc.hunt.dask_executor import DaskTrialExecutor
 

@@ -51,7 +51,7 @@ class Confirmer:
         # An edit may have broken the saved plan. `planc check` reports that.
         with suppress(InvalidTrialError):
             for _ in range(1 if self.deterministic else _REAL_RECHECKS):
-                for each in self.run(trial, plan).violations:
+                for each in self.run(replace(trial, stop_at=violation.check), plan).violations:
                     if each.key == violation.key:
                         return each
         return None
@@ -172,7 +172,7 @@ class _Confirmation:
         if not self._confirmer.has_time(self._result.seconds * (1 + reserve)):
             return TrialResult(NOT_STARTED)
         try:
-            return self._confirmer.run(trial, plan)
+            return self._confirmer.run(replace(trial, stop_at=self._violation.check), plan)
         except InvalidTrialError as error:
             return TrialResult("error", reason=str(error))
 

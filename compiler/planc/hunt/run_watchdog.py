@@ -10,6 +10,8 @@ from planc.runner.result import RunProgress
 
 Cancel = Callable[[float], bool]
 """Receives the seconds for which a run has been executing, and returns whether it must end."""
+WAITING = -1.0
+"""The argument of `Cancel` while a run waits for its turn."""
 _SIM_GRACE, _REAL_GRACE = 1.0, 60.0
 """Seconds between the interrupt and the kill. Only real servers leave something to clean up."""
 

@@ -18,6 +18,7 @@ from planc.hunt.failure_confirmation import Confirmer
 from planc.hunt.failure_triage import Triage
 from planc.hunt.finding_store import Finding, FindingStore
 from planc.hunt.parameter_variation import ParameterRange
+from planc.hunt.run_watchdog import WAITING
 from planc.hunt.stats import HuntStats, RunPurpose
 from planc.hunt.time_budget import Budget
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
@@ -201,7 +202,10 @@ class Search:
         is_silent = False
 
         def cancel(seconds: float) -> bool:
-            nonlocal is_silent
+            nonlocal is_silent, started
+            if seconds == WAITING:
+                started = time.monotonic()
+                return not self._has_time(self.budget.slowest if finding is None else 0.0)
             is_silent = seconds > limit
             return is_silent or not self._has_time(0.0)
 

@@ -41,9 +41,13 @@ class Budget:
         closing = min(closing, self.seconds * _MAX_CLOSING_SHARE)
         return time.monotonic() - self.started + seconds * _MARGIN < self.seconds - closing
 
+    @property
+    def slowest(self) -> float:
+        """The seconds that the slowest of the recent schedules took."""
+        return max(self._durations.copy(), default=0.0)
+
     def allows_schedule(self, generated: int) -> bool:
-        slowest = max(self._durations.copy(), default=0.0)
-        return generated != self.schedules and self.has_time(slowest)
+        return generated != self.schedules and self.has_time(self.slowest)
 
     def is_in_last_stage(self, generated: int) -> bool:
         """Return whether it is time for the faults that the plans do not claim to tolerate."""
@@ -53,6 +57,5 @@ class Budget:
 
     def silence_limit(self) -> float:
         """Return the seconds after which a run that has not ended is stopped."""
-        slowest = max(self._durations.copy(), default=0.0)
         minimum = _SIM_SILENCE if self.deterministic else _REAL_SILENCE
-        return max(minimum, _SILENCE_FACTOR * slowest)
+        return max(minimum, _SILENCE_FACTOR * self.slowest)

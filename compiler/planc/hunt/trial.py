@@ -4,7 +4,7 @@ and a seed.
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.fault_schedule import Schedule
@@ -26,6 +26,8 @@ class Trial:
     """The version of the simulator for which the seed is valid."""
     extra_kind: str = ""
     """The kind of fault that was tried although the plans do not claim to tolerate it."""
+    stop_at: n.Node | None = field(default=None, compare=False)
+    """The only check of interest. A run on real servers ends as soon as it has failed."""
 
     @property
     def operator_actions(self) -> Schedule:

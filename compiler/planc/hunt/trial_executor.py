@@ -17,9 +17,11 @@ from typing import Protocol
 
 from planc.diagnostics import Severity
 from planc.emit.module_renderer import emit
+from planc.hunt.admission import Admission
 from planc.hunt.finding_store import Finding
+from planc.hunt.host_load import HostLoad
 from planc.hunt.plan_printer import print_plan
-from planc.hunt.run_watchdog import Cancel, RunWatchdog, never
+from planc.hunt.run_watchdog import WAITING, Cancel, RunWatchdog, never
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
 from planc.hunt.trial_result import (
     NOT_STARTED,
@@ -34,6 +36,10 @@ from planc.runner.executors import ForkServerExecutor
 from planc.runner.pytest_supervisor import PytestSession
 from planc.runner.report_dir import scratch_dir
 from planc.runner.request import RunRequest
+from planc.source.load import from_text
+from planc.syntax import nodes as n
+from planc.syntax import parse
+from planc.syntax.traversal import walk
 
 _TRIAL_FILE = "hunt.plan"
 """The file name under which an unsaved trial is compiled."""
@@ -66,11 +72,18 @@ class LocalTrialExecutor:
     """The `TrialExecutor` for this host."""
 
     def __init__(
-        self, project: Project, runner: ForkServerExecutor, scratch: Path, backend: str = "sim"
+        self,
+        project: Project,
+        runner: ForkServerExecutor,
+        scratch: Path,
+        backend: str = "sim",
+        admission: Admission | None = None,
     ) -> None:
+        self._admission = admission
         self.backend = backend
         self.stops = 0
-        self._without_pytest = backend == "sim" and not (project.root / "conftest.py").exists()
+        has_conftest = (project.root / "conftest.py").exists()
+        self._without_pytest = backend in ("sim", "local") and not has_conftest
         self._project = project
         self._root = project.root.absolute()
         self._runner = runner
@@ -94,6 +107,9 @@ class LocalTrialExecutor:
         folder = self._scratch / f"run-{threading.get_native_id()}"
         shutil.rmtree(folder, ignore_errors=True)
         request = self._prepare(plan, folder, trial.planted_bug)
+        if self.backend != "sim":
+            # On `sim` the whole run is cheap, and its other violations are wanted too.
+            request = replace(request, stop_at=_line_of(trial.stop_at, plan))
         direct = replace(request, direct=self._without_pytest)
         result = self._run(trial, plan, direct, is_replay, cancel)
         if self._without_pytest and result.verdict == "error":
@@ -135,6 +151,22 @@ class LocalTrialExecutor:
     def _run(
         self, trial: Trial, plan: PlanFile, request: RunRequest, is_replay: bool, cancel: Cancel
     ) -> TrialResult:
+        if (admission := self._admission) is None:
+            return self._execute(trial, plan, request, is_replay, cancel)
+
+        def on_tick(seconds: float) -> bool:
+            admission.sample()
+            return cancel(seconds)
+
+        return admission.run(
+            partial(self._execute, trial, plan, request, is_replay, on_tick),
+            lambda: self.stops > is_replay or cancel(WAITING),
+            alone=is_replay,
+        )
+
+    def _execute(
+        self, trial: Trial, plan: PlanFile, request: RunRequest, is_replay: bool, cancel: Cancel
+    ) -> TrialResult:
         watchdog = RunWatchdog(cancel, self.backend)
         session = watchdog.session = self._runner.session(request, watchdog)
         self._sessions[session] = is_replay
@@ -152,6 +184,15 @@ class LocalTrialExecutor:
         return read_trial_result(trial, plan, outcome, request.reports / outcome.folder)
 
 
+def _line_of(check: n.Node | None, plan: PlanFile) -> int | None:
+    """Return the line of a check in a plan, unless the plan has it more than once."""
+    if check is None:
+        return None
+    tree, _ = parse(from_text(plan.text, plan.path))
+    lines = [node.span.line for node in walk(tree) if node == check]
+    return lines[0] if len(lines) == 1 else None
+
+
 def compile_plan(project: Project, plan: PlanFile, module: Path) -> str:
     """Return the pytest module for a plan in memory. Raise InvalidTrialError if it has errors."""
     root = project.root.absolute()
@@ -164,11 +205,18 @@ def compile_plan(project: Project, plan: PlanFile, module: Path) -> str:
 
 
 @contextmanager
-def local_executor(project: Project, backend: str = "sim") -> Iterator[LocalTrialExecutor]:
-    """Provide an executor for this host, and remove the files of its trials afterwards."""
+def local_executor(
+    project: Project, backend: str = "sim", *, by_load: bool = False
+) -> Iterator[LocalTrialExecutor]:
+    """Provide an executor for this host, and remove the files of its trials afterwards.
+
+    With `by_load`, a run on real servers waits until the host has enough idle time for it.
+    """
+    # A simulation does not depend on how much CPU time it gets.
+    admission = None if backend == "sim" else Admission(HostLoad().read, by_load=by_load)
     # The scratch folder is inside the project, so that pytest finds the project's settings.
     with (
         scratch_dir(project.reports(None), "hunt-") as scratch,
         ForkServerExecutor(project.root) as runner,
     ):
-        yield LocalTrialExecutor(project, runner, scratch, backend)
+        yield LocalTrialExecutor(project, runner, scratch, backend, admission)

@@ -105,7 +105,7 @@ def _parser() -> Parser:
     parser.section("execution")
     parser.backend("the backend (default: sim; docker for Compose)")
     parser.option("-n", type=whole_number(1, limits.PROCESSES), metavar="N",
-                  help="concurrent runs (default: all cores; half on real servers)")  # fmt: skip
+                  help="concurrent runs (default: as many as the host has room for)")  # fmt: skip
     parser.dask()
     parser.section("output")
     parser.option("--corpus", type=Path, metavar="DIR",

@@ -1,0 +1,165 @@
+"""Tests of the admission of a hunt's runs, against a host whose load and clock are scripted."""
+
+from __future__ import annotations
+
+import os
+import threading
+from contextlib import ExitStack
+from pathlib import Path
+
+import pytest
+
+from planc.hunt import admission as module
+from planc.hunt.admission import Admission, Slot
+from planc.hunt.host_load import HostLoad, Reading
+from planc.hunt.trial_result import NOT_STARTED, TrialResult, TrialViolation
+
+GIB = 1 << 30
+
+
+class Host:
+    """A host on which each reading takes a quarter of a second, and each run has a fixed cost."""
+
+    def __init__(self, cpu: float, memory: float = 0.0, other: float = 0.0) -> None:
+        self.cpu, self.memory, self.other = cpu, memory, other
+        self.runs, self.time, self.busy = 0, 0.0, 0.0
+
+    def read(self) -> Reading:
+        self.time += 0.25
+        self.busy += 0.25 * min(1.0, self.other + self.runs * self.cpu)
+        return Reading(self.time, self.busy, 8 * GIB - self.runs * self.memory)
+
+    def start(self, admission: Admission, stack: ExitStack, *, alone: bool = False) -> Slot | None:
+        """Start a run, or give up after 40 attempts."""
+        attempts = iter(range(40))
+        slot = stack.enter_context(
+            admission.slot(alone=alone, cancelled=lambda: next(attempts, None) is None)
+        )
+        if slot is not None:
+            self.runs += 1
+            stack.callback(lambda: setattr(self, "runs", self.runs - 1))
+        return slot
+
+    def fill(self, admission: Admission, stack: ExitStack) -> int:
+        while self.runs < 20 and self.start(admission, stack):
+            pass
+        return self.runs
+
+
+@pytest.fixture(autouse=True)
+def short_waits(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(module, "PERIOD", 0.0001)
+
+
+@pytest.mark.parametrize(
+    ("host", "runs"),
+    [
+        (Host(cpu=0.16), 5),
+        (Host(cpu=0.5), 1),
+        (Host(cpu=0.1, other=0.9), 1),
+        (Host(cpu=0.01, memory=2 * GIB), 2),
+    ],
+    ids=["light runs", "heavy runs", "a busy host", "little memory"],
+)
+def test_runs_start_only_while_the_host_has_room(host: Host, runs: int) -> None:
+    with ExitStack() as stack:
+        assert host.fill(Admission(host.read), stack) == runs
+
+
+def test_a_saturation_lowers_the_number_of_runs() -> None:
+    host = Host(cpu=0.2)
+    admission = Admission(host.read)
+    with ExitStack() as stack:
+        assert host.fill(admission, stack) == 4
+        host.other = 1.0
+        for _ in range(100):
+            admission.sample()
+    host.other = 0.0
+    with ExitStack() as stack:
+        assert host.fill(admission, stack) == 3
+
+
+@pytest.mark.parametrize("by_load", [True, False])
+def test_a_replay_shares_the_host_with_no_other_run(by_load: bool) -> None:
+    host = Host(cpu=0.01)
+    admission = Admission(host.read, by_load=by_load)
+    for first, second in ((False, True), (True, False), (True, True)):
+        with ExitStack() as stack:
+            assert host.start(admission, stack, alone=first)
+            assert host.start(admission, stack, alone=second) is None
+
+
+def test_no_run_overtakes_a_waiting_replay() -> None:
+    host, waits, done = Host(cpu=0.01), threading.Event(), threading.Event()
+    admission = Admission(host.read, by_load=False)
+
+    def replay() -> None:
+        with admission.slot(alone=True, cancelled=lambda: waits.set() or done.is_set()):
+            pass
+
+    thread = threading.Thread(target=replay)
+    with ExitStack() as stack:
+        assert host.start(admission, stack)
+        thread.start()
+        waits.wait()
+        overtaking = host.start(admission, stack)
+        done.set()
+    thread.join()
+    assert overtaking is None
+
+
+PASSED = TrialResult("passed")
+LOST = TrialResult("failed", (TrialViolation("no write is lost", "one was lost"),))
+LATE = TrialResult("failed", (TrialViolation("eventually", "too late", concern="liveness"),))
+SLOWED = TrialResult("inconclusive", reason="but planc itself was overloaded for 60% of that time")
+
+
+@pytest.mark.parametrize(
+    ("load", "results", "verdict"),
+    [
+        (0.5, [PASSED], "passed"),
+        (0.5, [LATE], "failed"),
+        (0.5, [SLOWED, LATE], "failed"),
+        (1.0, [PASSED, LOST], "failed"),
+        (1.0, [PASSED, PASSED], "passed"),
+        (1.0, [LOST], "failed"),
+        (1.0, [LATE, LATE], "failed"),
+        (1.0, [LATE, PASSED], "inconclusive"),
+        (1.0, [PASSED, TrialResult(NOT_STARTED)], "inconclusive"),
+    ],
+)
+def test_saturation_neither_causes_nor_hides_a_failure(
+    load: float, results: list[TrialResult], verdict: str
+) -> None:
+    host, pending = Host(cpu=0.0, other=load), list(results)
+    admission = Admission(host.read, by_load=False)
+
+    def start() -> TrialResult:
+        with ExitStack() as stack:
+            is_first = len(pending) == len(results)
+            assert bool(host.start(admission, stack)) == is_first
+            admission.sample()
+        return pending.pop(0)
+
+    result = admission.run(start, lambda: False, alone=False)
+    assert (result.verdict, pending) == (verdict, [])
+    assert bool(result.violations) == (verdict == "failed")
+
+
+def test_the_limits_of_a_container_count(tmp_path: Path) -> None:
+    def write(idle_seconds: int, used_seconds: int) -> None:
+        idle = idle_seconds * os.sysconf("SC_CLK_TCK")
+        rows = (f"cpu{number} 1 0 1 {idle} 0\n" for number in os.sched_getaffinity(0))
+        (tmp_path / "stat").write_text("".join(rows))
+        (tmp_path / "cpu.stat").write_text(f"usage_usec {used_seconds}000000\n")
+
+    (tmp_path / "meminfo").write_text("MemTotal: 9000 kB\nMemAvailable: 8000 kB\n")
+    (tmp_path / "memory.stat").write_text("anon 1000\nfile 5000\n")
+    for quota, memory, expected in (("max", "max", (0, 8_192_000)), ("50", "9000", (60, 8000))):
+        (tmp_path / "cpu.max").write_text(f"{quota} 100\n")
+        (tmp_path / "memory.max").write_text(f"{memory}\n")
+        meter = HostLoad(tmp_path, tmp_path)
+        write(0, 0)
+        meter.read()
+        write(1000, 30)
+        assert meter.read()[1:] == expected
