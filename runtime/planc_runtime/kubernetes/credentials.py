@@ -96,4 +96,4 @@ async def context_credentials(context: str) -> Credentials:
         token = loaded.api_key.get("BearerToken")
         return str(token).strip() if token else None
 
-    return Credentials(loaded.host, tls, authorization, loaded.tls_server_name, loaded.proxy)
+    return Credentials(str(loaded.host), tls, authorization, loaded.tls_server_name, loaded.proxy)

@@ -133,13 +133,14 @@ class Transport:
             attempt += 1
             try:
                 async with asyncio.timeout(REQUEST_TIMEOUT):
-                    return await self._session.ws_connect(
+                    socket: aiohttp.ClientWebSocketResponse = await self._session.ws_connect(
                         url,
                         params=query,
                         protocols=PROTOCOLS,
                         heartbeat=30,
                         **await self._options(),
                     )
+                return socket
             except aiohttp.WSServerHandshakeError as error:
                 code = error.status
             except NETWORK_ERRORS as error:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import shutil
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from functools import partial
 
 from planc import model as m
@@ -187,18 +187,22 @@ class _Checker:
         for body in objects:
             name = f"{body['kind']} {body['metadata'].get('name', '')}"
             targets[cluster].append(name)
-            await self._check(f"deploy {name}", partial(self._deploy, body, inside), key=cluster)
+            accepted = await self._check(
+                f"deploy {name}", partial(self._deploy, body, inside), key=cluster
+            )
+            if accepted and not inside:
+                del self._result.checks[f"deploy {name}"]
 
     def _release(self, plan: m.Plan, cluster: m.Cluster, declared: m.Release) -> Release:
         value = partial(static_value, plan=plan, cluster=cluster)
         default_name = cluster.name.lower().replace("_", "-").strip("-")
-        release = Release(
+        return Release(
+            chart=f"{self._root}/{declared.chart.path}" if declared.chart else None,
             name=str(value(declared.name)) if declared.name else default_name,
             manifests=tuple(f"{self._root}/{each.path}" for each in declared.manifests),
             values_files=tuple(f"{self._root}/{each.path}" for each in declared.values_files),
             values={name: value(each) for name, each in declared.values},
         )
-        return replace(release, chart=declared.chart and f"{self._root}/{declared.chart.path}")
 
     async def _deploy(self, body: Object, inside: bool) -> None:
         check_deployable(body, self._settings)
@@ -208,6 +212,9 @@ class _Checker:
             raise CannotRun("it is outside the run's namespace", help="leave it out of the release")
         if inside:
             await self._client.create(resource, self._settings.owned(body), dry_run=True)
+        if inside and body["kind"].lower() in KINDS:
+            # Admission accepts a workload whose pods it will refuse.
+            await self._client.create(r.PODS, _pod_of(body), dry_run=True)
 
     async def _check_faults(self, scenario: ScenarioUsage, inside: bool) -> None:
         names = {fault.name for fault in scenario.faults}
@@ -255,3 +262,13 @@ class _Checker:
             restart = {"spec": {"template": {"metadata": {"annotations": self._settings.labels}}}}
             roll_out = partial(patch, workload.resource, workload.name, restart)
             await self._check(f"roll out {workload}", roll_out)
+
+
+def _pod_of(workload: Object) -> Object:
+    """Return a pod of a workload, without references to objects that do not exist yet."""
+    template = workload["spec"]["template"]
+    claims = workload["spec"].get("volumeClaimTemplates") or ()
+    volumes = {each["name"]: each for each in template["spec"].get("volumes") or ()}
+    volumes |= {(name := e["metadata"]["name"]): {"name": name, "emptyDir": {}} for e in claims}
+    spec = {**template["spec"], "serviceAccountName": "default", "volumes": [*volumes.values()]}
+    return {"metadata": {**template["metadata"], "generateName": "planc-"}, "spec": spec}
