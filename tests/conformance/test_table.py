@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from planc.vocabulary.backends import BACKENDS, CAPABILITIES, Mode
+from planc.vocabulary.backends.capability_types import WITHOUT_PODS
 from planc_runtime.engine.startup.backend_registry import BUILT_IN, find_backend
 from planc_runtime.interfaces.backend import ReportsMissing, Settings, World
 from planc_runtime.linux.detection import network_mode
@@ -72,7 +73,8 @@ def test_every_capability_is_exercised_by_the_suite() -> None:
         for _, test in inspect.getmembers(getattr(conformance, suite), inspect.isfunction):
             exercised |= getattr(test, "capabilities", set())
 
-    assert exercised == set(CAPABILITIES)
+    # The faults of pods need a release, so tests/kubernetes has their tests.
+    assert exercised == set(CAPABILITIES) - set(WITHOUT_PODS)
 
 
 def test_the_table_knows_every_backend_of_the_release() -> None:

@@ -5,13 +5,14 @@ them.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Coroutine
+from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Any, TypeVar
 
 from planc_runtime.backends.legacy_plugin_adapter import adapt_world, place_node
 from planc_runtime.interfaces.backend import World
+from planc_runtime.interfaces.external_nodes import AttachesClusters
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.interfaces.node import Launch, Node, NodeInfo, Peer, Placement
 
@@ -47,16 +48,23 @@ class ClusterFixture:
         `launch` replaces fields of their Launch.
         """
         await self.create(*names, **launch)
-        evidence = {name: await self.node(name).start(self._launches[name]) for name in names}
+        evidence = await self._for_each(names, lambda n: self.node(n).start(self._launches[n]))
         for name in names:
             await self.ready(name)
         return evidence
 
     async def create(self, *names: str, **launch: Any) -> None:
         """Create nodes without starting them."""
-        for name in names:
-            self._nodes[name] = await self.world.create_node(name, dict(PORTS))
+        self._nodes |= await self._for_each(names, lambda n: self.world.create_node(n, dict(PORTS)))
         self._prepare_launches(launch)
+
+    async def _for_each(
+        self, names: Sequence[str], work: Callable[[str], Awaitable[T]]
+    ) -> dict[str, T]:
+        """Work on nodes in order, or concurrently if the world allows it, as the engine does."""
+        if isinstance(self.world, AttachesClusters):
+            return dict(zip(names, await asyncio.gather(*map(work, names)), strict=True))
+        return {name: await work(name) for name in names}
 
     def place(self, *names: str, **launch: Any) -> None:
         """Create nodes synchronously, which only worlds with a `place` method support."""

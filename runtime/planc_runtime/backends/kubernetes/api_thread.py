@@ -26,7 +26,7 @@ class ApiThread:
         self._loop: asyncio.AbstractEventLoop | None = None
         self._client: asyncio.Future[Client] | None = None
 
-    def _submit(self, work: Callable[[Client], Awaitable[T]]) -> Future[T]:
+    def submit(self, work: Callable[[Client], Awaitable[T]]) -> Future[T]:
         if self._loop is None:
             self._loop = asyncio.new_event_loop()
             threading.Thread(target=_serve, args=(self._loop,), name="API", daemon=True).start()
@@ -38,11 +38,11 @@ class ApiThread:
         return asyncio.run_coroutine_threadsafe(run(), self._loop)
 
     async def run(self, work: Callable[[Client], Awaitable[T]]) -> T:
-        return await asyncio.wrap_future(self._submit(work))
+        return await asyncio.wrap_future(self.submit(work))
 
     def block(self, work: Callable[[Client], Awaitable[T]]) -> T:
         """Wait for a result without running the caller's event loop. Raises OSError."""
-        future = self._submit(work)
+        future = self.submit(work)
         try:
             return future.result(_TIMEOUT)
         except TimeoutError:

@@ -7,6 +7,8 @@ from dataclasses import dataclass, field
 from planc_runtime.kubernetes.resources import Object
 
 _DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container"
+_NO_IMAGE = ("ErrImageNeverPull", "InvalidImageName", "ImagePullBackOff")
+_HOPELESS_RESTARTS = 4
 _SIGNALLED = range(129, 160)
 """Container runtimes report the signal N as the exit code 128 + N."""
 
@@ -63,6 +65,13 @@ class PodState:
     def live(self) -> bool:
         """True if the pod exists and is meant to stay."""
         return bool(self.uid) and not self.terminating and not self.finished
+
+    @property
+    def hopeless(self) -> bool:
+        """True if it will evidently not get ready by itself."""
+        obstacle = "" if self.ready else self.obstacle()
+        loops = "CrashLoopBackOff" in obstacle and self.restarts >= _HOPELESS_RESTARTS
+        return loops or any(reason in obstacle for reason in _NO_IMAGE)
 
     @property
     def container_spec(self) -> Object:

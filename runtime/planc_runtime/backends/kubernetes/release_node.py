@@ -131,6 +131,8 @@ class ReleaseNode:
     def _can_begin(self) -> bool:
         pod = self.pod
         if self._state is NodeState.CREATED:
+            if pod.hopeless:
+                raise CannotRun(f"node {self._name} does not start: {pod.obstacle()}")
             return pod.ready
         is_new = pod.container_id != self._incarnation.container_id
         return self._state is NodeState.RUNNING or (is_new and pod.running and bool(pod.address))

@@ -29,8 +29,6 @@ DEPLOY_TIMEOUT = 300.0
 ADOPT_TIMEOUT = 30.0
 HOPELESS_AFTER = 20.0
 """Seconds after which an error that only a change of the release can fix ends the wait."""
-_HOPELESS = ("ErrImageNeverPull", "InvalidImageName", "ImagePullBackOff")
-_HOPELESS_RESTARTS = 4
 
 
 @dataclass(eq=False, slots=True)
@@ -166,7 +164,7 @@ class Releases:
                 found = f"the selector {cluster.pods.name!r} matches {count} pods"
                 raise _wrong_count(cluster.target, found)
             stuck = waited > HOPELESS_AFTER and (
-                not count or any(map(is_hopeless, cluster.group.live()))
+                not count or any(each.hopeless for each in cluster.group.live())
             )
             if waited > limit or stuck:
                 reasons = [each.obstacle() for each in unusable()] or [
@@ -205,12 +203,6 @@ class Releases:
             )
         if other := next((n for n in self._tracker if self._tracker[n].uid == pod.uid), None):
             raise CannotRun(f"the pod {pod.pod} is already the node {other} of another cluster")
-
-
-def is_hopeless(pod: PodState) -> bool:
-    """Return whether a pod will evidently not get ready by itself."""
-    waits_for_image = any(reason in pod.obstacle() for reason in _HOPELESS)
-    return not pod.ready and (waits_for_image or pod.restarts >= _HOPELESS_RESTARTS)
 
 
 def _wrong_count(target: ClusterTarget, found: str) -> CannotRun:

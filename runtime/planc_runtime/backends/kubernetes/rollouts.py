@@ -17,7 +17,6 @@ from planc_runtime.backends.kubernetes.releases import (
     HOPELESS_AFTER,
     AttachedCluster,
     Releases,
-    is_hopeless,
 )
 from planc_runtime.backends.kubernetes.workloads import (
     Workload,
@@ -174,7 +173,7 @@ class Rollouts:
                     self.removals.requested.difference_update(cluster.group.pods)
                     return ""
             waited = time.monotonic() - began
-            hopeless = any(is_hopeless(each) for each in pods if each.uid not in old)
+            hopeless = any(each.hopeless for each in pods if each.uid not in old)
             if waited > limit or (hopeless and waited > HOPELESS_AFTER):
                 return problems[0] if problems else "its controller has not finished"
             await asyncio.sleep(_POLL)
@@ -190,6 +189,12 @@ class Rollouts:
                 original.entry = None
                 await self._delete_stuck_pods(workload, cluster)
         return await self._wait_settled(cluster, rolled, set()) if rolled else ""
+
+    async def close(self) -> None:
+        """Restore the templates after a scenario that broke off before its hand-back."""
+        for original in self._originals.values():
+            if original.entry is not None:
+                await self.journal.undo(original.entry)
 
     async def _delete_stuck_pods(self, workload: Workload, cluster: AttachedCluster) -> None:
         """A StatefulSet waits for ever for a broken pod, even after its template is restored."""

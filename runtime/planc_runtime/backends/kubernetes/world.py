@@ -275,6 +275,7 @@ class KubernetesWorld:
             stack.push_async_callback(self._tracker.close)
             for node in self._nodes.values():
                 stack.push_async_callback(node.close)
+            stack.push_async_callback(self._rollouts.close)
             stack.push_async_callback(self._disruptions.close)
             stack.push_async_callback(self._faults.close)
             for command in self._runner_commands:

@@ -7,7 +7,6 @@ import itertools
 import re
 import secrets
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from pathlib import Path
 
 from planc_runtime.backends.kubernetes.api_thread import ApiThread
@@ -94,8 +93,7 @@ class ImageNodes:
     def _publish(self) -> None:
         for node in self.nodes.values():
             # `broken` reports a holder that no longer responds.
-            with suppress(OSError):
-                node.files.call_blocking("names", self._groups, list(self._unlisted))
+            node.files.send("names", self._groups, list(self._unlisted))
 
     @property
     def broken(self) -> str | None:

@@ -114,6 +114,10 @@ class Holder:
         except OSError as error:
             raise CannotRun(f"in the pod {self._pod}: {error}") from None
 
+    def send(self, *request: object) -> None:
+        """Send a request without waiting for it. Requests keep their order."""
+        self._thread.submit(partial(self._shielded, request))
+
     def call_blocking(self, *request: object) -> Any:
         """Send a request. Raises OSError."""
         return self._thread.block(partial(self._shielded, request))
