@@ -37,6 +37,8 @@ from planc.syntax import nodes as n
 
 _ANY_NODE_WEIGHT = 3
 """The relative weight of a base scenario whose clients call any node."""
+_WINDOW_SHARE = 0.2
+"""On real servers, the share of the remaining time that the faults of one schedule may take."""
 _MAX_CONSECUTIVE_ERRORS = 5
 """A base scenario is excluded after this many consecutive errors or skips."""
 
@@ -147,10 +149,12 @@ class Search:
         with self._generator_lock:
             bases = [e for e in self._bases if e.location not in self.stats.excluded]
             total = self._generated.total()
-            if self._is_satisfied or self._executor.stops or not bases:
+            if self._executor.stops or not bases or not self._has_time(0.0):
                 return None
             if not self.budget.allows_schedule(total):
                 return None
+            if not self.budget.deterministic:
+                self.generator.window_limit = self.budget.remaining() * _WINDOW_SHARE * 1000
             extras = [
                 (base, kind)
                 for base in (bases if self.budget.is_in_last_stage(total) else ())
@@ -174,7 +178,8 @@ class Search:
                 self.stats.excluded[base.location] = result.reason
 
     def _has_time(self, seconds: float) -> bool:
-        return not self._is_satisfied and self.budget.has_time(seconds)
+        is_over = self._is_satisfied or self.stats.abort_reason
+        return not is_over and self.budget.has_time(seconds)
 
     def _calibrate(self, trial: Trial) -> Failover | None:
         try:
@@ -211,11 +216,14 @@ class Search:
 
         result = self._executor.run(trial, finding, cancel)
         seconds = time.monotonic() - started
+        if result.is_aborted:
+            # The plan says that the system must not be put under any more stress.
+            self.stats.abort_reason = result.reason.partition("\n")[0]
         if result.verdict == "interrupted" and is_silent:
             measured = f"its process was stopped after {limit:.0f} s without a result"
             result = TrialResult("failed", (TrialViolation(RUN_ENDS, measured, None, "liveness"),))
         elif result.verdict == "interrupted":
-            cause = "an interrupt" if self._executor.stops else "the time limit"
+            cause = "an interrupt" if self._executor.stops else "the end of the hunt"
             result = replace(result, reason=f"{cause} ended it after {seconds:.1f} s")
         return replace(result, seconds=seconds)
 

@@ -39,6 +39,8 @@ class HuntStats:
     """The number of schedules that violated a check which already has a finding."""
     outcomes: Counter[str] = field(default_factory=Counter)
     """The number of schedules by verdict. It includes calibration runs that did not finish."""
+    abort_reason: str = ""
+    """Set when an `abort when` condition has ended a run, and with it the hunt."""
     unsupported: dict[str, str] = field(default_factory=dict)
     """The kinds of faults that the backend has refused, each with the reason."""
     excluded: dict[str, str] = field(default_factory=dict)

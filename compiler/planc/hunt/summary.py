@@ -29,7 +29,7 @@ def exit_status(stats: HuntStats) -> int:
     if stats.findings or stats.known_findings:
         return FINDINGS
     verdicts = set(stats.outcomes)
-    if verdicts == {"passed"}:
+    if verdicts == {"passed"} and not stats.abort_reason:
         return CLEAN
     return CANNOT_RUN if verdicts and verdicts <= {"error", "skipped"} else INCONCLUSIVE
 
@@ -74,6 +74,8 @@ def summary_lines(
     yield progress_line(stats)
     for location, reason in stats.excluded.items():
         yield f"excluded: {location}: {reason}"
+    if stats.abort_reason:
+        yield f"the hunt was stopped: {stats.abort_reason}"
     if stats.duplicates:
         yield plural(stats.duplicates, "duplicate failure")
     for verdict, description in _WITHOUT_VERDICT.items():

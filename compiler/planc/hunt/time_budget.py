@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import time
 from collections import deque
 from dataclasses import dataclass, field
@@ -33,29 +34,37 @@ class Budget:
         """Record the duration of a schedule that has ended by itself."""
         self._durations.append(seconds)
 
-    def has_time(self, seconds: float) -> bool:
-        """Return whether runs that are expected to take some seconds can still end in time."""
+    def remaining(self) -> float:
+        """Return the seconds until the last run must have ended."""
         if self.seconds is None:
-            return True
+            return math.inf
         closing = _SIM_CLOSING if self.deterministic else _REAL_CLOSING
         closing = min(closing, self.seconds * _MAX_CLOSING_SHARE)
-        return time.monotonic() - self.started + seconds * _MARGIN < self.seconds - closing
+        return self.started + self.seconds - closing - time.monotonic()
 
-    @property
-    def slowest(self) -> float:
-        """The seconds that the slowest of the recent schedules took."""
-        return max(self._durations.copy(), default=0.0)
+    def has_time(self, seconds: float) -> bool:
+        """Return whether runs that are expected to take some seconds can still end in time."""
+        return seconds * _MARGIN < self.remaining()
 
     def allows_schedule(self, generated: int) -> bool:
         return generated != self.schedules and self.has_time(self.slowest)
 
     def is_in_last_stage(self, generated: int) -> bool:
         """Return whether it is time for the faults that the plans do not claim to tolerate."""
-        by_count = generated / self.schedules if self.schedules else 0.0
-        by_time = (time.monotonic() - self.started) / self.seconds if self.seconds else 0.0
-        return max(by_count, by_time) >= _USUAL_SHARE
+        if self.schedules and generated >= self.schedules * _USUAL_SHARE:
+            return True
+        elapsed = time.monotonic() - self.started
+        until_last_start = self.remaining() - self.slowest * _MARGIN
+        return bool(generated) and elapsed >= (elapsed + until_last_start) * _USUAL_SHARE
 
     def silence_limit(self) -> float:
         """Return the seconds after which a run that has not ended is stopped."""
         minimum = _SIM_SILENCE if self.deterministic else _REAL_SILENCE
         return max(minimum, _SILENCE_FACTOR * self.slowest)
+
+    @property
+    def slowest(self) -> float:
+        """The seconds that the slowest of the recent schedules took."""
+        durations = list(self._durations.copy())
+        # The first run also starts the fork server and builds the images.
+        return max(durations[1:] or durations, default=0.0)

@@ -4,6 +4,7 @@ schedule.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
@@ -41,6 +42,7 @@ _OWN_FAULTS_PROBABILITY = 0.1
 _WINDOW_TIME_SCALES, _MAX_WINDOW = 14, 20_000
 """The window in which faults are injected, in time scales and at most in milliseconds. Many short
 runs find more bugs than one long run."""
+_MIN_WINDOW = 4000
 _EXTRA_ATTEMPTS = 30
 _CALIBRATION_OUTAGE = 10_000
 """Milliseconds for which the leader is removed to measure the failover time."""
@@ -63,6 +65,8 @@ class TrialGenerator:
         self._failovers: dict[object, Failover | None] = {}
         self.unsupported: set[str] = set()
         """The kinds of faults that the backend has refused."""
+        self.window_limit = math.inf
+        """Milliseconds to which the faults of a trial are confined, so that it ends in time."""
         self.is_plain = False
         """Whether to generate plain random schedules instead of following strategies."""
 
@@ -110,7 +114,7 @@ class TrialGenerator:
                 model, time_scales=(failover.duration,), epoch_fields=failover.epoch_fields
             )
         time_scale = random.choice(model.time_scales)
-        window = min(_WINDOW_TIME_SCALES * time_scale, _MAX_WINDOW)
+        window = min(_WINDOW_TIME_SCALES * time_scale, self._max_window())
         if base.is_counted:
             window = int(COUNTED_LOAD_SECONDS * 1000)
         schedule: Schedule = ()
@@ -135,7 +139,7 @@ class TrialGenerator:
     def _trial_without_strategy(
         self, base: BaseScenario, random: Random, models: Sequence[FaultModel]
     ) -> Trial:
-        window = int(COUNTED_LOAD_SECONDS * 1000) if base.is_counted else _MAX_WINDOW
+        window = int(COUNTED_LOAD_SECONDS * 1000) if base.is_counted else self._max_window()
         if self.is_plain:
             schedule = random_schedule(random, models, min(window, _WINDOW_TIME_SCALES * 1000))
         else:
@@ -153,6 +157,9 @@ class TrialGenerator:
             invariants=base.invariants,
             planted_bug=self._planted_bug,
         )
+
+    def _max_window(self) -> int:
+        return int(min(_MAX_WINDOW, max(_MIN_WINDOW, self.window_limit)))
 
     def _vary_cluster(self, base: BaseScenario, random: Random) -> BaseScenario:
         if base.variants and random.random() < _VARIANT_PROBABILITY:

@@ -85,6 +85,8 @@ class TrialResult:
     """The number of nodes that were down at once, if the clusters need not tolerate so many."""
     seconds: float = 0.0
     """The wall-clock time of the run."""
+    is_aborted: bool = False
+    """Whether an `abort when` condition has ended the run."""
 
     def reproduced(self, violation: TrialViolation) -> TrialViolation | None:
         """Return this trial's occurrence of a violation, if it has one with the same symptom."""
@@ -122,6 +124,7 @@ def read_trial_result(
         measure_failover(events),
         _timeline(summary, events) if violations else (),
         _excess_down(trial, summary.faults),
+        is_aborted=any(e.measured.startswith("aborted at ") for e in summary.expectations),
     )
 
 

@@ -1,0 +1,154 @@
+"""Hunts on small services with known faults, from the command line to the saved plan."""
+
+from __future__ import annotations
+
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+import pytest
+from tests.cli.conftest import Planc
+from tests.hunt.schedules import fault
+
+from planc.hunt.base_scenario_loader import load_base_scenarios
+from planc.hunt.fault_schedule import ScheduledFault
+from planc.hunt.syntax_node_helpers import GENERATED, any_one_of, duration, name
+from planc.hunt.trial import Trial
+from planc.hunt.trial_executor import local_executor
+from planc.project.project import Project
+from planc.syntax import nodes as n
+
+pytestmark = pytest.mark.process
+
+NODE = """
+import asyncio, json, os, time
+
+async def main(node):
+    mode, restarted = os.environ.get("MODE"), (node.data / "started").exists()
+    (node.data / "started").touch()
+    print("started", flush=True)
+    began = time.monotonic()
+    while restarted and mode == "storm":
+        sum(range(20_000))
+        await asyncio.sleep(0.00001)
+
+    async def handle(reader, writer):
+        try:
+            while await reader.readuntil(b"\\r\\n\\r\\n"):
+                warm = not restarted or time.monotonic() > began + 3
+                body = json.dumps({"fresh": not restarted, "warm": warm}).encode()
+                head = b"HTTP/1.1 200 OK\\r\\nContent-Length: %d\\r\\n\\r\\n" % len(body)
+                writer.write(head + body)
+        except (asyncio.IncompleteReadError, ConnectionError):
+            writer.close()
+
+    await (await asyncio.start_server(handle, node.address, node.ports["http"])).serve_forever()
+
+def asserts(log):
+    assert log.count("started") == 1, "it was started again"
+    return True
+
+def raises(log):
+    return {1: True}[log.count("started")]
+"""
+PLAN = """plan "p"
+service s {
+  python "node:main"
+  env    MODE = "VARIANT"
+  ports  http 8000
+  status GET "/status" on http returns json
+  tolerates restart
+}
+client c over http on port http { ping() GET "/ping" returns json.warm }
+cluster front { nodes 1 of s }
+cluster back { nodes 1 of s as db }
+workload pings on front {
+  client c
+  rate   5/s
+}
+scenario "s" {
+  run pings for 2s { at 1s restart any 1 of back }
+  CHECK
+}
+"""
+
+
+@pytest.fixture
+def write(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.chdir(tmp_path)
+    Path("plans").mkdir()
+    Path("plans/node.py").write_text(NODE)
+    Path("planc.yaml").write_text("budget: {cpu-seconds: 1}\n")
+
+    def write(check: str, variant: str = "") -> None:
+        Path("plans/p.plan").write_text(PLAN.replace("CHECK", check).replace("VARIANT", variant))
+
+    return write
+
+
+def findings() -> list[Path]:
+    return [each for each in Path("plans").glob("*.plan") if each.name != "p.plan"]
+
+
+def test_each_way_to_fail_is_a_violation_and_nothing_else_passes(write) -> None:
+    checks = {
+        'expect python "node:asserts"(log(db))': ("failed", ""),
+        'invariant expect python "node:raises"(log(db))': ("failed", "KeyError"),
+        "invariant eventually within 100ms db.status.warm": ("failed", "late"),
+        "invariant eventually within 100ms call c.ping() on db has value": ("failed", "late"),
+        "invariant expect p50 latency > 1min": ("failed", ""),
+        'invariant expect db.running\ninvariant expect reached "it"': ("inconclusive", None),
+        "invariant expect db.running": ("passed", None),
+    }
+    links = n.Links(GENERATED, "to", any_one_of(name("back")), name("n1"))
+    idle = ScheduledFault(100, 200, (n.Fault(GENERATED, "slow", (), links, duration(30)),))
+    write("")
+    with local_executor(Project.find()) as executor:
+        for check, (verdict, symptom) in checks.items():
+            write(check)
+            [base] = load_base_scenarios(Project.find(), ["plans/p.plan"])
+            result = executor.run(Trial(base, (idle, fault(500, 100, "restart", "db")), 1000, 1))
+            assert result.verdict == verdict, (check, result.reason)
+            assert next((each.symptom for each in result.violations), None) == symptom, check
+            if result.violations:
+                assert "by 30ms for 200ms: db->" in result.timeline[0]
+                assert result.timeline[1].endswith("restart db for 100ms")
+
+
+@pytest.mark.parametrize(
+    ("field", "words"),
+    [("warm", "it was true after 2.1 s"), ("fresh", "still not true after 20.5 s")],
+)
+@pytest.mark.nightly
+def test_a_run_reports_when_a_missed_condition_came_true(write, planc: Planc, field, words) -> None:
+    write(f"eventually within 500ms db.status.{field}")
+    done = planc("run")
+    assert done.status == 1
+    assert words[:-4] in " ".join(done.out.split())
+
+
+@pytest.mark.nightly
+def test_a_livelock_behind_another_cluster_is_saved_with_its_busiest_line(write, planc) -> None:
+    write("invariant expect db.running", "storm")
+    done = planc("hunt", "--runs", "3", "--seed", "1", "-n", "1", "--first")
+    assert done.status == 1, done.out
+    [path] = findings()
+    assert "node.py:" in path.read_text().partition("plan ")[0]
+    assert planc("run", str(path)).status == 1
+
+
+@pytest.mark.nightly
+def test_two_interrupts_leave_the_failure_as_a_plan(write) -> None:
+    write("invariant eventually within 1min same(nodes(back).status.fresh) and db.status.fresh")
+    command = [sys.executable, "-m", "planc", "hunt", "--for", "5m", "--seed", "1", "-n", "1"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as hunt:
+        while not findings() and hunt.poll() is None:
+            time.sleep(0.05)
+        for _ in range(2):
+            hunt.send_signal(signal.SIGINT)
+            time.sleep(0.05)
+        output = hunt.communicate()[0]
+    assert hunt.returncode == 1, output
+    assert "shrunk, because the hunt ended" in findings()[0].read_text()
