@@ -116,6 +116,12 @@ class BaseScenario:
         )
 
     @property
+    def load_checks(self) -> frozenset[n.Node]:
+        """The declared invariants on measures, which a lighter load could violate by itself."""
+        declared = (e for e in walk(tuple(self.step_nodes())) if getattr(e, "invariant", False))
+        return frozenset(e for e in declared if any(isinstance(p, n.Measure) for p in walk(e)))
+
+    @property
     def target_load(self) -> Load:
         load = self.steps[self.target_index]
         assert isinstance(load, Load)

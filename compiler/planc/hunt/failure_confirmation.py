@@ -123,7 +123,8 @@ class _Confirmation:
     def _shrink(self) -> Iterator[str]:
         trial = self._trial
         with suppress(_ShrinkingEndedError):
-            if self._is_real_stack or self._violation.is_runaway:
+            is_slow = self._is_real_stack or self._violation.is_runaway
+            if is_slow and self._violation.check not in trial.base.load_checks:
                 isolate_faults(trial, self._fails)
             else:
                 real_time = not self._confirmer.deterministic

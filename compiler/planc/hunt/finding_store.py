@@ -25,6 +25,8 @@ from planc_vocabulary import bundled_libraries
 
 DEFAULT_FOLDER = "found"
 """Relative to the project's plans folder."""
+REPLAY_FILE = "hunt-replay.plan"
+"""The name under which a finding is compiled before it is complete."""
 _MAX_NAME_LENGTH = 50
 _COMMENT_WIDTH = 96
 
@@ -106,7 +108,7 @@ class FindingStore:
 
     def unsaved(self, trial: Trial) -> PlanFile:
         """Return the plan with which a trial is replayed, in the folder of its finding."""
-        path = (self._folder_for(trial) / "replay.plan").relative_to(self._root).as_posix()
+        path = (self._folder_for(trial) / REPLAY_FILE).relative_to(self._root).as_posix()
         return PlanFile(path, print_plan(trial))
 
     def format(

@@ -11,9 +11,10 @@ from typing import Literal
 
 from planc.errors import UsageError, suggestion
 from planc.hunt.base_scenario import BaseScenario
+from planc.hunt.fault_schedule import ScheduledFault
 from planc.hunt.syntax_node_helpers import GENERATED, name, number, quantity, words_in
 from planc.syntax import nodes as n
-from planc.syntax.traversal import with_fields
+from planc.syntax.traversal import walk, with_fields
 from planc_vocabulary import limits
 from planc_vocabulary.units import UNITS
 
@@ -123,10 +124,18 @@ def resize_cluster(base: BaseScenario, size: int) -> BaseScenario:
             )
         return node
 
+    def fits(entry: ScheduledFault) -> bool:
+        """Return whether the smaller cluster has the nodes that an entry needs."""
+        words, parts = words_in(entry.statements), list(walk(entry.statements))
+        counts = (e.count for e in parts if isinstance(e, n.AnyOf))
+        drawn = max((e.value for e in counts if isinstance(e, n.Number)), default=0)
+        needed = max(drawn, len(words & set(nodes))) + any(isinstance(e, n.Others) for e in parts)
+        return not removed or (not removed & words and needed <= size)
+
     return replace(
         _edit_declarations(base, edit),
         fault_models=(replace(model, nodes=nodes),),
-        own_schedule=tuple(e for e in base.own_schedule if not removed & words_in(e.statements)),
+        own_schedule=tuple(filter(fits, base.own_schedule)),
     )
 
 

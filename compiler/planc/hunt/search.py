@@ -16,7 +16,7 @@ from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.failover_measurement import Failover
 from planc.hunt.failure_confirmation import Confirmer
 from planc.hunt.failure_triage import Triage
-from planc.hunt.finding_store import Finding, FindingStore
+from planc.hunt.finding_store import REPLAY_FILE, Finding, FindingStore
 from planc.hunt.parameter_variation import ParameterRange
 from planc.hunt.run_watchdog import WAITING
 from planc.hunt.stats import HuntStats, RunPurpose
@@ -197,9 +197,12 @@ class Search:
         """Run a variant of a failure. If it violates a check for the first time, examine that."""
         result = self._run(trial, finding)
         new = self._record(trial, result, RunPurpose.REPLAY)
-        # An inferred check may fail only because shrinking has removed a step that it needs.
-        new = tuple(each for each in new if each.check not in trial.base.inferred_checks)
-        self._triage.submit(trial, replace(result, violations=new), is_schedule=False)
+        # Some checks may fail only because shrinking has removed a step or load that they need.
+        fragile = trial.base.inferred_checks | trial.base.load_checks
+        new = tuple(each for each in new if each.check not in fragile)
+        # The plan of an earlier finding is not this trial, and it is on record anyway.
+        if finding is None or finding.path.endswith(REPLAY_FILE):
+            self._triage.submit(trial, replace(result, violations=new), is_schedule=False)
         return result
 
     def _run(self, trial: Trial, finding: PlanFile | None) -> TrialResult:

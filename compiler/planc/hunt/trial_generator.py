@@ -216,6 +216,8 @@ def _merge_own_schedule(
 
 
 def _vary_load(base: BaseScenario, strategy: Strategy, random: Random) -> BaseScenario:
+    if base.load_checks:
+        return base
     if random.random() < 0.6 and not base.is_counted:
         # Operations conflict more often on few keys.
         divisor = random.choice((4, 16))
