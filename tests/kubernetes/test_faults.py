@@ -233,7 +233,7 @@ def test_a_replaced_pod_that_clients_could_reach_is_a_gap(run: Run) -> None:
 def test_a_pause_stops_every_thread_and_process(run: Run) -> None:
     async def test(pods: ProbePods) -> None:
         identity = await pods.ask("b", "identity")
-        first, second = await pods.faults.pause("b"), await pods.faults.pause("b")
+        first, second = await pods.pause("b"), await pods.pause("b")
         await first.heal()
         states = await pods.thread_states("b")
         assert len(states) == 2
@@ -257,7 +257,7 @@ def test_a_node_stays_down_until_it_is_released(run: Run, how: str, shared_pids:
         writer.write(b'["identity"]\n')
         await reader.readline()
         if how == "crash while paused":
-            await pods.faults.pause("d")
+            await pods.pause("d")
         policy = StopPolicy("SIGTERM", 30.0) if how == "stop" else StopPolicy("SIGHUP", 0.5)
         ending = pods.faults.stop("d", policy) if "stop" in how else pods.faults.kill("d")
         assert (await ending).hold is INSTALLED
@@ -275,7 +275,7 @@ def test_a_node_stays_down_until_it_is_released(run: Run, how: str, shared_pids:
         ended = pods.tracker["d"].termination(before.container_id)
         assert ended["exitCode"] == (7 if how == "stop" else 137)
         await pods.tracker.until(lambda: pods.tracker["d"].running)
-        assert (await pods.faults.pause("d")).evidence.hold is INSTALLED
+        assert (await pods.pause("d")).evidence.hold is INSTALLED
 
     run(test, probe_pod("d", shareProcessNamespace=shared_pids), shared="")
 

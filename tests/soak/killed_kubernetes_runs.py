@@ -75,7 +75,7 @@ class Experiment:
         (project / "faults.plan").write_text(PLAN)
 
     def run(self, victim: str, moment: float) -> tuple[float, int, list[str]]:
-        """Return the seconds until no fault is found, and the findings at the start and the end."""
+        """Return the seconds until no fault is found, the pods with rules, and what remains."""
         pods = self._healthy_pods()
         target = ("--context", CONTEXT, "--namespace", self._namespace, "--image", self._image)
         argv = self._cluster.command(*PLANC, "run", "faults.plan", "--on=kubernetes", *target)
@@ -152,9 +152,10 @@ def main() -> int:
             victim, moment = VICTIMS[number % len(VICTIMS)], random.uniform(0, KILL_WINDOW)
             seconds, had_rules, faults = experiment.run(victim, moment)
             times.append(seconds)
+            found = "; ".join(faults) or "no fault"
             print(
                 f"run {number + 1}: {victim} killed {moment:.1f} s after the first fault, with "
-                f"rules in {had_rules} pods; {'; '.join(faults) or 'no fault'} after {seconds:.1f} s",
+                f"rules in {had_rules} pods; {found} after {seconds:.1f} s",
                 flush=True,
             )
     in_time = sum(seconds <= LIMIT for seconds in times)

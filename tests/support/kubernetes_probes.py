@@ -6,12 +6,14 @@ import asyncio
 import contextlib
 import json
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Any
 
 from planc_runtime.backends.kubernetes.faults import PodFaults
 from planc_runtime.backends.kubernetes.pod_tracker import PodGroup, PodTracker
-from planc_runtime.interfaces.backend import HOST
+from planc_runtime.interfaces.backend import HOST, FaultHandle
+from planc_runtime.interfaces.node import Placement
 from planc_runtime.kubernetes.client import Client
 from planc_runtime.kubernetes.settings import RunSettings
 from support.kubernetes import CONTEXT, PYTHON_IMAGE, SCRIPT, KubernetesCluster
@@ -56,6 +58,13 @@ async def eventually(condition: Callable[[], Awaitable[object]], within: float =
 
 
 @dataclass
+class PausedNode:
+    placement: Placement
+    incarnation: str
+    pauses: int = 0
+
+
+@dataclass
 class ProbePods:
     """Each node has the name of its pod."""
 
@@ -63,6 +72,12 @@ class ProbePods:
     client: Client
     tracker: PodTracker
     faults: PodFaults
+    _paused: dict[str, PausedNode] = field(default_factory=dict)
+
+    async def pause(self, node: str) -> FaultHandle:
+        container = self.tracker[node].container_id
+        fresh = PausedNode(Placement(node, self.address(node), {}, Path()), container)
+        return await self.faults.pause(self._paused.setdefault(container, fresh))
 
     def address(self, node: str) -> str:
         return self.tracker[node].address

@@ -18,6 +18,7 @@ from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
 from planc_runtime.faults.link_faults_for_new_clients import ExtendableHandle
 from planc_runtime.faults.target_resolver import Targets
 from planc_runtime.interfaces.backend import FaultHandle, HasLinks, HasPortFaults
+from planc_runtime.interfaces.external_nodes import SharesClientAddress
 from planc_runtime.interfaces.fault_evidence import (
     Evidence,
     InjectionStatus,
@@ -135,6 +136,13 @@ async def impair(
     world = topology.world
     if not isinstance(world, HasLinks):
         raise NotSupported(world.name, "impair links")
+    mocks = [node.name for node in targets.all if node.is_mock]
+    if mocks and isinstance(world, SharesClientAddress) and world.shares_client_address:
+        raise NotSupported(
+            world.name,
+            f"impair only the links of the mock {mocks[0]}: it shares its address with all clients",
+            help="inject the fault into the node's links, or make the mock slow or fail instead",
+        )
     known = topology.client_hosts()
     pairs = pairs_for(fault, targets, topology, rng)
     links_to: Callable[[Collection[str]], Pairs] = partial(pairs_to, fault, targets)

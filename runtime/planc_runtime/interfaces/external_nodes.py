@@ -53,6 +53,13 @@ class DeploysReleases(Protocol):
         """False if this run adopts every release."""
 
 
+@runtime_checkable
+class SharesClientAddress(Protocol):
+    """A world in which all clients and mocks have one address, so no fault can single one out."""
+
+    shares_client_address: bool
+
+
 @dataclass(frozen=True, slots=True)
 class HandBack:
     """The state in which a scenario leaves the clusters that keep running after it."""

@@ -50,6 +50,7 @@ class KubernetesWorld:
 
     name = "kubernetes"
     real_time = True
+    shares_client_address = True
 
     def __init__(
         self, settings: Settings, run: RunSettings, client: Client, connect: Connect

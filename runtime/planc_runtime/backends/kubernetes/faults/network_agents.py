@@ -121,6 +121,8 @@ class NetworkAgents:
     async def close(self) -> None:
         self._prepared.clear()
         self.faults.clear()
+        for endpoint in self.endpoints:
+            endpoint.loss_checked.set()
         await asyncio.gather(*(each.session.close() for each in self.endpoints if each.session))
         self.prober.close()
 

@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 from collections.abc import Collection, Iterable
 
+from planc_runtime.backend_support.pause_handle import PausableNode
 from planc_runtime.backends.kubernetes.faults.agent_containers import AgentContainers
 from planc_runtime.backends.kubernetes.faults.background_tasks import BackgroundTasks
 from planc_runtime.backends.kubernetes.faults.link_faults import LinkFaults
@@ -83,7 +84,7 @@ class PodFaults:
         """Let kubelet restart a node that was killed or stopped. Other nodes are not affected."""
         await self._processes.release(node)
 
-    async def pause(self, node: str) -> FaultHandle:
+    async def pause(self, node: PausableNode) -> FaultHandle:
         return await self._processes.pause(node)
 
     async def signal(self, node: str, name: str) -> Evidence:

@@ -6,10 +6,9 @@ import asyncio
 import contextlib
 from collections import defaultdict
 from dataclasses import dataclass
-from pathlib import Path
 from typing import Any
 
-from planc_runtime.backend_support.pause_handle import PauseHandle
+from planc_runtime.backend_support.pause_handle import PausableNode, PauseHandle
 from planc_runtime.backends.kubernetes.faults.agent_containers import AgentContainers
 from planc_runtime.backends.kubernetes.faults.agent_session import AgentError, AgentSession
 from planc_runtime.backends.kubernetes.faults.background_tasks import BackgroundTasks
@@ -18,7 +17,6 @@ from planc_runtime.backends.kubernetes.pod_tracker import PodTracker
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
-from planc_runtime.interfaces.node import Placement
 from planc_runtime.kubernetes.agent_container import LEASE
 from planc_runtime.linux.netns.link_fault_handle import inactive_handle
 
@@ -27,16 +25,9 @@ from planc_runtime.linux.netns.link_fault_handle import inactive_handle
 class _Agent:
     """The agent of one incarnation. It exits with the container that it controls."""
 
-    placement: Placement
     pod: PodState
     session: AgentSession
     holds_down: bool = False
-    pauses: int = 0
-
-    @property
-    def incarnation(self) -> str | None:
-        """See `PausableNode`."""
-        return None if self.holds_down else self.pod.container_id
 
 
 class ProcessFaults:
@@ -94,15 +85,17 @@ class ProcessFaults:
         if self.is_down(node):
             await self._agents.pop(node).session.close()
 
-    async def pause(self, node: str) -> FaultHandle:
-        if (agent := await self._agent(node)) is None:
-            return inactive_handle(skipped(f"the container of {node} was not running"))
-        result = await agent.session.request("pause")
-        agent.pauses += 1
+    async def pause(self, node: PausableNode) -> FaultHandle:
+        name = node.placement.name
+        agent = await self._agent(name)
+        result = None if agent is None else await agent.session.request("pause")
+        if agent is None or result is None or node.incarnation is None:
+            return inactive_handle(skipped(f"the container of {name} was not running"))
+        node.pauses += 1
         evidence = installed(f"{_pids(result)} in pod {agent.pod.pod} in state t")
         if not result["done"]:
-            evidence = indeterminate(f"{node} was paused but not seen stopped")
-        return PauseHandle(agent, evidence, lambda: self._resume(node, agent))
+            evidence = indeterminate(f"{name} was paused but not seen stopped")
+        return PauseHandle(node, evidence, lambda: self._resume(name, agent))
 
     async def signal(self, node: str, name: str) -> Evidence:
         if (agent := await self._agent(node)) is None:
@@ -116,11 +109,16 @@ class ProcessFaults:
         await asyncio.gather(*(agent.session.close() for agent in agents.values()))
 
     async def _resume(self, name: str, agent: _Agent) -> Evidence | None:
+        if agent.pod.container_id in self._ended:
+            return None
         try:
             result = await agent.session.request("resume")
         except AgentError as error:
             if not await self._containers.is_current(agent.pod, same_container=True):
                 return None
+            # Another pause may have started a new agent.
+            if not self.is_down(name) and (latest := self._agents.pop(name, None)):
+                await latest.session.close()
             return indeterminate(f"the pause of {name} may have ended early: {error.message}")
         if not result["done"]:
             return indeterminate(f"{name} was resumed but is still stopped")
@@ -143,7 +141,7 @@ class ProcessFaults:
                 if await self._containers.is_current(pod, same_container=True):
                     raise
                 return None
-            self._agents[node] = _Agent(Placement(node, pod.address, {}, Path()), pod, session)
+            self._agents[node] = _Agent(pod, session)
             return self._agents[node]
 
     async def _watch_hold(self, node: str, agent: _Agent) -> None:
