@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 
-_LINUX_ONLY = frozenset({"local", "docker"})
+_LINUX_ONLY = frozenset({"local", "docker", "external"})
 REMEDY = "run it with `--on sim`, or in a Linux virtual machine"
 
 

@@ -28,6 +28,8 @@ _FOLLOW_MYSQL = (
 def form(first: Any) -> None:
     """Make every other running node a replica of the first one."""
     [node] = first
+    if node.external:
+        return  # Its chart or its operator sets up the replication.
     port = node.placement.ports["sql"]
     for peer in node.launch.info.peers:
         if peer.name == node.name or peer.ports.get("sql") != port:

@@ -18,6 +18,8 @@ DEADLINE = 60
 async def form(first: Any) -> None:
     """Divide the slots among the first nodes, and attach the other nodes to them as replicas."""
     [node] = first
+    if node.external:
+        return  # Its chart or its operator forms the cluster.
     info = node.launch.info
     peers = [peer for peer in info.peers if "bus" in peer.ports]
     count = int(info.params["primaries"])

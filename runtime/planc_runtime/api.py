@@ -69,6 +69,7 @@ from planc_runtime.plan.builtin_functions import (
     sum_,
     text_of,
     unbase64,
+    unique_key,
     upper,
     url,
 )
@@ -509,6 +510,7 @@ __all__ = [
     "ulimit",
     "unbase64",
     "unique",
+    "unique_key",
     "upgrade",
     "upper",
     "url",

@@ -39,6 +39,8 @@ class SessionRequest:
     """The built-in defect to apply, with its settings."""
     control_of: Sequence[str] = ()
     """Controls for single tests, as `PLAN::TEST=CONTROL`."""
+    allow_hosts: Sequence[str] = ()
+    """The hosts that the backend `external` may reach, as HOST or HOST:PORT."""
     repeat: int = 1
     stretch: float = 1.0
     coverage: bool = False

@@ -32,12 +32,14 @@ def run_direct(request: SessionRequest, module_path: Path) -> NoReturn:
         reports=request.reports,
         plant=request.plant,
         verdict_only=True,
+        allow_hosts=tuple(request.allow_hosts),
         stop_at=request.stop_at,
     )
     module = import_generated(module_path.resolve())
     name = [each for each in vars(module) if each.startswith("test_")][-1]
     declaration = getattr(getattr(module, name), DECLARATION)
     exclusive = EXCLUSIVE in (*declaration.plan.tags, *declaration.tags)
+    exclusive = exclusive or request.backend == "external"
     with nullcontext() if request.backend == "sim" else host_lock(Path(), exclusive=exclusive):
         summary, folder = run_scenario(declaration, {}, options, Test(name))
     result = ScenarioResult.of(name, summary, folder.relative_to(request.reports).as_posix())

@@ -60,7 +60,7 @@ def test_a_backend_without_containers_names_the_fix(
 
 
 def test_an_image_in_planc_yaml_makes_the_command_optional(project: Path, planc: Planc) -> None:
-    (project / "plans/bare.plan").write_text('library "x"\nservice app { ports http 80 }\n')
+    (project / "plans/bare.plan").write_text('library "x"\nservice app { env A = "1" }\n')
     assert "PLC0402" in planc("check", "plans/bare.plan").out
     (project / "planc.yaml").write_text("backends: {docker: {images: {app: 'app:1'}}}\n")
     assert planc("check", "plans/bare.plan").status == 0

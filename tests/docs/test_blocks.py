@@ -31,6 +31,7 @@ SLOW = {
     "docs/how-to/come-from-another-tool.md",
     "docs/how-to/test-a-compose-stack.md",
     "docs/how-to/test-a-go-server.md",
+    "docs/how-to/test-a-running-system.md",
     "docs/how-to/write-a-fault.md",
 }
 ON_CLUSTER = {"docs/how-to/test-on-kubernetes.md"}

@@ -126,11 +126,12 @@ class StatementResolver:
                 )
         raise TypeError(f"not a statement: {type(node).__name__}")
 
-    def abort(self, node: n.Abort, scope: Scope) -> m.Abort:
+    def abort(self, node: n.Abort, scope: Scope) -> m.Abort | None:
         found = self.expectations.expectation(node.condition, scope)
         if problem := _unwatchable(found):
             help = "write a condition, a call, or a limit such as `error rate > 20%`"
             self.problems.report("bad-abort", node.condition.span, problem, help=help)
+            return None
         return m.Abort(span=node.span, condition=found)
 
     def monitored_condition(self, node: n.Expr, scope: Scope) -> m.Expression:

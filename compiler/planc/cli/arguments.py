@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import argparse
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from itertools import pairwise
 from pathlib import Path
 from typing import Any, NoReturn
@@ -114,6 +114,41 @@ class Parser(argparse.ArgumentParser):
 
         metavar = "|".join((*BACKENDS, "..."))
         self.option("--on", type=backend_name, metavar=metavar, help=help)
+
+    def allow_host(self) -> None:
+        self.option(
+            "--allow-host",
+            dest="allow_hosts",
+            action="extend",
+            default=[],
+            type=_hosts,
+            metavar="HOST,...",
+            help="with --on external, the only hosts that the run may reach, as HOST or HOST:PORT",
+        )
+
+
+def _hosts(text: str) -> list[str]:
+    from planc_vocabulary.server_addresses import parse_address
+
+    found = []
+    for word in map(str.strip, text.split(",")):
+        try:
+            found.append(str(parse_address(word)))
+        except ValueError as error:
+            help = "name each host as HOST or HOST:PORT; there are no patterns or networks"
+            raise UsageError(f"`{word[:60]}` is not an address: {error}", help) from None
+    return found
+
+
+def require_opt_in(backends: Collection[str], hosts: Collection[str]) -> None:
+    """Raise UsageError unless the backend `external` and `--allow-host` are given together."""
+    if "external" in backends and not hosts:
+        raise UsageError(
+            "the backend `external` leaves the test network, and writes to real servers",
+            "name the hosts that it may reach: --allow-host HOST,...",
+        )
+    if hosts and "external" not in backends:
+        raise UsageError("`--allow-host` is for `--on external`", "other backends reach no host")
 
 
 def backend_name(word: str) -> str:

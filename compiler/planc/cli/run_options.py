@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from planc.cli import kubernetes_options
-from planc.cli.arguments import Parser, expression, factor, one_of, whole_number
+from planc.cli.arguments import Parser, expression, factor, one_of, require_opt_in, whole_number
 from planc.errors import UsageError, suggestion
 from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE, SKIPPED
 from planc_vocabulary import limits
@@ -22,7 +22,15 @@ from planc_vocabulary.simulator_versions import CURRENT, FIRST
 if TYPE_CHECKING:
     import argparse
 
-_LOCAL_ONLY = ("watch", "pdb", "check_determinism", "phases", "coverage", "new_baseline")
+_LOCAL_ONLY = (
+    "watch",
+    "pdb",
+    "check_determinism",
+    "phases",
+    "coverage",
+    "new_baseline",
+    "allow_hosts",
+)
 _IGNORED = {"watch": ("shrink", "phases", "fail_on_unavailable"), "check_determinism": ("shrink",)}
 
 
@@ -149,6 +157,7 @@ def _add_execution(parser: Parser) -> None:
     )
     option("-x", action="store_true", help="stop at the first failure")
     option("-n", type=_processes, metavar="N", help="run in N processes, or `auto` (default: 1)")
+    parser.allow_host()
     parser.dask()
 
 
@@ -193,6 +202,7 @@ def _add_results(parser: Parser) -> None:
 
 def reject_conflicts(options: argparse.Namespace) -> None:
     """Raise UsageError for options that cannot be combined."""
+    require_opt_in([options.on], options.allow_hosts)
     if options.check_determinism and options.on != "sim":
         raise UsageError(
             f"runs on {options.on} are not reproducible", "`--check-determinism` is for --on sim"
@@ -207,7 +217,7 @@ def reject_conflicts(options: argparse.Namespace) -> None:
             raise UsageError(f"`{flag}` cannot be combined with `--control`", "leave out one")
     for name in _LOCAL_ONLY if options.dask else ():
         if getattr(options, name):
-            flag = f"--{name.replace('_', '-')}"
+            flag = f"--{name.replace('_', '-')}".replace("hosts", "host")
             raise UsageError(
                 f"`{flag}` needs the whole run on this host", f"leave out `--dask` or `{flag}`"
             )

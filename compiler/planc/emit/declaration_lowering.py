@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import posixpath
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 from planc import model as m
 from planc.emit.action_lowering import Actions
@@ -365,7 +365,7 @@ class Declarations:
         code = Dict(tuple(entry(key, value) for key, value in values.items()))
         return [keyword(name, code)] if values else []
 
-    def list_argument(self, name: str, values: list[Call]) -> list[Argument]:
+    def list_argument(self, name: str, values: Sequence[Code]) -> list[Argument]:
         return [keyword(name, List(positional(*values)))] if values else []
 
 

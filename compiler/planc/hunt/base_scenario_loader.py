@@ -251,7 +251,8 @@ class _PlanLoader:
             services=frozenset(each.key for each in services),
             planted_bugs=frozenset(plant.name for each in services for plant in each.plants),
             uses_local_files=any(
-                isinstance(e, _MAY_NAME_FILES) for e in walk((roots, declarations))
+                isinstance(e, _MAY_NAME_FILES) or _has_keyword(e, "chart", "manifests")
+                for e in walk((roots, declarations))
             ),
             routes_to_any_node=any(
                 getattr(plan.declaration(each.client.key), "route", "") == "any"

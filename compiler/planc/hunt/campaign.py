@@ -46,6 +46,7 @@ class HuntRequest:
     seconds: float | None = None
     schedules: int | None = None
     workers: int | None = None
+    allow_hosts: tuple[str, ...] = ()
     dask_address: str | None = None
     planted_bug: str | None = None
     findings_folder: Path | None = None
@@ -113,7 +114,12 @@ class Hunt:
         with ExitStack() as stack:
             # The reports of findings are always produced on this host.
             local = stack.enter_context(
-                local_executor(self._project, request.backend, by_load=not request.workers)
+                local_executor(
+                    self._project,
+                    request.backend,
+                    by_load=not request.workers,
+                    allow_hosts=request.allow_hosts,
+                )
             )
             executor: TrialExecutor = local
             workers = default_workers(request.backend)

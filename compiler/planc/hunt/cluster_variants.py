@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from planc import model as m
+from planc.analysis.target_resolver import POD_KINDS
 from planc.hunt.base_scenario import BaseScenario, Step
 from planc.hunt.syntax_node_helpers import duration, name, words_in
 from planc.hunt.syntax_printer import Sources, SyntaxPrinter
@@ -67,6 +68,7 @@ def _differs_only_in_amounts(cluster: m.Cluster) -> bool:
     """
     return (
         cluster.counted
+        and not (cluster.pods or cluster.addresses)
         and not any(each.spare or each.zone or each.label for each in cluster.members)
         and all(
             isinstance(value, m.Constant) and type(value.value) in (int, float)
@@ -84,7 +86,7 @@ def apply_cluster_variants(
     [model] = base.fault_models
     clusters = (each for each in base.declarations if isinstance(each, n.Cluster))
     original = next((each for each in clusters if each.name.id == model.cluster), None)
-    if original is None:
+    if original is None or any(map(_names_target, original.body)):
         return
     index = base.declarations.index(original)
     actions = tuple(each for each in base.own_schedule if each.is_operator_action)
@@ -111,6 +113,11 @@ def apply_cluster_variants(
                 fault_models=(replace(model, nodes=variant.nodes),),
                 sources=sources,
             )
+
+
+def _names_target(line: n.Node) -> bool:
+    """Return whether a line attaches a cluster to pods or servers, whose number is fixed."""
+    return isinstance(line, n.Setting) and line.word in (*POD_KINDS, "addresses")
 
 
 def _service_names(cluster: n.Cluster) -> set[n.Name | n.Attribute]:

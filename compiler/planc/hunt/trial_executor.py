@@ -8,7 +8,7 @@ import os
 import posixpath
 import shutil
 import threading
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
@@ -78,9 +78,11 @@ class LocalTrialExecutor:
         scratch: Path,
         backend: str = "sim",
         admission: Admission | None = None,
+        allow_hosts: Sequence[str] = (),
     ) -> None:
         self._admission = admission
         self.backend = backend
+        self._allow_hosts = tuple(allow_hosts)
         self.stops = 0
         has_conftest = (project.root / "conftest.py").exists()
         self._without_pytest = backend in ("sim", "local") and not has_conftest
@@ -142,6 +144,7 @@ class LocalTrialExecutor:
             modules=[module],
             reports=folder / "reports",
             backend=self.backend,
+            allow_hosts=self._allow_hosts,
             root=self._root,
             plant=planted_bug,
             render_reports=False,
@@ -206,7 +209,11 @@ def compile_plan(project: Project, plan: PlanFile, module: Path) -> str:
 
 @contextmanager
 def local_executor(
-    project: Project, backend: str = "sim", *, by_load: bool = False
+    project: Project,
+    backend: str = "sim",
+    *,
+    by_load: bool = False,
+    allow_hosts: Sequence[str] = (),
 ) -> Iterator[LocalTrialExecutor]:
     """Provide an executor for this host, and remove the files of its trials afterwards.
 
@@ -219,4 +226,4 @@ def local_executor(
         scratch_dir(project.reports(None), "hunt-") as scratch,
         ForkServerExecutor(project.root) as runner,
     ):
-        yield LocalTrialExecutor(project, runner, scratch, backend, admission)
+        yield LocalTrialExecutor(project, runner, scratch, backend, admission, allow_hosts)

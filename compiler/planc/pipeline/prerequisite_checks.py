@@ -16,10 +16,12 @@ from planc import model as m
 from planc.analysis.python_module_checks import pythonpath
 from planc.config import Config
 from planc.diagnostics import Diagnostic
+from planc.pipeline import target_checks
 from planc.pipeline.backend_differences import difference_notes
 from planc.pipeline.kubernetes_checks import unsupported_on_kubernetes
 from planc.pipeline.project_diagnostics import code_of
 from planc.pipeline.python_reference_checks import PythonReferenceChecker
+from planc.pipeline.target_checks import Problem
 from planc.source import Span
 from planc_vocabulary import bundled_libraries, program_lookup
 from planc_vocabulary.limits import LOCAL_NODES
@@ -28,9 +30,6 @@ from planc_vocabulary.protocols import get_protocol
 
 _RUNTIME_PLACEHOLDER = "\U000f0000"
 """The placeholder for a value in a command that is known only at run time."""
-
-Problem = tuple[Span, str, str]
-"""A location, a message and a fix."""
 
 
 class Prerequisites:
@@ -57,7 +56,11 @@ class Prerequisites:
             if self.backend == "sim"
             else self._unsupported_on_real_backend(scenario, parts)
         )
-        found = iter([*self._unsupported_stack(parts)] or found)
+        if self.backend == "external":
+            clusters, services = self._started(scenario)
+            found = target_checks.unsupported_on_external(clusters, services, parts)
+        else:
+            found = iter([*self._unsupported_stack(parts)] or found)
         return self._to_diagnostics("backend-cannot-start", scenario, found)
 
     def missing(self, scenario: m.Scenario) -> list[Diagnostic]:
@@ -68,11 +71,19 @@ class Prerequisites:
         services = [part for part in parts if isinstance(part, m.Service)]
         found = [each for service in services for each in self._of_service(service)]
         found += self._of_python(parts)
-        if self.backend != "sim" and not any(map(self._has_image, services)):
+        in_containers = self.backend != "external" and any(map(self._has_image, services))
+        if self.backend != "sim" and not in_containers:
             for part in parts:
                 if isinstance(part, m.ExecCall):
                     found += self._program(part.command, services)
         return self._to_diagnostics("not-installed", scenario, found)
+
+    def _started(self, scenario: m.Scenario) -> tuple[list[m.Cluster], list[m.Service]]:
+        """Return the newest versions of a scenario's clusters, and their services."""
+        named = (*map(self._declared.get, scenario.clusters), *scenario.own_clusters)
+        clusters = [each for each in named if isinstance(each, m.Cluster)]
+        keys = dict.fromkeys(nodes.service.key for each in clusters for nodes in each.members)
+        return clusters, [e for e in map(self._declared.get, keys) if isinstance(e, m.Service)]
 
     def differences(self, scenarios: Iterable[m.Scenario]) -> list[Diagnostic]:
         """Report what runs, but behaves differently than on `local`."""
@@ -111,7 +122,6 @@ class Prerequisites:
 
     def _parts(self, scenario: m.Scenario) -> list[m.Part]:
         """Return every part of a scenario and of the declarations that it uses."""
-        replaced = {each.name for each in scenario.own_clusters}
         found: list[m.Part] = []
         seen: set[str] = set()
         pending: list[object] = [scenario, *map(self._declared.get, scenario.clusters)]
@@ -122,9 +132,10 @@ class Prerequisites:
                 if isinstance(part, m.Reference | m.FaultUse) and part.key not in seen:
                     seen.add(part.key)
                     used = self._declared.get(part.key)
-                    if not (isinstance(used, m.Cluster) and used.name in replaced):
+                    # Any other cluster is replaced, by the scenario or by an extension.
+                    if not isinstance(used, m.Cluster):
                         pending.append(used)
-        return found
+        return target_checks.without_unused_hooks(found, self.backend)
 
     # --- unsupported features ---
 
@@ -134,7 +145,9 @@ class Prerequisites:
             message = f"`{self.backend}` cannot run a Compose stack"
             yield stacks[0].span, message, "run it `--on docker`"
         for part in parts if self.backend in ("sim", "local") else ():
-            if isinstance(part, m.Service) and not part.compose and _has_only_image(part):
+            if isinstance(part, m.Service) and not part.has_program and part.ports:
+                yield from target_checks.without_program([part], self.backend)
+            elif isinstance(part, m.Service) and not part.compose and _has_only_image(part):
                 message = f"`{self.backend}` cannot run the image of the service `{part.name}`"
                 fix = "run it `--on docker`, or give the service a `command` or `python` too"
                 yield (part.image or part).span, message, fix
@@ -182,6 +195,12 @@ class Prerequisites:
 
     def _of_service(self, service: m.Service) -> Iterator[Problem]:
         folders = (self.root / service.folder, self.root)
+        if self.backend == "external":
+            for need in (each for each in service.needs if each.form == "module"):
+                if not self._is_installed(need, folders):
+                    message = f"the service `{service.name}` needs `{need.name}` for its clients"
+                    yield need.span, message, _install_hints(need)
+            return
         if self._has_image(service):
             return
         lacking = [need for need in service.needs if not self._is_installed(need, folders)]

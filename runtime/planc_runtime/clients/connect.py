@@ -39,7 +39,9 @@ def connect(
     """
     transport = transport_of(spec)
     routed = RoutedConnection(spec, endpoints, transport, clock=clock, rng=rng, start=start)
-    connection = routed if spec.intercept is None else cast("Connection", spec.intercept(routed))
+    connection: Connection = routed
+    for wrap in filter(None, (spec.filter, spec.intercept)):
+        connection = wrap(connection)
     if any(each.flow is not None for each in spec.operations.values()):
         return FlowConnection(spec, connection, clock)
     return connection

@@ -34,6 +34,12 @@ def environment_of(launch: Launch) -> dict[str, str]:
     return env
 
 
+def credential_variables(env: Mapping[str, str]) -> dict[str, str]:
+    """Return the variables from which this module may read credentials."""
+    prefixes = ("POSTGRES_", "MYSQL_", "MARIADB_", "REDIS", "VALKEY_", "MONGO", "RABBITMQ_")
+    return {name: value for name, value in env.items() if name.startswith(prefixes)}
+
+
 def command_of(launch: Launch) -> tuple[str, ...]:
     """Return the command line that the plan or the Compose file gives a node."""
     container = launch.container

@@ -235,6 +235,8 @@ class ClientSpec:
     ok_on: frozenset[str] = frozenset()
     intercept: Callable[[Any], Any] | None = None
     """Wraps each connection, so that a control can change requests and responses."""
+    filter: Callable[[Any], Any] | None = None
+    """Wraps each connection, inside `intercept`, to hide the data of earlier runs."""
     cookies: bool = False
     jar: CookieJar | None = None
     """The cookies of one logical client. With `cookies`, a connection creates it if needed."""

@@ -34,6 +34,8 @@ class Options:
     """The control to apply, with its settings."""
     survey: bool = False
     """True in every run of `planc mutate --controls`, with or without a control."""
+    allow_hosts: tuple[str, ...] = ()
+    """The hosts that the backend `external` may reach."""
     run_id: str = ""
     """The identity of the session, whose scenarios share their builds and pulls."""
     stop_at: int | None = None

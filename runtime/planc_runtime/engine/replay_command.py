@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shlex
+from collections.abc import Sequence
 
 from planc_runtime.engine.options import Options
 from planc_runtime.plan.scenario import ScenarioDeclaration
@@ -21,7 +22,7 @@ def simulator_version(declaration: ScenarioDeclaration, options: Options) -> int
     return version_for(options.simulator or declaration.simulator or plan.simulator, pinned=pinned)
 
 
-def command(summary: ScenarioSummary, stretch: float = 1.0) -> str:
+def command(summary: ScenarioSummary, stretch: float = 1.0, hosts: Sequence[str] = ()) -> str:
     """Return `planc run PLAN::TEST --on BACKEND --seed N`, quoted for a shell.
 
     A hand-written module has no plan, so its command uses pytest.
@@ -37,6 +38,8 @@ def command(summary: ScenarioSummary, stretch: float = 1.0) -> str:
         argv += [f"{option_prefix}plant", bug]
     if summary.control:
         argv += [f"{option_prefix}control", summary.control]
+    if hosts:
+        argv += [f"{option_prefix}allow-host", ",".join(hosts)]
     if stretch != 1:
         argv += [f"{option_prefix}stretch", f"{stretch:g}"]
     if summary.simulator is not None:

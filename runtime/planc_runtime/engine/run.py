@@ -63,7 +63,7 @@ def run_scenario(
         fault_kinds = frozenset(fault_kinds_in(declaration.body))
         simulator = summary.simulator or CURRENT
         settings = Settings(summary.seed, folder, options.coverage, fault_kinds, alias, simulator)
-        settings = replace(settings, budget=_budget())
+        settings = replace(settings, budget=_budget(), allow_hosts=options.allow_hosts)
         config = ScenarioConfig(declaration, options, summary.seed, folder)
         if uses_compose(declaration.clusters):
             # Imported late, because the YAML library would slow down every other scenario.

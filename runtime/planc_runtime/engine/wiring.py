@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections import Counter
 from functools import partial
+from random import SystemRandom
 
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
@@ -21,7 +22,6 @@ from planc_runtime.engine.inputs.workload_values import WorkloadValues
 from planc_runtime.engine.lifecycle import Lifecycle
 from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
 from planc_runtime.engine.loads.runner import LoadRunner
-from planc_runtime.engine.monitor.abort_monitor import AbortMonitor
 from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
 from planc_runtime.engine.monitor.missed_deadlines import MissedDeadlines
@@ -42,6 +42,7 @@ from planc_runtime.engine.probes.status import StatusProbe
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.cluster_initializer import ClusterStarter
 from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
+from planc_runtime.engine.startup.earlier_data_reader import EarlierDataReader
 from planc_runtime.engine.startup.group_names import GroupNames
 from planc_runtime.engine.startup.image_preparation import progress_reporter
 from planc_runtime.engine.startup.launch_settings import LaunchBuilder
@@ -53,11 +54,12 @@ from planc_runtime.engine.state.cluster_view import ClusterView
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.event_log import EventLog
 from planc_runtime.engine.state.node_observation_history import Observations
-from planc_runtime.engine.state.operation_log import FIRST_ID, OperationLog
+from planc_runtime.engine.state.operation_log import FIRST_ID, SHARED_VALUES, OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
+from planc_runtime.engine.statements.abort_monitor import AbortMonitor
 from planc_runtime.engine.statements.backlog_drain import BacklogDrain
 from planc_runtime.engine.statements.interpreter import Interpreter
 from planc_runtime.engine.statements.run_block import BlockRunner
@@ -96,6 +98,8 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     topology = Topology(world)
     faults = ActiveFaults(topology, config.line, recorder.emit)
     first_value = FIRST_ID if "appears" in names_in(config.declaration.body) else 1
+    if topology.key_suffix:
+        first_value = SystemRandom().choice(SHARED_VALUES)
     oplog = OperationLog(values=UniqueCounter(first_value))
     phases = RunPhases(world.now, oplog, faults)
     observations = Observations(world.now)
@@ -271,6 +275,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         cluster_starter,
         waiter,
         group_names,
+        EarlierDataReader(config, topology, oplog, client_factory),
     )
     mocks = MockServers(config, topology, context, recorder, faults)
 

@@ -66,6 +66,8 @@ class Settings:
     """The version of the simulator's behaviour. Other backends ignore it."""
     budget: RunBudget = field(default_factory=RunBudget)
     """The limits of a simulated run. The scenario's timeout bounds a run in real time."""
+    allow_hosts: tuple[str, ...] = ()
+    """The hosts outside the test network that the command line names, as HOST or HOST:PORT."""
 
 
 class FaultHandle(Protocol):

@@ -233,6 +233,15 @@ def base64(x: Any) -> Expr:
     return Call("base64", _encode, (x,))
 
 
+def unique_key(name: Any) -> Expr:
+    """Make a key unique to this scenario run, if the system may hold the data of earlier ones."""
+    return Call("unique_key", _unique_key, (name,), wants_scope=True)
+
+
+def _unique_key(scope: Scope, name: Any) -> str:
+    return scope.system().unique_key(as_text(name))
+
+
 def unbase64(x: Any) -> Expr:
     """Decode base64 to a string."""
     return Call("unbase64", _decode, (x,))

@@ -63,6 +63,9 @@ class SystemView(Protocol):
 
     def mock(self, name: str) -> Any: ...
 
+    def unique_key(self, name: str) -> str:
+        """Return a name that no other run against the same system has used."""
+
     async def read(self, what: str, arguments: tuple[Any, ...]) -> Any:
         """Fetch a value that is not observed continuously, such as metric, memory or python."""
 

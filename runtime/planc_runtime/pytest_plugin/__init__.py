@@ -78,6 +78,10 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     )
     option("--planc-plant", action=AddPlant, metavar="BUG", help="enable a planted bug; repeatable")
     option(
+        "--planc-allow-host", dest="planc_allow_hosts", action="extend", metavar="HOST,...",
+        type=lambda text: text.split(","), help="the hosts that the backend `external` may reach",
+    )  # fmt: skip
+    option(
         "--planc-only",
         action="append",
         metavar="PLAN::TEST",

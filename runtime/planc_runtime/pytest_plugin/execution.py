@@ -64,6 +64,7 @@ def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSum
         stretch=request.stretch,
         new_baseline=request.new_baseline,
         progress=session.listener(item.nodeid),
+        allow_hosts=tuple(request.allow_hosts),
         run_id=session.run_id,
         stop_at=request.stop_at,
         debug=bool(item.config.getoption("usepdb", False)),
@@ -83,7 +84,9 @@ def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSum
 def _host_lock(item: pytest.Function, backend: str) -> AbstractContextManager[None]:
     if backend == "sim":
         return nullcontext()
-    return host_lock(item.config.rootpath, exclusive=item.get_closest_marker(EXCLUSIVE) is not None)
+    # Two scenarios against the same servers would see each other's faults.
+    exclusive = backend == "external" or item.get_closest_marker(EXCLUSIVE) is not None
+    return host_lock(item.config.rootpath, exclusive=exclusive)
 
 
 def _repetition(item: pytest.Function) -> int:

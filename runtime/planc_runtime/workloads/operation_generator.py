@@ -168,7 +168,7 @@ class OperationGenerator:
             case "amount" | "ttl":
                 return self._rng.randint(1, 10)
             case "client":
-                return f"c{process}"
+                return f"c{process}{self._spec.client_suffix}"
             case "sequence":
                 return next(self._sequences.setdefault(process, itertools.count(1)))
             case "number":

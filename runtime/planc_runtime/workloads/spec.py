@@ -149,6 +149,8 @@ class LoadSpec:
     """True if the workload keeps a backlog of messages in a queue."""
     grants: Grants | None = None
     """Shared by the loads of a scenario that acquires locks."""
+    client_suffix: str = ""
+    """The end of each client's name. A server may remember the clients of an earlier run."""
     subscribed: bool = False
     """True if the workload has subscribers, whose checkers need the role of every argument."""
 

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from planc.cli import kubernetes_options
-from planc.cli.arguments import Parser, require_within, whole_number
+from planc.cli.arguments import Parser, require_opt_in, require_within, whole_number
 from planc.errors import UsageError
 from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS, INCONCLUSIVE
 from planc_vocabulary import limits
@@ -32,6 +32,9 @@ def main(arguments: Sequence[str]) -> int:
 
     if options.on:
         require_backend(options.on)
+    require_opt_in([options.on], options.allow_hosts)
+    if options.allow_hosts and options.dask:
+        raise UsageError("`--allow-host` needs the whole hunt on this host", "leave out `--dask`")
     target = kubernetes_options.read_target(options, [options.on])
     project = Project.of(options.paths)
     compiled = compile_plans(project, options.paths, "full")
@@ -51,6 +54,7 @@ def main(arguments: Sequence[str]) -> int:
         seconds=options.seconds,
         schedules=options.runs,
         workers=1 if target else options.n,
+        allow_hosts=tuple(options.allow_hosts),
         dask_address=options.dask,
         planted_bug=options.plant,
         findings_folder=options.save,
@@ -106,6 +110,7 @@ def _parser() -> Parser:
     parser.backend("the backend (default: sim; docker for Compose)")
     parser.option("-n", type=whole_number(1, limits.PROCESSES), metavar="N",
                   help="concurrent runs (default: as many as the host has room for)")  # fmt: skip
+    parser.allow_host()
     parser.dask()
     parser.section("output")
     parser.option("--corpus", type=Path, metavar="DIR",

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 
 from planc.cli import kubernetes_options
-from planc.cli.arguments import Parser, backend_name, expression, whole_number
+from planc.cli.arguments import Parser, backend_name, expression, require_opt_in, whole_number
 from planc.cli.console import print_line, rich_console, text_width
 from planc.cli.output import bug_matrix, control_matrix
 from planc.cli.output.diagnostics import compile_plans
@@ -48,6 +48,10 @@ def main(arguments: Sequence[str]) -> int:
         raise UsageError("`-k` needs `--controls`", "name the plans to run instead")
     for backend in backends:
         require_backend(backend)
+    require_opt_in(backends, options.allow_hosts)
+    if "external" in backends and not options.controls:
+        message = "planc cannot plant a bug in servers that are already running"
+        raise UsageError(message, "add `--controls`, whose defects are applied from outside")
     target = kubernetes_options.read_target(options, backends)
     compiled = compile_plans(project, options.paths, options.output_format)
     if compiled is None:
@@ -90,7 +94,13 @@ def _controls(
     folder: Path,
 ) -> int:
     pytest_args = ("-k", options.k) if options.k else ()
-    base = RunRequest(root=project.root, reports=folder, seed=options.seed, pytest_args=pytest_args)
+    base = RunRequest(
+        root=project.root,
+        reports=folder,
+        seed=options.seed,
+        pytest_args=pytest_args,
+        allow_hosts=tuple(options.allow_hosts),
+    )
     results = batch_runner.run_controls(project, compiled, backends, base, options.n, print_line)
     if not results.scenarios:
         raise UsageError(f"no scenario matches `-k {options.k}`", "`planc list` shows the titles")
@@ -184,6 +194,7 @@ def _parser() -> Parser:
         metavar="N",
         help="the number of parallel runs (default: one per core on sim, else 1)",
     )
+    parser.allow_host()
     parser.section("output")
     parser.reports()
     parser.output_format()

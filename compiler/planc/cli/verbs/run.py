@@ -154,6 +154,7 @@ class _Run:
             simulator=options.simulator,
             plant=options.plant,
             control=options.control,
+            allow_hosts=tuple(options.allow_hosts),
             repeat=options.repeat,
             stretch=options.stretch,
             new_baseline=options.new_baseline,

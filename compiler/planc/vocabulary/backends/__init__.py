@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from planc.vocabulary.backends.capability_types import CAPABILITIES, Backend, Mode, Support
 from planc.vocabulary.backends.docker_capabilities import DOCKER
+from planc.vocabulary.backends.external_capabilities import EXTERNAL
 from planc.vocabulary.backends.kubernetes_capabilities import KUBERNETES
 from planc.vocabulary.backends.local_capabilities import LOCAL
 from planc.vocabulary.backends.sim_capabilities import SIM
 
 BACKENDS: dict[str, Backend] = {
-    backend.name: backend for backend in (SIM, LOCAL, DOCKER, KUBERNETES)
+    backend.name: backend for backend in (SIM, LOCAL, DOCKER, KUBERNETES, EXTERNAL)
 }
 
 __all__ = ["BACKENDS", "CAPABILITIES", "Backend", "Mode", "Support"]

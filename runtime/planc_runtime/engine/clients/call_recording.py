@@ -8,6 +8,7 @@ including reads.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Awaitable, Sequence
 from typing import Any
 
@@ -27,6 +28,8 @@ from planc_vocabulary.operation_verbs import VERBS
 _CHANGES = frozenset(VERBS) - {"read", "contains"}
 """The verbs that change a key. The checkers can draw no conclusion from any other verb."""
 _TRACKED = _CHANGES | {"read"}
+_RUN_SUFFIX = re.compile(r"-[0-9a-f]{8}$")
+"""The suffix that `unique_key` adds to a name."""
 
 
 async def log_call(
@@ -149,7 +152,7 @@ def _concerns_a_load(
         bool(dash)
         and number.isdecimal()
         and any(
-            prefix == load.key_name
+            load.key_name in (prefix, _RUN_SUFFIX.sub("", prefix))
             for load in declared(config.declaration.body.__globals__, Workload)
         )
     )

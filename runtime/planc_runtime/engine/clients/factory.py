@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from itertools import takewhile
 from typing import Any
@@ -14,6 +14,7 @@ from planc_runtime.clients.http_auth import Login, TokenAuthTransport
 from planc_runtime.clients.redis import RedisTransport
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.controls.controller import Controller
+from planc_runtime.engine.clients.earlier_data import EarlierData
 from planc_runtime.engine.clients.flow_binding import with_flows
 from planc_runtime.engine.clients.prepared_requests import (
     form_of,
@@ -65,6 +66,7 @@ class ClientFactory:
     user_code: UserCode
     controls: Controller
     certificates: Certificates
+    earlier_data: dict[Client, EarlierData] = field(default_factory=dict)
 
     def client_spec(
         self, client: Client, timeout: Any = None, part: int = 0, host: str = TESTER
@@ -84,6 +86,7 @@ class ClientFactory:
             over=client.over,
             operations=with_flows(client, operations, scope),
             cookies=client.cookies,
+            filter=self.earlier_data[client].filtered if client in self.earlier_data else None,
             timeout=number(client.timeout if timeout is None else timeout, scope),
             route=client.route,
             fail_on=frozenset(client.fail_on),

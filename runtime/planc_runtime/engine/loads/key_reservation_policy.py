@@ -73,6 +73,17 @@ class ReservedKeys:
         pause = max(_MIN_PAUSE * _MAX_KEYS, seconds or 0.0) / max_keys
         return replace(spec, reservation=Reservation(first, first + _RANGE - 1, durable, pause))
 
+    def key_prefix(self, workload: Workload) -> str:
+        """Return the name of a workload's keys in this run.
+
+        The accounts of transfers keep their names, because the system must know them beforehand.
+        """
+        loads = (workload, *declared(self.config.declaration.body.__globals__, Workload))
+        sharing = (each for each in loads if each.key_name == workload.key_name)
+        if any(operation_of(each.client, "transfer") for each in sharing):
+            return workload.key_name
+        return self.context.view.unique_key(workload.key_name)
+
     def first_reserved(self, workload: Workload) -> int:
         """Return the number of the first reserved key: a power of ten beyond all declared keys."""
         sharing = [
@@ -92,7 +103,7 @@ class ReservedKeys:
 
     def has_fixed_keys(self, workload: Workload) -> bool:
         """Return whether the store has rejected the reserved keys of a load."""
-        first, prefix = self.first_reserved(workload), f"{workload.key_name}-"
+        first, prefix = self.first_reserved(workload), f"{self.key_prefix(workload)}-"
         return any(
             not (o.workload or o.f == "final_read" or o.succeeded)
             and str(o.key).startswith(prefix)

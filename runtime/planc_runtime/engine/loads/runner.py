@@ -84,6 +84,9 @@ class LoadRunner:
         spec, client = load_spec(workload, self.context, rate), workload.client
         _check_limits(spec, seconds if until is None else None)
         spec = replace(spec, values=replace(spec.values, generated=generated))
+        if suffix := self.topology.key_suffix:
+            keys = replace(spec.keys, name=self.reserved_keys.key_prefix(workload))
+            spec = replace(spec, keys=keys, client_suffix=suffix)
         spec = self.reserved_keys.with_evidence(spec, workload, seconds)
         nodes = await self.target_nodes(workload)
         parts = self._processes(workload, spec.clients)

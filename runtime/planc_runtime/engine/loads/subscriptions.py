@@ -149,9 +149,13 @@ class SubscriptionRunner:
             kind: Invocation(operation.name, name, means, {KIND: kind})
             for kind in (CONNECT, DELIVERY, END)
         }
+        suffix = self.topology.key_suffix
         for index in range(count * keys):
-            process, key = next(self.oplog.processes), f"{workload.key_name}-{index // count}"
-            args = tuple(key if role == "key" else f"c{process}" for role in roles)
+            process, key = (
+                next(self.oplog.processes),
+                f"{workload.key_name}{suffix}-{index // count}",
+            )
+            args = tuple(key if role == "key" else f"c{process}{suffix}" for role in roles)
             transport = transport_of(spec)
             if not isinstance(transport, StreamingTransport):
                 raise CannotRun(f"a client over {client.over} cannot subscribe to a stream")

@@ -41,6 +41,9 @@ class HypotheticalView:
         uncertain_nodes = self._view.uncertain_nodes(cluster, role, by)
         return value, self._with_others(seen, uncertain_nodes, cluster, role)
 
+    def unique_key(self, name: str) -> str:
+        return self._view.unique_key(name)
+
     def mock(self, name: str) -> Any:
         return self._view.mock(name)
 

@@ -12,7 +12,7 @@ from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.errors import CannotRun
+from planc_runtime.errors import CannotRun, NotSupported
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.expr import ErrorExpr
 from planc_vocabulary.tls_file_names import CLIENT_CERTIFICATES, FILES
@@ -65,7 +65,7 @@ class Certificates:
 
     def files(self, node: ClusterNode) -> dict[str, str]:
         """Create a node's certificate files, keyed by their paths below its data directory."""
-        if not self.wanted():
+        if node.external or not self.wanted():
             return {}
         place = node.placement
         places = [place.address, node.name, place.name, "localhost", "127.0.0.1", "::1"]
@@ -77,7 +77,7 @@ class Certificates:
         """Return the TLS settings of probes, with a client certificate in case the server needs
         one.
         """
-        return self._client_config(PROBE_NAME, "mutual", None)
+        return self._client_config(PROBE_NAME, None if self._has_external_tls() else "mutual", None)
 
     def anonymous(self) -> TlsConfig:
         """Return TLS settings without a client certificate."""
@@ -94,7 +94,8 @@ class Certificates:
         key = (name, shows, version)
         if key not in self._client_configs:
             folder = self._config.folder.absolute() / FOLDER / str(len(self._client_configs) + 1)
-            texts = self._pem_files(name, ()) if shows else {"ca": self._authority.certificate}
+            texts = self._pem_files(name, ()) if shows else {}
+            texts["ca"] = self._trusted(shows)
             write(folder, {FILES[kind]: text for kind, text in texts.items()})
             cert = str(folder / FILES[CLIENT_CERTIFICATES[shows]]) if shows else None
             private_key = str(folder / FILES["key"]) if shows else None
@@ -102,6 +103,23 @@ class Certificates:
                 str(folder / FILES["ca"]), cert, private_key, version
             )
         return self._client_configs[key]
+
+    def _has_external_tls(self) -> bool:
+        """Return whether clients may talk TLS to a server whose certificate planc did not issue."""
+        nodes = self._topology.nodes()
+        secured = [node for node in nodes if node.service.tls] or nodes
+        return any(node.external for node in secured)
+
+    def _trusted(self, shows: str | None) -> str:
+        if not self._has_external_tls():
+            return self._authority.certificate
+        if shows:
+            what = "give a client a certificate that a server which planc did not start trusts"
+            raise NotSupported(self._topology.world.name, what)
+        from planc_runtime.clients.tls.public_authorities import trusted_certificates
+
+        has_own = any(not node.external for node in self._topology.nodes())
+        return trusted_certificates() + (self._authority.certificate if has_own else "")
 
     def _pem_files(self, name: str, places: Iterable[str]) -> dict[str, str]:
         from planc_runtime.clients.tls.certificate_authority import CertificateAuthority, key_pem

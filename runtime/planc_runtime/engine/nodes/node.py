@@ -242,6 +242,7 @@ class ClusterNode:
             self._status if self.known else None,
             self.version,
             self.restarts.total,
+            self.external,
         )
 
     def names(self) -> dict[str, Any]:

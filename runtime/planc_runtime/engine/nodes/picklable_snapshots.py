@@ -62,6 +62,8 @@ class NodeSnapshot:
     """Its last status, if that is known."""
     version: str = ""
     restarts: int = 0
+    external: bool = False
+    """True if an orchestrator or an operator starts and configures it."""
 
     def __repr__(self) -> str:
         return self.name

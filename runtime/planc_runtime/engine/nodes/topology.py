@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.interfaces.backend import World
+from planc_runtime.interfaces.targets import SharesData
 
 OBSERVER = "planc"
 """The host that probes come from. Link faults never affect it."""
@@ -25,6 +27,13 @@ class Topology:
     """The hosts of clients, callers and mocks, in the order of their first use."""
     ready_at: dict[str, float] = field(default_factory=dict)
     """For each cluster, the time at which it and the clusters launched with it were ready."""
+    key_suffix: str = field(init=False, default="")
+    """The end of every key's name, if the nodes may hold the data of earlier runs."""
+
+    def __post_init__(self) -> None:
+        if isinstance(self.world, SharesData) and self.world.shares_data:
+            # It must not depend on the seed, because a replay needs fresh keys too.
+            self.key_suffix = f"-{os.urandom(4).hex()}"
 
     def nodes(self) -> Sequence[ClusterNode]:
         return [node for nodes in self.clusters.values() for node in nodes]

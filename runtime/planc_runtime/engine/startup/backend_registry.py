@@ -16,6 +16,7 @@ BUILT_IN = {
     "local": "planc_runtime.backends.local.backend:LocalBackend",
     "docker": "planc_runtime.backends.docker.backend:DockerBackend",
     "kubernetes": "planc_runtime.backends.kubernetes.backend:KubernetesBackend",
+    "external": "planc_runtime.backends.external.backend:ExternalBackend",
 }
 """These are listed here because scanning the entry points takes longer than loading a backend."""
 

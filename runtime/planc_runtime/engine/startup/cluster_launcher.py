@@ -14,6 +14,7 @@ from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.startup.baseline_network_setup import apply_normal_links
 from planc_runtime.engine.startup.cluster_initializer import ClusterStarter
+from planc_runtime.engine.startup.earlier_data_reader import EarlierDataReader
 from planc_runtime.engine.startup.group_names import GroupNames
 from planc_runtime.engine.startup.launch_settings import LaunchBuilder
 from planc_runtime.engine.startup.node_placement import NodePlacer
@@ -42,6 +43,7 @@ class ClusterLauncher:
     cluster_starter: ClusterStarter
     waiter: StartWaiter
     group_names: GroupNames
+    earlier_data: EarlierDataReader
 
     async def launch(self, clusters: Sequence[Cluster]) -> None:
         """Start clusters concurrently. Raises CannotRun or NotSupported."""
@@ -69,4 +71,6 @@ class ClusterLauncher:
         for cluster in clusters:
             await self.observer.wait_for_first_status(placed[cluster.name])
             self.scraper.watch(placed[cluster.name])
+        with self.controls.setup():
+            await self.earlier_data.read(clusters)
         await self.controls.nodes_ready(nodes)

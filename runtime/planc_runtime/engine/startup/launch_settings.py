@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from planc_runtime.clients.credentials import credential_variables
 from planc_runtime.engine.import_path import project_path
 from planc_runtime.engine.nodes.certificates import SECRET, Certificates
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -35,6 +37,7 @@ from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.images import PreparesContainers
 from planc_runtime.interfaces.node import Launch, NodeInfo, Peer, Placement, StopPolicy
+from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.entities import Cluster, PlantedBug, Service
 from planc_runtime.plan.scope import Scope
 
@@ -103,7 +106,11 @@ class LaunchBuilder:
         folder = self.config.root / service.folder
         if node.external:
             # Clients take their credentials from the environment that the plan states.
-            return Launch(info, env=render_templates(service.env, scope), service=service.name)
+            env = render_templates(service.env, scope)
+            if isinstance(self.world, InjectsThroughHooks):
+                # The password of a running server must not have to be in the plan.
+                env = credential_variables(os.environ) | env
+            return Launch(info, env=env, service=service.name)
         argv = self._argv(service, plant, scope)
         return Launch(
             info=info,
@@ -147,6 +154,13 @@ class LaunchBuilder:
         self, service: Service, plant: PlantedBug | None, scope: Scope
     ) -> tuple[str, ...] | None:
         if service.command is None:
+            has_program = service.python or service.container or service.compose
+            if not has_program and not runs_from_image(service, self.world):
+                raise NotSupported(
+                    self.world.name,
+                    f"start the service {service.name!r}, which has no program",
+                    help="run it --on kubernetes or --on external, or give it a `command`",
+                )
             if service.python is None and not runs_from_image(service, self.world):
                 raise NotSupported(
                     self.world.name,

@@ -18,6 +18,7 @@ from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.backend import ReportsMissing, World
 from planc_runtime.interfaces.external_nodes import AttachesClusters, DeploysReleases
 from planc_runtime.interfaces.node import Node, Placement
+from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.entities import Cluster, Nodes
 from planc_runtime.plan.expr import ErrorExpr
 from planc_runtime.plan.scope import Scope
@@ -101,6 +102,10 @@ class NodePlacer:
             deployed, scope = world.deploys and cluster.release is not None, self.context.scope()
             if reason := unplanted_reason(cluster, self.config, scope, deployed=deployed):
                 raise NotSupported(world.name, f"plant a bug in {cluster.name}: {reason}")
+        is_running = cluster.addresses and isinstance(world, InjectsThroughHooks)
+        scope = self.context.scope()
+        if is_running and (reason := unplanted_reason(cluster, self.config, scope, deployed=False)):
+            raise NotSupported(world.name, f"plant a bug in {cluster.name}: {reason}")
         if cluster.pods is not None or cluster.addresses:
             target = render_target(cluster, list(machines), self.config, self.context.scope())
             if (attached := await world.attach(target)) is not None:

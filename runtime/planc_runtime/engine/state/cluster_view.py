@@ -66,6 +66,9 @@ class ClusterView:
             self._topology.nodes_of(cluster), cluster, role, by, since
         )
 
+    def unique_key(self, name: str) -> str:
+        return name + self._topology.key_suffix
+
     def mock(self, name: str) -> Any:
         if name not in self._topology.mocks:
             raise Missing(f"the mock {name} is not running")

@@ -17,6 +17,8 @@ FIRST_ID = 1_000_001
 """The first unique value in a scenario with `appears`. Smaller ones would match the serial numbers
 and the initial rows of a table by accident.
 """
+SHARED_VALUES = range(100_000_000, 2_000_000_000)
+"""The range of the first value if runs share a system. Every value fits a 32-bit column."""
 
 
 @dataclass(slots=True)
@@ -44,10 +46,28 @@ class OperationLog:
     forked: set[str] = field(default_factory=set)
     """The workloads whose operations other processes hold until their block ends."""
     is_watched: bool = False
-    """True if `abort when` needs the operations of loads while they run."""
+    """True if loads must stay in this process, which needs their operations while they run."""
     unmerged: list[Columns] = field(default_factory=list)
     """The operations of other processes, which are merged when their block ends."""
     grants: dict[str, Grants] = field(default_factory=dict)
     """The fencing tokens that loads have acquired, by the name of their keys."""
     values: UniqueCounter = field(default_factory=lambda: UniqueCounter(1))
     processes: UniqueCounter = field(default_factory=UniqueCounter)
+    first_value: int = field(init=False)
+
+    def __post_init__(self) -> None:
+        self.first_value = self.values.following
+
+    @property
+    def is_shared(self) -> bool:
+        """Whether the system may hold the data of earlier runs."""
+        return self.first_value in SHARED_VALUES
+
+    def is_earlier_value(self, value: object) -> bool:
+        """Return whether another run against the same system has generated a value."""
+        digits = str(value).partition(".")[0]
+        if len(digits) > len(str(SHARED_VALUES.stop)) or not digits.isdecimal():
+            return False
+        number = int(digits)
+        is_own = self.first_value <= number < self.values.following
+        return self.is_shared and number >= SHARED_VALUES.start and not is_own

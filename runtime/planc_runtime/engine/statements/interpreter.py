@@ -12,13 +12,13 @@ from typing import Any
 
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.executor import CallExecutor
-from planc_runtime.engine.monitor.abort_monitor import AbortMonitor
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
+from planc_runtime.engine.statements.abort_monitor import AbortMonitor
 from planc_runtime.engine.statements.run_block import Block, BlockRunner
 from planc_runtime.engine.statements.search_loop_factory import Searches
 from planc_runtime.engine.statements.step_runner import StepRunner

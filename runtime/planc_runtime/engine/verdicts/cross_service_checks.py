@@ -102,7 +102,21 @@ class CrossServiceChecks:
         snapshots, error = await self._snapshots(wanted, since + within, within)
         # Operations that were in flight may have completed during the polls.
         requests = [self._request(wanted, each) for each in self._operations(wanted.operations)]
-        return appearance_verdict(requests, snapshots, rule, self._faults(), error)
+        verdict = appearance_verdict(requests, snapshots, rule, self._faults(), error)
+        if verdict.result is Result.FAILED and rule.nothing_else and self.oplog.is_shared:
+            lenient = replace(rule, nothing_else=False)
+            rest = appearance_verdict(requests, snapshots, lenient, self._faults(), error)
+            if rest.result is not Result.FAILED:
+                reason = "inconclusive: the system may have held these before the run"
+                return replace(
+                    verdict, result=Result.INCONCLUSIVE, measured=f"{reason}: {verdict.measured}"
+                )
+        return verdict
+
+    def _of_this_run(self, ids: list[Any] | Unreadable) -> list[Any] | Unreadable:
+        if isinstance(ids, Unreadable) or not self.oplog.is_shared:
+            return ids
+        return [each for each in ids if not self.oplog.is_earlier_value(each)]
 
     async def _snapshots(
         self, wanted: Appears, deadline: float, within: float
@@ -119,7 +133,7 @@ class CrossServiceChecks:
             results = await self.reader.read(wanted.query)
             ended = self.context.now()
             found = {
-                node: ids_in(value, wanted.id, are_records=are_records)
+                node: self._of_this_run(ids_in(value, wanted.id, are_records=are_records))
                 for node, value in results.items()
             }
             errors = [each.reason for each in found.values() if isinstance(each, Unreadable)]

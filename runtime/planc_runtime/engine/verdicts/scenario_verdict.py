@@ -108,7 +108,7 @@ def initial_summary(
         StatementSummary(line=str(line), text=line.text)
         for line in statements_of(location, plan.source)
     ]
-    summary.replay = replay_command.command(summary, options.stretch)
+    summary.replay = replay_command.command(summary, options.stretch, options.allow_hosts)
     return summary
 
 

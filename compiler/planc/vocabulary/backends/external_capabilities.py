@@ -1,0 +1,38 @@
+"""Table of the faults and other capabilities that the `external` backend supports."""
+
+from __future__ import annotations
+
+from planc.vocabulary.backends.capability_types import (
+    CAPABILITIES,
+    WITHOUT_PODS,
+    Backend,
+    Mode,
+    approximate,
+    impossible,
+)
+
+_NO_ACCESS = "planc knows only the address of a server; define the fault as a hook"
+
+EXTERNAL = Backend(
+    "external",
+    "servers that are already running, at the `addresses` of each cluster",
+    (
+        Mode(
+            "external",
+            "running servers",
+            "nothing",
+            {
+                **dict.fromkeys(CAPABILITIES, impossible(_NO_ACCESS)),
+                **WITHOUT_PODS,
+                **dict.fromkeys(
+                    ("probe", "ipv6", "multicast", "retransmit"),
+                    impossible("planc knows only the address of a server"),
+                ),
+                "crash": approximate("the service's hook `crash` and its undo"),
+                "stop": approximate("the service's hook `stop` and its undo"),
+                "restart": approximate("the service's hook `restart`, or else its hook `stop`"),
+                "pause": approximate("the service's hook `pause` and its undo"),
+            },
+        ),
+    ),
+)

@@ -1,0 +1,1 @@
+"""The `external` backend, which runs scenarios against servers that are already running."""
