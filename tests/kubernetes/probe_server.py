@@ -43,6 +43,19 @@ def send(host, count):
             time.sleep(0.001)
 
 
+def stream_latencies(host, count):
+    """Return how late each of a server's small, frequent messages arrives."""
+    with socket.create_connection((host, PORTS[0]), 60) as peer, peer.makefile("rb") as lines:
+        peer.sendall(b'["tick"]\n' * count)
+        sent = [(json.loads(lines.readline()), time.monotonic()) for _ in range(count)]
+    return [arrived - left for left, arrived in sent]
+
+
+def tick():
+    time.sleep(0.02)
+    return time.monotonic()
+
+
 def received():
     found = datagrams.copy()
     del datagrams[: len(found)]
@@ -68,6 +81,8 @@ REQUESTS = {
     "identity": lambda: IDENTITY,
     "round_trips": round_trips,
     "send": send,
+    "stream_latencies": stream_latencies,
+    "tick": tick,
     "received": received,
     "contact": contact,
     "reached": lambda: reached,

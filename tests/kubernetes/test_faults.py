@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import signal
+import time
 from collections.abc import Awaitable, Callable, Iterator
 from typing import Any
 
@@ -16,10 +17,12 @@ from planc_runtime.interfaces.fault_rules import LinkRule
 from planc_runtime.interfaces.node import StopPolicy
 from planc_runtime.kubernetes.resources import PODS
 from support.kubernetes import KubernetesCluster
+from support.kubernetes_fault_check import Pod, find_faults
 from support.kubernetes_probes import (
     OTHER_PORT,
     PORT,
     SERVICE_PORT,
+    WITHIN,
     ProbePods,
     eventually,
     probe_pod,
@@ -137,6 +140,17 @@ def test_a_delay_applies_once_directly_and_through_a_service(run: Run, pairs: An
         assert min(await pods.ask("c", "round_trips", *routes[0], 20, 30)) < 0.19
         assert (await fault.heal()).effect.count >= 8
         assert min(await pods.ask("a", "round_trips", *routes[0], 20, 30)) < 0.19
+
+    run(test)
+
+
+def test_a_delay_does_not_throttle_a_stream_of_responses(run: Run) -> None:
+    async def test(pods: ProbePods) -> None:
+        await pods.faults.impair(frozenset({("b", "a")}), LinkRule(delay=1.0))
+        # TCP's initial congestion window has ten segments.
+        latencies = await pods.ask("a", "stream_latencies", pods.address("b"), 8)
+        assert min(latencies) >= 1.0
+        assert max(latencies) < 1.6
 
     run(test)
 
@@ -293,6 +307,48 @@ def test_a_liveness_probe_does_not_bring_a_crashed_node_back(run: Run) -> None:
         await eventually(lambda: pods.responds("d"))
 
     run(test, pod, shared="")
+
+
+@pytest.mark.parametrize("fault", ["crash", "pause", "partition"])
+def test_a_fault_does_not_delay_the_deletion_of_its_pod(run: Run, fault: str) -> None:
+    async def test(pods: ProbePods) -> None:
+        if fault == "partition":
+            await pods.faults.impair(frozenset(both_ways("d", ["client"])), CUT)
+        else:
+            await (pods.pause("d") if fault == "pause" else pods.faults.kill("d"))
+        await pods.client.delete(PODS, "d", uid=pods.tracker["d"].uid)
+        async with asyncio.timeout(120):
+            await pods.tracker.until(lambda: not pods.tracker["d"].uid)
+
+    run(test, probe_pod("d", terminationGracePeriodSeconds=200), shared="")
+
+
+def test_every_fault_expires_when_the_runner_hangs_and_is_then_in_doubt(run: Run) -> None:
+    async def test(pods: ProbePods) -> None:
+        witnesses = [Pod.of(pods.tracker[name].body) for name in "abcd"]
+        await pods.faults.prepare("cd", {"crash"})
+        partition = await pods.faults.impair(A_AND_B, CUT)
+        pause = await pods.pause("c")
+        await pods.faults.kill("d")
+        # From here on, the event loop does not run, so the connections stay open and silent.
+        expected = {"a does not reach b quickly", "c has a stopped thread", "d does not respond"}
+        assert expected <= set(find_faults(witnesses))
+        deadline = time.monotonic() + WITHIN
+        while found := find_faults(witnesses):
+            assert time.monotonic() < deadline, found
+            time.sleep(1)  # noqa: ASYNC251
+
+        for healed in (await partition.heal(), await pause.heal()):
+            assert healed.hold is INDETERMINATE
+            assert "no heartbeat for 15 s" in healed.proof
+
+        async def is_reported() -> bool:
+            return "d did not stay down" in (pods.faults.broken or "")
+
+        await eventually(is_reported)
+        pods.expects_breakage = True
+
+    run(test, probe_pod("d"))
 
 
 def test_agents_are_reused_and_leave_no_rules(run: Run) -> None:

@@ -21,6 +21,8 @@ import time
 from pathlib import Path
 from random import Random
 
+import pytest
+
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 from planc_runtime.kubernetes.settings import COMPONENT_LABEL, LEASE_NAME, OPT_IN_LABEL
@@ -141,7 +143,11 @@ def main() -> int:
     parser.add_argument("--runs", type=int, default=20)
     parser.add_argument("--seed", type=int, default=1)
     options = parser.parse_args()
-    cluster, random, times = require_cluster(), Random(options.seed), []
+    try:
+        cluster, random, times = require_cluster(), Random(options.seed), []
+    except pytest.skip.Exception as reason:
+        print(f"skipped: {reason}")
+        return 0
     with (
         tempfile.TemporaryDirectory() as folder,
         cluster.namespace({OPT_IN_LABEL: "true"}) as namespace,

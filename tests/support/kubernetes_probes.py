@@ -72,6 +72,7 @@ class ProbePods:
     client: Client
     tracker: PodTracker
     faults: PodFaults
+    expects_breakage: bool = False
     _paused: dict[str, PausedNode] = field(default_factory=dict)
 
     async def pause(self, node: str) -> FaultHandle:
@@ -160,8 +161,8 @@ async def probe_pods(
                 await tracker.follow(group)
                 await tracker.until(lambda: sum(each.ready for each in group.live()) == len(names))
             tracker.assign(group, sorted(names), group.live())
-            yield ProbePods(cluster, client, tracker, faults)
-            assert faults.broken is None
+            yield (pods := ProbePods(cluster, client, tracker, faults))
+            assert pods.expects_breakage or faults.broken is None
         finally:
             await faults.close()
             await tracker.close()

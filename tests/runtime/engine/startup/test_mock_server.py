@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from planc_runtime.backends.sim.cluster_environment import SimWorld
 from planc_runtime.engine.startup.mock_server import read_request
 
 MOCK = """
@@ -69,6 +70,15 @@ def test_link_faults_apply_to_a_mock(project: Any) -> None:
     assert [each.result.value for each in summary.expectations] == ["passed"] * 2
     assert summary.faults[0].targets == ["shop"]
     assert summary.verdict.value == "passed", summary.because
+
+
+def test_a_link_fault_of_a_mock_is_skipped_if_clients_share_its_address(
+    project: Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(SimWorld, "shares_client_address", True, raising=False)
+    summary = run(project, "await s.do(planc.isolate(shop, seconds=2.0))")
+    assert summary.verdict.value == "skipped"
+    assert "shop: it shares its address with all clients" in summary.because
 
 
 @pytest.mark.parametrize(
