@@ -115,7 +115,14 @@ def test_the_role_has_drain_and_deployment_only_on_request(capsys):
 async def test_a_dry_run_uses_the_named_context_and_changes_nothing(
     server, client, project, capsys
 ):
-    write_kubeconfig(project, server.url)
+    write_kubeconfig(project, server.url, **{"as": "tester", "as-groups": ["a", "b"]})
+    identities = []
+
+    async def note_identity(request):
+        names = ("Authorization", "Impersonate-User", "Impersonate-Group")
+        identities.extend(request.headers.getall(name) for name in names)
+
+    server.script = [note_identity]
     server.put(r.NAMESPACES, NAMESPACE, {OPT_IN_LABEL: "true"})
     for name, app in (("web-a", "web"), ("web-b", "web"), ("other", "db")):
         server.put(r.PODS, name, {"app": app}, spec={"nodeName": "node1"}, status={})
@@ -128,6 +135,7 @@ async def test_a_dry_run_uses_the_named_context_and_changes_nothing(
     assert "missing  create pods/eviction: to evict pods" in output
     assert "refused  drain nodes" in output
     assert not server.writes
+    assert identities == [[f"Bearer {TOKEN}"], ["tester"], ["a", "b"]]
     assert not [path for _, path, _ in server.requests if "production" in path or "live" in path]
 
 

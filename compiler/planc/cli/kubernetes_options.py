@@ -123,7 +123,7 @@ def read_target(options: argparse.Namespace, backends: Collection[str]) -> Targe
     if str(options.n or 1) not in ("0", "1"):
         raise UsageError(
             "scenarios on kubernetes share a namespace, so they run one at a time",
-            "leave out `-n`, or start several commands with different namespaces",
+            "use `-n 1`, or start several commands with different namespaces",
         )
     require_extra()
     arguments: list[str] = []
@@ -181,4 +181,8 @@ def runner_pod_for(
         return nullcontext()
     from planc.runner.kubernetes.runner_pod import runner_pod
 
-    return runner_pod(project, target, usage_of(options, target, project, compiled), print_line)
+    usage = usage_of(options, target, project, compiled)
+    if not usage.scenarios:
+        # pytest decides what `-k` selects, and also matches the names of folders.
+        usage = usage_of(argparse.Namespace(), target, project, compiled)
+    return runner_pod(project, target, usage, print_line)

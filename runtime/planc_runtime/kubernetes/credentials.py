@@ -5,9 +5,11 @@ from __future__ import annotations
 import logging
 import os
 import ssl
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Any
+from urllib.parse import quote
 
 from planc_runtime.errors import CannotRun
 
@@ -26,6 +28,8 @@ class Credentials:
     """Returns the `Authorization` header. It is called per request, because tokens expire."""
     tls_server_name: str | None = None
     proxy: str | None = field(default=None, repr=False)
+    impersonation: Sequence[tuple[str, str]] = ()
+    """The headers with which the context acts as another, usually less privileged, user."""
 
 
 def service_account_credentials() -> Credentials:
@@ -77,6 +81,7 @@ async def context_credentials(context: str) -> Credentials:
             files.config, context, config_base_path=None, config_persister=files.save_changes
         )
         await loader.load_and_set(loaded)
+        impersonation = tuple(_impersonation(getattr(loader._user, "value", {})))
         tls = ssl.create_default_context(cafile=loaded.ssl_ca_cert)
         if loaded.cert_file:
             tls.load_cert_chain(loaded.cert_file, loaded.key_file)
@@ -96,4 +101,16 @@ async def context_credentials(context: str) -> Credentials:
         token = loaded.api_key.get("BearerToken")
         return str(token).strip() if token else None
 
-    return Credentials(str(loaded.host), tls, authorization, loaded.tls_server_name, loaded.proxy)
+    return Credentials(
+        str(loaded.host), tls, authorization, loaded.tls_server_name, loaded.proxy, impersonation
+    )
+
+
+def _impersonation(user: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
+    """Yield the headers for the `as` settings of a user, which kubernetes_asyncio ignores."""
+    for setting, header in (("as", "User"), ("as-uid", "Uid")):
+        if user.get(setting):
+            yield f"Impersonate-{header}", str(user[setting])
+    yield from (("Impersonate-Group", str(group)) for group in user.get("as-groups") or ())
+    for key, values in (user.get("as-user-extra") or {}).items():
+        yield from ((f"Impersonate-Extra-{quote(key, safe='')}", str(each)) for each in values)

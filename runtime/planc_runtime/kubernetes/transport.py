@@ -36,7 +36,7 @@ class Transport:
             # Watches, logs and agents each hold a connection, so the pool has no limit.
             connector=aiohttp.TCPConnector(ssl=credentials.tls or True, limit=0),
             timeout=aiohttp.ClientTimeout(sock_connect=CONNECT_TIMEOUT),
-            headers={"User-Agent": "planc"},
+            headers=[("User-Agent", "planc"), *credentials.impersonation],
         )
 
     async def close(self) -> None:

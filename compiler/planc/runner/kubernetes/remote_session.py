@@ -48,10 +48,12 @@ class RemoteSession:
         request, variables = self.request, self._target.variables
         request_file, environment = protocol.WORK / "request.json", request.environment()
         names = (each.name for each in fields(SessionRequest) if each.name not in _LOCAL_FIELDS)
+        # Scenarios share the namespace, so a `-n` in the project's `addopts` must not apply.
+        serial = () if request.isolated else ("-n", "0")
         return {
             "request": {name: getattr(request, name) for name in names} | {"render_reports": False},
             "request_file": str(request_file),
-            "arguments": [*PYTEST[1:], *request.arguments(Path(request_file))],
+            "arguments": [*PYTEST[1:], *request.arguments(Path(request_file)), *serial],
             "environment": {k: v for k, v in environment.items() if k in (*_INHERITED, *variables)},
             "secret_variables": list(variables),
         }

@@ -16,6 +16,7 @@ from planc.runner.kubernetes.plan_usage import PlanUsage
 from planc.runner.kubernetes.project_upload import ProjectUpload
 from planc.runner.kubernetes.remote_session import RemoteSession
 from planc.runner.kubernetes.target import BACKEND, Target
+from planc.runner.pytest_supervisor import on_stop_signal
 from planc.runner.report_dir import as_usage_error
 from planc.runner.request import RunRequest
 from planc_runtime.kubernetes.client import Client
@@ -63,7 +64,7 @@ class RunnerPod:
     def open(self) -> None:
         """Start the pod, and wait until it is ready. Raises UsageError."""
         self._thread.start()
-        with as_usage_error():
+        with as_usage_error(), on_stop_signal(_interrupt):
             self._opened.result()
 
     def launch(self, request: RunRequest, progress: int) -> RemoteSession:
@@ -78,6 +79,10 @@ class RunnerPod:
         with suppress(RuntimeError):  # The loop has closed after an error.
             self._loop.call_soon_threadsafe(self._main.cancel)
         self._thread.join()
+
+
+def _interrupt() -> None:
+    raise KeyboardInterrupt
 
 
 @contextmanager

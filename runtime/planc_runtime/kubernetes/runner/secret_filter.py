@@ -19,6 +19,7 @@ from planc_runtime.results.redaction import Redactor
 MIN_LENGTH = 4
 """A shorter value, such as `1` or `yes`, would mask ordinary data."""
 _MIN_LINE = 12
+_FLAGS = frozenset({"true", "false", "null", "none"})
 _IDENTITY = (
     "id", "plan", "plan_title", "source", "title", "test", "line", "folder", "replay", "planted",
     "control", "kind", "verdict", "backend", "reports", "result", "concern", "log", "node",
@@ -39,6 +40,7 @@ class SecretFilter:
             # Programs also print a value without its line break, or one line of it at a time.
             found |= {each for each in (value, value.strip()) if len(each.strip()) >= MIN_LENGTH}
             found |= {line for line in map(str.strip, value.splitlines()) if len(line) >= _MIN_LINE}
+        found = {each for each in found if each.strip().lower() not in _FLAGS}
         if found != self._values:
             self._values, self._redactor = found, Redactor(found)
 
