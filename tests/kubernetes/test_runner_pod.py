@@ -81,6 +81,7 @@ scenario "frozen" {
 }
 scenario "long" {
   timeout 10min
+  http GET "http://{endpoint(n1, "http")}/"
   wait 5min
 }
 scenario "cordon" {
