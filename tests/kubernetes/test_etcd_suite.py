@@ -77,8 +77,12 @@ def test_every_scenario_passes_on_an_adopted_release_which_stays_healthy(
 def test_mutate_plants_a_bug_in_the_chart(
     cluster: KubernetesCluster, runner_image: str, project: Path
 ) -> None:
+    plan = project / "plans" / "etcd.plan"
+    head, *scenarios = plan.read_text().split("\nscenario ")
+    plan.write_text(f"{head}\nscenario {next(each for each in scenarios if 'slow' in each)}")
+
     with cluster.namespace({OPT_IN_LABEL: "true"}) as namespace:
-        outcome = run_planc(cluster, runner_image, namespace, project, "mutate", "-k", "slow")
+        outcome = run_planc(cluster, runner_image, namespace, project, "mutate")
 
     assert outcome.status == 0, outcome.output
     assert re.search(r"separate_clusters.*caught|caught.*separate_clusters", outcome.output, re.S)

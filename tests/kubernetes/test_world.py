@@ -87,8 +87,9 @@ def test_a_drained_node_is_uncordoned(planc: Planc, cluster: KubernetesCluster) 
     assert not any(each["spec"].get("unschedulable") for each in cluster.get("nodes")["items"])
 
 
-def test_services_with_an_image_need_no_manifest(planc: Planc) -> None:
-    outcome = planc("run", "plans/images.plan")
+@pytest.mark.parametrize("plan", ["images", "python"])
+def test_services_with_an_image_need_no_manifest(planc: Planc, plan: str) -> None:
+    outcome = planc("run", f"plans/{plan}.plan")
 
     assert list(outcome.verdicts.values()) == ["passed"], outcome.output
 

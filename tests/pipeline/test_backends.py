@@ -92,3 +92,30 @@ def test_ipv6_addresses_require_a_capability(
 
 def test_a_backend_that_does_not_exist(project: Files) -> None:
     assert [code for code, _ in codes(project, "sym")] == ["PLC0603"]
+
+
+@pytest.mark.parametrize(
+    ("service", "pods", "statement", "message"),
+    [
+        ('image "db:1"', "", "crash n1 for 1s", None),
+        ('command "db"\n  needs binary db from package "db"', 'statefulset "db"', "evict n1", None),
+        ('image "db:1"', "", "skew n1 by 1s for 1s", "lacks the capability `skew`"),
+        ('image "db:1"', "", "evict n1", "needs pods that a controller replaces"),
+        ('build "."', "", "crash n1 for 1s", "cannot build the image"),
+        ('command "db"\n  needs binary db from package "db"', "", "crash n1 for 1s", "has no `db`"),
+    ],
+)
+def test_kubernetes_reports_what_it_cannot_run(
+    project: Files, service: str, pods: str, statement: str, message: str | None
+) -> None:
+    project.write("plans/store/Dockerfile", "FROM scratch\n")
+    project.write(
+        "plans/store/first.plan",
+        f'plan "Pods"\nservice db {{\n  {service}\n  ports sql 5432\n}}\n'
+        f"cluster store {{\n  nodes 3 of db\n  {pods}\n}}\n"
+        f'scenario "runs" {{\n  {statement}\n  expect ready(store)\n}}\n',
+    )
+
+    found = check(root=project.root, on=["kubernetes"]).diagnostics
+
+    assert [bool(message and message in each.message) for each in found] == [True] * bool(message)

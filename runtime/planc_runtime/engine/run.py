@@ -35,6 +35,7 @@ from planc_runtime.interfaces.backend import (
 )
 from planc_runtime.plan.entities import uses_compose
 from planc_runtime.plan.scenario import ScenarioDeclaration
+from planc_runtime.plan.scenario_requirements import names_in
 from planc_runtime.results.redaction import Redactor
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary import run_budget
@@ -64,6 +65,7 @@ def run_scenario(
         simulator = summary.simulator or CURRENT
         settings = Settings(summary.seed, folder, options.coverage, fault_kinds, alias, simulator)
         settings = replace(settings, budget=_budget(), allow_hosts=options.allow_hosts)
+        settings = replace(settings, may_adopt=_may_adopt(declaration))
         config = ScenarioConfig(declaration, options, summary.seed, folder)
         if uses_compose(declaration.clusters):
             # Imported late, because the YAML library would slow down every other scenario.
@@ -96,6 +98,12 @@ def _budget() -> run_budget.RunBudget:
             f"{run_budget.VARIABLE} has the invalid value {text!r}",
             help="write positive numbers or `off`: events=5000000,cpu-seconds=off,memory-mib=4096",
         ) from None
+
+
+def _may_adopt(declaration: ScenarioDeclaration) -> bool:
+    """The clusters that the body declares are not known yet, so any of them may."""
+    adopts = any(each.pods is not None and each.release is None for each in declaration.clusters)
+    return adopts or "cluster" in names_in(declaration.body)
 
 
 async def _run_in_world(

@@ -68,6 +68,8 @@ class Settings:
     """The limits of a simulated run. The scenario's timeout bounds a run in real time."""
     allow_hosts: tuple[str, ...] = ()
     """The hosts outside the test network that the command line names, as HOST or HOST:PORT."""
+    may_adopt: bool = False
+    """True if a cluster may name pods without a release, which must then be running already."""
 
 
 class FaultHandle(Protocol):

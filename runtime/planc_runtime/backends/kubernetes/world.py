@@ -93,7 +93,8 @@ class KubernetesWorld:
 
     @property
     def shares_data(self) -> bool:
-        return any(each.installation is None for each in self._releases.clusters)
+        """See `SharesData`. The engine asks before any cluster is attached."""
+        return self._run.adopt or (self._settings.may_adopt and not self._run.owns_namespace)
 
     @property
     def broken(self) -> str | None:
