@@ -121,6 +121,17 @@ def test_one_schedule_that_does_not_pass_is_kept_and_prevents_status_0(verdict: 
     assert not Path("unresolved").exists()
 
 
+@pytest.mark.parametrize(("second", "status"), [(PASSED, 0), (TrialResult("inconclusive"), 3)])
+def test_a_schedule_with_a_thin_history_is_repeated_with_more_load(second, status: int) -> None:
+    thin = TrialResult("inconclusive", is_vacuous=True)
+    executor = Executor(lambda _: thin if len(executor.trials) == 1 else second)
+    stats = hunt(executor)
+    short, long = executor.trials
+    assert [e.statements for e in short.schedule] == [e.statements for e in long.schedule]
+    assert long.load_duration > short.load_duration
+    assert (exit_status(stats), stats.purposes[RunPurpose.SCHEDULE]) == (status, 1)
+
+
 @pytest.mark.parametrize("stops", [1, 2])
 def test_a_failure_in_hand_survives_interrupts(stops: int) -> None:
     def rule(trial: Trial) -> TrialResult:

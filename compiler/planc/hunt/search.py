@@ -23,7 +23,7 @@ from planc.hunt.stats import HuntStats, RunPurpose
 from planc.hunt.time_budget import Budget
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
 from planc.hunt.trial_executor import TrialExecutor
-from planc.hunt.trial_generator import TrialGenerator
+from planc.hunt.trial_generator import TrialGenerator, with_more_load
 from planc.hunt.trial_result import (
     NOT_STARTED,
     RUN_ENDS,
@@ -119,6 +119,11 @@ class Search:
             return None
         try:
             result = self._run(trial, None)
+            if result.is_vacuous and not trial.base.is_counted and self._has_time(result.seconds):
+                longer = with_more_load(trial)
+                if (repeated := self._run(longer, None)).verdict != NOT_STARTED:
+                    self._record(trial, result, RunPurpose.REPLAY)
+                    trial, result = longer, repeated
         except InvalidTrialError as error:
             result = TrialResult("error", reason=str(error))
         if result.verdict == NOT_STARTED:

@@ -81,7 +81,7 @@ def summary_lines(
     for verdict, description in _WITHOUT_VERDICT.items():
         if verdict in stats.last_reasons:
             # The first of several reasons is enough.
-            reason = stats.last_reasons[verdict].partition("; ")[0]
+            reason = stats.last_reasons[verdict].partition("; ")[0].partition("\n")[0]
             yield f"{stats.outcomes[verdict]} {description}; last reason: {reason}"
     for path, check in stats.known_findings.items():
         yield f"found before: {path}: `{check}` does not hold"

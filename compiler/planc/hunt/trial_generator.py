@@ -42,6 +42,8 @@ _OWN_FAULTS_PROBABILITY = 0.1
 _WINDOW_TIME_SCALES, _MAX_WINDOW = 14, 20_000
 """The window in which faults are injected, in time scales and at most in milliseconds. Many short
 runs find more bugs than one long run."""
+_LEAD, _TAIL = 2000, 3000
+"""Milliseconds of additional load around a schedule whose history was too thin for its checks."""
 _MIN_WINDOW = 4000
 _EXTRA_ATTEMPTS = 30
 _CALIBRATION_OUTAGE = 10_000
@@ -190,6 +192,21 @@ class TrialGenerator:
             trial = Trial(low_load, (fault,), fault.end, 0, planted_bug=self._planted_bug)
             self._failovers[key] = self._calibrate(trial)
         return self._failovers.get(key)
+
+
+def with_more_load(trial: Trial) -> Trial:
+    """Return the same faults with the plan's own workloads, and more load around them."""
+    planned = {each.name.id: each for each in trial.base.planned_workloads}
+    declarations = tuple(
+        planned.get(each.name.id, each) if isinstance(each, n.Workload) else each
+        for each in trial.base.declarations
+    )
+    return replace(
+        trial,
+        base=replace(trial.base, declarations=declarations),
+        schedule=tuple(replace(each, at=each.at + _LEAD) for each in trial.schedule),
+        load_duration=trial.load_duration and trial.load_duration + _LEAD + _TAIL,
+    )
 
 
 def _time_parameters(base: BaseScenario) -> tuple[tuple[str, float, str], ...]:

@@ -41,6 +41,11 @@ _SYMPTOM = re.compile(
 )
 """Words that tell different violations of one check apart, and do not vary with the schedule."""
 _EXCEPTION = re.compile(r"\b[A-Z]\w*(?:Error|Exception)\b")
+_NO_DATA = re.compile(
+    r"nothing to (?:lose|order)|nothing was (?:read|written)|no (?:write|operation)|read back"
+    r"|came out after|ever succeeded"
+)
+"""The words with which checkers describe a history that is too thin."""
 _REASON_START = re.compile(
     r"; (?=[\w./-]+\.plan:\d+: |the workload |no operation of |the load generator |no expectation )"
 )
@@ -87,6 +92,8 @@ class TrialResult:
     """The wall-clock time of the run."""
     is_aborted: bool = False
     """Whether an `abort when` condition has ended the run."""
+    is_vacuous: bool = False
+    """Whether it is inconclusive only because the history gave some checks nothing to examine."""
 
     def reproduced(self, violation: TrialViolation) -> TrialViolation | None:
         """Return this trial's occurrence of a violation, if it has one with the same symptom."""
@@ -105,26 +112,32 @@ def read_trial_result(
     if summary is None:
         return TrialResult("error", reason=outcome.because)
     verdict = outcome.verdict
-    # After an error of the backend, the nodes' behaviour proves nothing.
+    # After an error of the backend, the nodes' behaviour is not representative.
     violations = _violations(trial, summary, plan) if verdict != "error" else ()
+    undecided = [each for each in summary.expectations if each.result != "passed"]
     if violations:
         verdict = "failed"
     elif verdict == "failed":
         # A step such as a call has failed, so the checks after it were not evaluated.
         verdict = "inconclusive"
-    elif verdict == "inconclusive" and _only_faults_were_idle(summary, plan):
+    elif verdict == "inconclusive" and not undecided and _only_faults_were_idle(summary, plan):
         verdict = "passed"
+    reason = outcome.because
+    if verdict == "inconclusive" and undecided:
+        # The runtime would lead with the faults that were idle.
+        reason = f"`{undecided[0].text or undecided[0].line}`: {undecided[0].measured}"
     events = list(read_events(folder))
     return TrialResult(
         verdict,
         violations,
-        "" if verdict == "passed" else outcome.because,
+        "" if verdict == "passed" else reason,
         summary.duration,
         measure_coverage(events),
         measure_failover(events),
         _timeline(summary, events) if violations else (),
         _excess_down(trial, summary.faults),
         is_aborted=any(e.measured.startswith("aborted at ") for e in summary.expectations),
+        is_vacuous=bool(undecided) and all(map(_is_vacuous, undecided)),
     )
 
 
@@ -192,16 +205,20 @@ def _symptom(failed: ExpectationSummary) -> str:
     return next(reversed(_EXCEPTION.findall("\n".join(failed.evidence))), "") if is_exit else ""
 
 
+def _is_vacuous(check: ExpectationSummary) -> bool:
+    lacks_data = "untested" in check.data or _NO_DATA.search(check.measured) is not None
+    return check.result == "inconclusive" and lacks_data and not check.data.get("suspected")
+
+
 def _only_faults_were_idle(summary: ScenarioSummary, plan: PlanFile) -> bool:
-    """Return whether every check has passed, and only some faults made the run inconclusive."""
+    """Return whether only faults that missed or had no effect made a run inconclusive."""
     omitted = [each.line for each in summary.not_executed]
     faults = [f"{e.line}: `{e.name}` " for e in summary.faults]
     harmless = (*(f"{line}: " for line in omitted), *faults)
     statements = _statements(plan) if omitted else {}
     reasons = _REASON_START.split(summary.because.partition("\n")[0])
     return (
-        all(each.result == "passed" for each in summary.expectations)
-        and not summary.not_reached
+        not summary.not_reached
         and not any(isinstance(statements.get(PurePosixPath(e).name), CHECKS) for e in omitted)
         and any(fault.hold == "installed" for fault in summary.faults)
         and all(e.startswith(harmless) or ": no operation was attempted" in e for e in reasons)
