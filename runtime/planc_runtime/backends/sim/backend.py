@@ -19,7 +19,7 @@ from planc_runtime.backends.sim.garbage_collection import COLLECTION_POLICY
 from planc_runtime.backends.sim.halt_errors import Deadlock, NothingScheduled
 from planc_runtime.backends.sim.stdlib_patching import install
 from planc_runtime.backends.sim.watchdog import Watchdog
-from planc_runtime.errors import OverBudget
+from planc_runtime.errors import NotSupported, OverBudget
 from planc_runtime.interfaces.backend import Settings, World
 
 T = TypeVar("T")
@@ -53,12 +53,12 @@ def _execute(settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
     world = SimWorld(settings, loop)
     sys.meta_path.insert(0, loop.modules)
     try:
-        with Watchdog(loop).watching():
+        with Watchdog(loop, world.real_sockets).watching():
             return loop.controller.context.copy().run(_run, loop, world, main)
     except OverBudget:
-        if loop.refused:
+        if refused := world.refused:
             # A service that retries an unsupported call forever has no livelock of its own.
-            raise loop.refused[0] from None
+            raise refused[0] from None
         raise
     finally:
         loop.modules.switch(None)
@@ -86,7 +86,7 @@ def _run(loop: SimLoop, world: SimWorld, main: Callable[[World], Awaitable[T]]) 
             if error is None:
                 return result
             break
-        if isinstance(error, OverBudget):
+        if isinstance(error, (OverBudget, NotSupported)):
             _pause_nodes(loop)
         task.cancel()
     assert error is not None

@@ -8,6 +8,7 @@ import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
+from planc_runtime.backends.sim import native_sockets
 from planc_runtime.backends.sim.event_loop import SimLoop
 from planc_runtime.backends.sim.fault_handles import SimFaultHandle
 from planc_runtime.backends.sim.fault_injection import CAPABILITIES, FaultMixin
@@ -49,6 +50,8 @@ class SimWorld(FaultMixin):
         self._fault_handles: list[SimFaultHandle] = []
         self._host_processes: dict[str, Process] = {}
         self._pids = 0
+        self.real_sockets = native_sockets.real_sockets()
+        """The sockets of this interpreter that existed before the run."""
         loop.kernel = self._process("kernel", Host("kernel", "10.77.255.254", 0.0))
         loop.controller = self._host_process(CONTROLLER, "10.77.255.1")
         loop.processes = [loop.controller]
@@ -61,7 +64,12 @@ class SimWorld(FaultMixin):
 
     @property
     def refused(self) -> Sequence[NotSupported]:
+        self._refuse_real_sockets(None)
         return self.loop.refused
+
+    def _refuse_real_sockets(self, node: str | None) -> None:
+        if self.incarnations and native_sockets.real_sockets() - self.real_sockets:
+            self.loop.refused.append(native_sockets.refusal(node))
 
     def messages(self) -> Iterator[Mapping[str, Any]]:
         return self.network.messages.rows()
@@ -174,6 +182,7 @@ class SimWorld(FaultMixin):
 
     def _incarnation_ended(self, incarnation: Incarnation) -> None:
         self.loop.processes.remove(incarnation)
+        self._refuse_real_sockets(incarnation.name)
         self.report(
             "ended", incarnation.name, pid=incarnation.pid, status=incarnation.exited.result()
         )

@@ -25,6 +25,7 @@ from planc_runtime.backends.sim.halt_errors import (
     name_of,
 )
 from planc_runtime.backends.sim.loop_async_generators import AsyncGeneratorMixin
+from planc_runtime.backends.sim.loop_descriptors import DescriptorMixin
 from planc_runtime.backends.sim.loop_executors import ExecutorMixin
 from planc_runtime.backends.sim.loop_networking import NetworkingMixin
 from planc_runtime.backends.sim.loop_scheduling import SchedulingMixin
@@ -49,6 +50,7 @@ class SimLoop(
     SchedulingMixin,
     TaskMixin,
     NetworkingMixin,
+    DescriptorMixin,
     ExecutorMixin,
     AsyncGeneratorMixin,
     asyncio.BaseEventLoop,
@@ -155,10 +157,13 @@ class SimLoop(
         if (task := asyncio.current_task(self)) is not None:
             tasks._leave_task(self, task)
         self.suspensions += 1
+        self.budget.samples += 1
         self._depth += 1
         process.suspended = True
         try:
-            while not process.dead and (self.now < process.busy_until or process.pauses):
+            while not process.dead and (
+                self.now < process.busy_until or process.pauses or process.waiting
+            ):
                 if self._stop_wanted:
                     raise ProcessGone
                 self._stopping = False
@@ -249,6 +254,11 @@ class SimLoop(
         """End the run with an error that callbacks cannot catch."""
         self.halted = self.halted or error
         self.stop()
+
+    def refuse(self, error: NotSupported) -> None:
+        """End the run at once, and skip the scenario."""
+        self.refused.append(error)
+        self.halt(error)
 
     def _collect(self) -> None:
         """Collect reference cycles at deterministic points.

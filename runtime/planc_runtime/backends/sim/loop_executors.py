@@ -101,15 +101,7 @@ _STREAMS = "open it with asyncio.open_connection, start_server or create_datagra
 _LOCAL = "run the plan with --on local, or give the service a `python` entry that does it inline"
 _ABSENT = {
     "start a subprocess": (_LOCAL, ("subprocess_exec", "subprocess_shell")),
-    "watch a file descriptor": (
-        _STREAMS,
-        ("add_reader", "add_writer", "remove_reader", "remove_writer"),
-    ),
-    "use sockets below asyncio's transports": (
-        _STREAMS,
-        ("sock_accept", "sock_recv", "sock_recv_into", "sock_recvfrom",
-         "sock_sendall", "sock_sendto", "sock_sendfile", "connect_accepted_socket"),
-    ),
+    "send a file through asyncio's own sockets": (_STREAMS, ("sock_sendfile",)),
     "connect pipes": (_STREAMS, ("connect_read_pipe", "connect_write_pipe")),
     "use Unix sockets": (_STREAMS, ("create_unix_connection", "create_unix_server")),
 }  # fmt: skip

@@ -10,12 +10,17 @@ import ssl as tls_module
 from collections.abc import Callable, Iterable
 from contextvars import copy_context
 from typing import TYPE_CHECKING, Any
-from weakref import WeakKeyDictionary, ref
+from weakref import WeakKeyDictionary
 
-from planc_runtime.backends.sim import dns
+from planc_runtime.backends.sim import dns, native_sockets
 from planc_runtime.backends.sim.ports import Reuse
 from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.raw_tcp import RawStream
+from planc_runtime.backends.sim.readiness import HELP
+from planc_runtime.backends.sim.socket_table import SocketTable
 from planc_runtime.backends.sim.sockets import (
+    FIRST_DESCRIPTOR,
+    MAX_BACKLOG,
     Bindings,
     Listener,
     bind_error,
@@ -25,6 +30,7 @@ from planc_runtime.backends.sim.sockets import (
 )
 from planc_runtime.backends.sim.tcp_handshake import Handshake, accept, tls_protocol
 from planc_runtime.backends.sim.udp_transport import DatagramTransport
+from planc_runtime.backends.sim.unsupported import raise_unsupported
 
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.event_loop import SimLoop
@@ -48,8 +54,11 @@ class NetworkingMixin(_Base):
         super().__init__()
         self._connected: WeakKeyDictionary[Any, StreamTransport] = WeakKeyDictionary()
         """Connections made through a caller's socket that do not have a protocol yet."""
-        self._prebound: WeakKeyDictionary[Any, Listener] = WeakKeyDictionary()
-        """The ports that programs have bound with their own sockets."""
+        self.sockets = SocketTable()
+        self.socket_names: WeakKeyDictionary[Any, tuple[str, int]] = WeakKeyDictionary()
+        """The addresses to which programs have bound their own TCP sockets."""
+        self.unbound_listeners: WeakKeyDictionary[Any, None] = WeakKeyDictionary()
+        """The listening sockets of version 1, which take their port when they are first used."""
 
     def process(self) -> Process:
         """Return the process whose code is running."""
@@ -88,8 +97,7 @@ class NetworkingMixin(_Base):
     ) -> tuple[Any, Any]:
         """Connect as asyncio does, trying the addresses of a name in order."""
         if sock is not None:
-            transport = self._connected.pop(sock)
-            transport.sock.inherit(sock)
+            transport = self._take_connection(sock)
         elif host is None and port is None:
             raise ValueError("host and port was not specified and no sock specified")
         else:
@@ -110,8 +118,48 @@ class NetworkingMixin(_Base):
         await waiter
         return layer._app_transport, protocol
 
+    def _take_connection(self, sock: socket.socket) -> StreamTransport:
+        """Transfer the connection of a program's own socket to asyncio."""
+        if (transport := self._connected.pop(sock, None)) is None:
+            if not isinstance(stream := self.sockets.of(sock), RawStream):
+                raise_unsupported(self.process(), "give asyncio this kind of socket", HELP)
+            transport = stream.hand_over()
+            self.sockets.forget(sock.fileno())
+        transport.sock.inherit(sock)
+        return transport
+
+    async def connect_accepted_socket(
+        self, protocol_factory: Callable[[], Any], sock: Any, *, ssl: Any = None, **_ignored: Any
+    ) -> tuple[Any, Any]:
+        if ssl:
+            raise_unsupported(self.process(), "use TLS on a socket that the program accepted", HELP)
+        return await self.create_connection(protocol_factory, sock=sock)
+
+    def endpoint_at(self, number: int) -> Any:
+        """Return the simulated state of a descriptor that a program uses directly, if any."""
+        if (endpoint := self.sockets.at(number)) is not None:
+            return endpoint
+        for sock in [each for each in self._connected if each.fileno() == number]:
+            transport = self._connected.pop(sock)
+            self.sockets.add(sock, RawStream(transport.process, transport))
+        for sock in [each for each in self.unbound_listeners if each.fileno() == number]:
+            del self.unbound_listeners[sock]
+            self.bind_socket(sock, *self.socket_names.get(sock, ("", 0))).listen(MAX_BACKLOG)
+        return self.sockets.at(number)
+
+    def is_real_descriptor(self, number: int) -> bool:
+        """Return whether the real kernel decides when a descriptor that is polled is ready."""
+        if number >= FIRST_DESCRIPTOR or self.endpoint_at(number) is not None:
+            return False
+        if (process := self.process()).is_node and native_sockets.has_real_port(number):
+            raise_unsupported(process, "use a socket of C code", native_sockets.HELP)
+        return True
+
     async def sock_connect(self, sock: Any, address: Any) -> None:
-        """Connect a socket that is then handed to `create_connection(sock=...)`."""
+        """Connect a socket, which is usually then handed to `create_connection(sock=...)`."""
+        if sock.type == socket.SOCK_DGRAM:
+            sock.connect(address)
+            return
         infos = await self.getaddrinfo(address[0], address[1], type=socket.SOCK_STREAM)
         self._connected[sock] = await self._connect(infos)
 
@@ -184,19 +232,15 @@ class NetworkingMixin(_Base):
 
     def bind_socket(self, sock: socket.socket, host: Any, port: int) -> Listener:
         """Reserve a port for a program's own socket until the socket is closed or collected."""
-        listener = self._prebound[sock] = self._bind(_hosts(host), port, reuse_of(sock)).taken[0]
-        listener.watch = ref(sock, lambda _: listener.close())
+        listener = self._bind(_hosts(host), port, reuse_of(sock)).taken[0]
+        self.sockets.add(sock, listener)
         return listener
-
-    def listener_of(self, sock: socket.socket) -> Listener | None:
-        return self._prebound.get(sock)
 
     def _take_over(self, sock: socket.socket) -> Bindings:
         """Transfer the port of a program's own socket to a server."""
-        if sock not in self._prebound:
+        if not isinstance(listener := self.sockets.of(sock), Listener):
             host, port = sock.getsockname()[:2]
             return self._bind([host], port, reuse_of(sock))
-        listener = self._prebound[sock]
         listener.backing = sock
         listener.sock.inherit(sock)
         return Bindings(listener.process, [listener])
@@ -231,11 +275,15 @@ class NetworkingMixin(_Base):
         process = self.process()
         if sock is not None:
             local_addr = sock.getsockname()
+            if (port := self.sockets.of(sock)) is not None:
+                remote_addr = port.name("peername")
+                self.sockets.close(sock.fileno())
+                self.socket_names[sock] = local_addr
         remote = await self._datagram_address(remote_addr) if remote_addr else None
         local = await self._datagram_address(local_addr) if local_addr else ("0.0.0.0", 0)
         local = normalized(local[0]), local[1] or process.host.ports.ephemeral("udp")
         transport = DatagramTransport(self.network, process, local, remote, copy_context())
-        if not process.host.owns(local[0]):
+        if process.host.denies("foreign address", not process.host.owns(local[0])):
             raise bind_error(errno.EADDRNOTAVAIL, *local)
         if self.behaviour.socket_states:
             transport.reuse = Reuse(port=bool(reuse_port)) if sock is None else reuse_of(sock)

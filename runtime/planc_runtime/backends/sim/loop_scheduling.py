@@ -129,6 +129,10 @@ class SchedulingMixin(_Base):
         """Schedule a kernel callback, which belongs to no node and is never held."""
         return self.at(due, callback, args, self.kernel.context, self.kernel)
 
+    def scheduled(self) -> list[Callback]:
+        """Return all callbacks that have not run yet, in no particular order."""
+        return [*self._due, *(timer[2] for timer in self._timers)]
+
     def has_due(self) -> bool:
         """Return whether other callbacks are ready at this instant."""
         return bool(self._due)

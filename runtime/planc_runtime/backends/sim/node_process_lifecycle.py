@@ -11,6 +11,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from typing import IO, Any
 
+from planc_runtime.backends.sim import native_sockets
 from planc_runtime.backends.sim.callbacks import Callback
 from planc_runtime.backends.sim.deterministic_task_hashes import silence
 from planc_runtime.backends.sim.event_loop import SimLoop, exit_code
@@ -126,6 +127,8 @@ class Incarnation(Process):
         if not self.dead:
             data = text.encode("utf-8", "backslashreplace")
             self.log.write(data)
+            if native_sockets.is_real_error(text) and not self.host.counts["foreign address"]:
+                self.loop.refused.append(native_sockets.refusal(self.name))
             self.log_size += len(data)
             if data.endswith(b"\n"):
                 self.wrote(self.log_size, self.now())

@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from planc_runtime.backends.sim.event_loop import SimLoop
     from planc_runtime.backends.sim.host import Host
     from planc_runtime.backends.sim.module_isolation import PrivateState
+    from planc_runtime.backends.sim.readiness import Readiness
     from planc_runtime.backends.sim.threads import ThreadScheduler
 
 
@@ -66,6 +67,9 @@ class Process:
         """Its working directory. It is empty while that is the data directory."""
         self.suspended = False
         """True while the loop runs nested in a blocking call of it; see `blocking_retry_loops`."""
+        self.waiting = False
+        """True while its event loop waits for the network; see `event_loop_waits`."""
+        self._readiness: Readiness | None = None
         self.denials = host.denials
         """The host's count of denied calls when the process last slept."""
         self.spins = (0.0, 0)
@@ -92,6 +96,20 @@ class Process:
     @property
     def has_threads(self) -> bool:
         return self._threads is not None
+
+    @property
+    def readiness(self) -> Readiness:
+        """Its waits for descriptors. They are created lazily, because asyncio needs none."""
+        if self._readiness is None:
+            from planc_runtime.backends.sim.readiness import Readiness
+
+            self._readiness = Readiness(self)
+        return self._readiness
+
+    def descriptors_changed(self, source: object = None) -> None:
+        """Wake the waits that a change of a socket or a pipe has satisfied."""
+        if self._readiness is not None:
+            self._readiness.notify(source)
 
     def now(self) -> float:
         """Return this process's virtual time, which is ahead of the loop's during a blocking

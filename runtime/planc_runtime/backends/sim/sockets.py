@@ -11,6 +11,7 @@ import asyncio
 import errno
 import itertools
 import os
+import select
 import socket
 import struct
 from contextvars import Context
@@ -34,7 +35,7 @@ Address = tuple[Any, ...]
 
 MAX_BACKLOG = 4096
 """Linux's default for net.core.somaxconn."""
-_LINGER = (socket.SOL_SOCKET, socket.SO_LINGER)
+LINGER = (socket.SOL_SOCKET, socket.SO_LINGER)
 _LINGER_FIELDS = struct.Struct("ii")
 """The fields of SO_LINGER: the on/off flag and the time in seconds."""
 
@@ -93,14 +94,14 @@ class SimSocket:
         if isinstance(other, SimSocket):
             self._options.update(other._options)
         else:
-            self._options[_LINGER] = other.getsockopt(*_LINGER, _LINGER_FIELDS.size)
+            self._options[LINGER] = other.getsockopt(*LINGER, _LINGER_FIELDS.size)
 
     @property
     def resets_on_close(self) -> bool:
         """True if SO_LINGER is on with a time of zero."""
-        if _LINGER not in self._options:
+        if LINGER not in self._options:
             return False
-        enabled, seconds = _LINGER_FIELDS.unpack(self.getsockopt(*_LINGER, _LINGER_FIELDS.size))
+        enabled, seconds = _LINGER_FIELDS.unpack(self.getsockopt(*LINGER, _LINGER_FIELDS.size))
         return bool(enabled) and seconds == 0
 
     def shutdown(self, how: int) -> None:
@@ -154,8 +155,27 @@ class Listener:
     """Connections that are established and not yet accepted."""
     backing: socket.socket | None = None
     """The program's own socket, once a server has taken it over."""
-    watch: object = None
-    """Before that, a weak reference that frees the port when the socket is collected."""
+    changes: int = 0
+
+    def changed(self) -> None:
+        self.changes += 1
+        self.process.descriptors_changed(self)
+
+    def events(self) -> int:
+        if not self.listening:
+            return select.POLLOUT | select.POLLWRNORM | select.POLLHUP
+        return select.POLLIN | select.POLLRDNORM if self.queue else 0
+
+    def take(self) -> StreamTransport | None:
+        """Implement accept(2) without blocking. Returns None if no connection waits."""
+        if not self.listening:
+            raise os_error(errno.EINVAL)
+        if (transport := next(iter(self.queue), None)) is not None:
+            if self.process.host.denies_descriptor():
+                self.process.readiness.polled()
+                raise os_error(errno.EMFILE)
+            del self.queue[transport]
+        return transport
 
     def listen(self, backlog: int) -> None:
         ports, loop = self.process.host.ports, self.process.loop
@@ -175,6 +195,7 @@ class Listener:
             raise os_error(errno.ENOTCONN)
         if reading:
             self._stop_listening()
+            self.changed()
 
     def _stop_listening(self) -> None:
         self.listening = False
@@ -205,7 +226,7 @@ class Bindings:
     def bind(self, address: str, port: int, reuse: Reuse) -> Listener:
         """Bind a TCP port, or any free one for 0. Raises OSError as bind() does."""
         process, host = self.process, self.process.host
-        if not host.owns(address):
+        if host.denies("foreign address", not host.owns(address)):
             raise bind_error(errno.EADDRNOTAVAIL, address, port)
         port = port or host.ports.ephemeral("tcp")
         listener = Listener(process, address, port, process.context, SimSocket((address, port)))

@@ -23,8 +23,10 @@ def install() -> Iterator[Patches]:
         file_writes,
         log_output,
         memory_maps,
+        native_libraries,
         nested_event_loops,
         path_operations,
+        polling,
         processes,
         randomness,
         sockets,
@@ -39,6 +41,7 @@ def install() -> Iterator[Patches]:
             threads,
             processes,
             sockets,
+            polling,
             path_operations,
             file_timestamps,
             directory_listing,
@@ -52,6 +55,7 @@ def install() -> Iterator[Patches]:
             ca_certificates,
             breakpoints,
             nested_event_loops,
+            native_libraries,
             sqlite,
         ):
             part.apply(patches)

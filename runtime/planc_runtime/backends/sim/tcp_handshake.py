@@ -31,8 +31,12 @@ _HEADERS = 66
 class Handshake:
     """One connection attempt. `connected` resolves to the client's transport."""
 
-    def __init__(self, loop: SimLoop, process: Process, address: str, port: int) -> None:
+    def __init__(
+        self, loop: SimLoop, process: Process, address: str, port: int, gate: Process | None = None
+    ) -> None:
         self.loop = loop
+        self._gate = gate or process
+        """The process that receives the result."""
         self.process = process
         self.address = address
         self.port = port
@@ -94,7 +98,9 @@ class Handshake:
         listener.queue[server] = None
         if listener.factory is not None:
             self.loop.call_soon(accept, listener, server, context=listener.context.copy())
-        self.loop.at(reply_time, self._established, (near,), self.process.context, self.process)
+        else:
+            listener.changed()
+        self.loop.at(reply_time, self._established, (near,), self._gate.context, self._gate)
 
     def _note(self, link: Link, sent: float, arrived: float | None, detail: str) -> None:
         """Log a failed attempt. A successful one is visible through its data."""
@@ -135,7 +141,7 @@ class Handshake:
                     text = os.strerror(number)
                 self.connected.set_exception(OSError(number, text))
 
-        self.loop.at(max(when, self.loop.now), tell, (), self.process.context, self.process)
+        self.loop.at(max(when, self.loop.now), tell, (), self._gate.context, self._gate)
 
 
 def _arrival_time(link: Any, now: float) -> float | None:

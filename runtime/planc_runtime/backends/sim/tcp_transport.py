@@ -44,6 +44,10 @@ class StreamTransport(_FlowControlMixin):
     peer: StreamTransport
     port: Accepted | None = None
     """An accepted end's claim on its listener's port."""
+    watcher: Callable[[], None] | None = None
+    """Called after each change, if the program reads with socket calls instead of a protocol."""
+    needs_window = False
+    """True if such a program waits until it can send again."""
     _maybe_pause_protocol: Callable[[], None]
     _maybe_resume_protocol: Callable[[], None]
 
@@ -161,6 +165,9 @@ class StreamTransport(_FlowControlMixin):
         """Continue sending, because the peer has read data and freed window space."""
         if self._lost:
             return
+        if self.watcher is not None:
+            self.needs_window = False
+            self.watcher()
         self._pump()
         self._maybe_resume_protocol()
         if not self._outbox:
@@ -257,6 +264,8 @@ class StreamTransport(_FlowControlMixin):
 
     def _read(self) -> None:
         inbox = self._inbox
+        if self.watcher is not None:
+            self.watcher()
         while self._reading and not (self._closing or self._at_eof or self._read_scheduled):
             if inbox and inbox[0] and self._segmenter is not None:
                 self._deliver(self._segmenter.take(inbox))
@@ -287,7 +296,7 @@ class StreamTransport(_FlowControlMixin):
             if data:
                 peer = self.peer
                 peer.in_flight -= len(data)
-                if peer._outbox:
+                if peer._outbox or peer.needs_window:
                     self.network.send_segment(self, peer.acknowledged, (), _HEADERS)
                 if self._buffered:
                     self._fill(self._protocol, data)
@@ -299,6 +308,13 @@ class StreamTransport(_FlowControlMixin):
                     self.close()
         except Exception as error:
             self._fail(error)
+
+    def consumed(self, size: int) -> None:
+        """Free the window for data that a program has read with a socket call."""
+        peer = self.peer
+        peer.in_flight -= size
+        if peer._outbox or peer.needs_window:
+            self.network.send_segment(self, peer.acknowledged, (), _HEADERS)
 
     def _fill(self, protocol: asyncio.BufferedProtocol, data: bytes) -> None:
         while data:
@@ -417,6 +433,8 @@ class StreamTransport(_FlowControlMixin):
     def _lose(self, error: Exception | None) -> None:
         if not self._lost:
             self._lost, self._close_error = True, error
+            if self.watcher is not None:
+                self.watcher()
             if self._protocol is not None:
                 self.process.loop.call_soon(self._connection_lost, error, context=self.context)
 

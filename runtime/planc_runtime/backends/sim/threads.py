@@ -22,6 +22,7 @@ from typing import Any
 
 from planc_runtime.backends.sim import blocking_retry_loops
 from planc_runtime.backends.sim.callbacks import Callback
+from planc_runtime.backends.sim.event_loop_waits import EventLoopWait
 from planc_runtime.backends.sim.halt_errors import ProcessGone, program_line
 from planc_runtime.backends.sim.process import PROCESS, Process
 
@@ -144,6 +145,8 @@ class ThreadScheduler:
         self.paused: list[SimThread] = []
         """Threads that became due while the process was paused."""
         self.workers: list[SimThread] = []
+        self.network_waits = 0
+        """The number of threads, including the event loop's, that wait for a socket."""
         self._process = process
         self._random = random.Random(f"{seed}/threads")
         self._count = MAIN
@@ -209,9 +212,13 @@ class ThreadScheduler:
     def wait(self, lock: Lock, seconds: float | None) -> bool:
         """Wait for a lock. Returns False if the timeout expires first."""
         deadline = None if seconds is None else self._process.now() + seconds
-        worker = self.running
-        if worker is None:
+        if self.running is None:
             return self._run_inline(lock, deadline)
+        return self._suspend(self.running, lock, deadline)
+
+    def _suspend(
+        self, worker: SimThread | EventLoopWait, lock: Lock, deadline: float | None
+    ) -> bool:
         while not lock.take():
             if deadline is not None and self._process.now() >= deadline:
                 return False
@@ -226,6 +233,9 @@ class ThreadScheduler:
     def _run_inline(self, lock: Lock, deadline: float | None) -> bool:
         process = self._process
         while not lock.take():
+            if self.network_waits and process.loop.active is process:
+                wait = EventLoopWait(process, program_line(sys._getframe()))
+                return self._suspend(wait, lock, deadline)
             ready = [(each.due, each.number, each) for each in self.workers if each.due is not None]
             due, _, first = min(ready, default=(math.inf, 0, None))
             if deadline is not None and due > deadline:
@@ -261,7 +271,7 @@ class Lock:
 
     def __init__(self) -> None:
         self._lock = _allocate()
-        self.waiting: deque[SimThread] = deque()
+        self.waiting: deque[SimThread | EventLoopWait] = deque()
 
     def take(self) -> bool:
         return self._lock.acquire(False)

@@ -77,6 +77,8 @@ class DatagramTransport(asyncio.DatagramTransport):
         super().__init__({"socket": sock, "sockname": local, "peername": remote})
         self.network = network
         self.process = process
+        self.gate = process
+        """The process that receives errors."""
         self.address, self.port = local
         self._remote = remote
         self._context = context
@@ -152,7 +154,7 @@ class DatagramTransport(asyncio.DatagramTransport):
                 self._error,
                 (ConnectionRefusedError(errno.ECONNREFUSED, os.strerror(errno.ECONNREFUSED)),),
                 self._context,
-                self.process,
+                self.gate,
             )
 
     def _error(self, error: OSError) -> None:

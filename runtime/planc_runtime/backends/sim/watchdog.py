@@ -22,6 +22,7 @@ from typing import Any
 from planc_runtime.backends.sim.budget_meter import COMPUTATION_SHARE
 from planc_runtime.backends.sim.event_loop import SimLoop
 from planc_runtime.backends.sim.halt_errors import ProcessGone, Stalled, program_line
+from planc_runtime.backends.sim.native_sockets import real_sockets, refusal
 from planc_runtime.backends.sim.process import PROCESS, Process
 from planc_runtime.checkers.budget import resident_mebibytes
 from planc_runtime.errors import PlancError
@@ -40,13 +41,16 @@ _SIGNAL_OFFSET = 3
 
 
 class Watchdog:
-    def __init__(self, loop: SimLoop) -> None:
+    def __init__(self, loop: SimLoop, sockets: set[str]) -> None:
         self._loop = loop
+        self._sockets = sockets
+        """The real sockets that existed before the run."""
         self._finished = threading.Event()
         self._callback: Any = None
         self._since = self._cpu_since = 0.0
         """The real time and the CPU time at which `_callback` was first seen."""
         self._own_cpu = 0.0
+        self._samples = 0
         self._exceeded: PlancError | None = None
         self._main = threading.get_ident()
         self._signal = signal.SIGRTMAX - _SIGNAL_OFFSET
@@ -87,6 +91,8 @@ class Watchdog:
             elif self._exceeded is None:
                 share = COMPUTATION_SHARE if idle else 1.0
                 self._exceeded = meter.charge(spent * share, grown, place)
+            if idle and idle % _IDLE_CHECKS == 0 and place and real_sockets() - self._sockets:
+                self._exceeded = self._exceeded or refusal(place[0])
             is_due = self._exceeded is not None and (loop.halted is None or idle)
             if is_due or (idle and idle % _IDLE_CHECKS == 0):
                 signal.pthread_kill(self._main, self._signal)
@@ -101,7 +107,8 @@ class Watchdog:
     def _inspect(self, number: int, frame: FrameType | None) -> None:
         """Halt the run if it must end, and raise ProcessGone in a callback that does not return."""
         callback, cpu = self._running(frame), process_time() - self._own_cpu
-        is_new = callback is not self._callback
+        samples, self._samples = self._samples, self._loop.budget.samples
+        is_new = callback is not self._callback or samples != self._samples
         if is_new:
             self._callback, self._since, self._cpu_since = callback, monotonic(), cpu
         if self._exceeded is not None and self._loop.halted is None:

@@ -263,8 +263,7 @@ def test_what_the_scenario_leaves_running_is_cancelled(stage: Any) -> None:
     "call",
     [
         lambda loop: loop.subprocess_exec(asyncio.SubprocessProtocol, "true"),
-        lambda loop: loop.add_reader(0, print),
-        lambda loop: loop.sock_recv(None, 1),
+        lambda loop: loop.sock_sendfile(None, None),
         lambda loop: loop.create_unix_server(asyncio.Protocol, "/tmp/x"),
     ],
 )

@@ -118,12 +118,12 @@ def test_datetime_stays_the_same_class(stage: Any) -> None:
         "subprocess.run(['true'])",
         "os.system('true')",
         "os.fork()",
-        "socket.create_connection(('10.77.0.9', 7000))",
+        "ssl.create_default_context().wrap_socket(socket.socket())",
     ],
 )
 def test_what_would_leave_the_simulation_is_refused(stage: Any, deed: str) -> None:
     source = f"""
-        import os, socket, subprocess
+        import os, socket, ssl, subprocess
         from planc_runtime.errors import NotSupported
 
         async def main(node):

@@ -60,10 +60,14 @@ def apply(patches: Patches) -> None:
 def _close(process: Process, fd: int) -> None:
     if (descriptor := descriptors.get(fd)) is not None:
         descriptor.unregister()
+    process.loop.sockets.close(fd)
     real.close(fd)
+    process.descriptors_changed()
 
 
 def _duplicated(process: Process, original: int, copy: int) -> int:
+    if original != copy:
+        process.loop.sockets.duplicate(original, copy)
     if original != copy and copy in descriptors:
         descriptors[copy].unregister()
     if original != copy and original in descriptors and copy not in _STANDARD_STREAMS:
@@ -89,7 +93,9 @@ def _number(fd: Any) -> int:
 def _write(process: Process, number: int, data: Any) -> int:
     descriptor = descriptor_of(process, number)
     if descriptor is None:
-        return int(real.write(number, data))
+        written = int(real.write(number, data))
+        process.descriptors_changed()
+        return written
     if descriptor.disk.full:
         descriptor.require_space(memoryview(data).nbytes)
     count: int = real.write(number, data)
@@ -141,6 +147,9 @@ def _pwritev(process: Process, number: int, buffers: Any, offset: int, flags: in
 
 
 def _sendfile(process: Process, out_fd: int, in_fd: int, offset: int | None, count: int) -> int:
+    if process.loop.sockets.at(out_fd) is not None:
+        # Callers fall back to send(), as they do for a file that sendfile(2) cannot read.
+        raise OSError(errno.EINVAL, os.strerror(errno.EINVAL))
     descriptor = descriptor_of(process, out_fd)
     if descriptor is not None:
         descriptor.require_space(1)

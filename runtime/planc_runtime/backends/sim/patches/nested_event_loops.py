@@ -1,4 +1,7 @@
-"""Patches that reject nested event loops and gRPC, which would run in real time."""
+"""Patches that let a node's threads run event loops, and reject a second loop in its main thread.
+
+A thread's loop is asyncio's ordinary one, on top of the simulated selectors, sockets and clocks.
+"""
 
 from __future__ import annotations
 
@@ -6,30 +9,33 @@ import asyncio
 from typing import Any
 
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.unsupported import unsupported_function
+from planc_runtime.backends.sim.process import Process
+from planc_runtime.backends.sim.unsupported import raise_unsupported
 
 _LOOPS = (
     "the node's event loop is already running: await the coroutine in `main` instead of "
     "calling asyncio.run"
 )
-_GRPC = "gRPC opens real sockets in its own threads: run the plan with --on local"
 
 
 def apply(patches: Patches) -> None:
-    loops: Any = asyncio.events
-    refused = unsupported_function("run an event loop of its own", _LOOPS)
-    real = loops.new_event_loop
-    patches.function(loops, "new_event_loop", per_process(real, refused, nodes_only=True))
-    real = loops.set_event_loop_policy
-    ignored = per_process(real, lambda process, policy: None, nodes_only=True)
-    patches.function(loops, "set_event_loop_policy", ignored)
-    for name in ("grpc", "grpc.aio"):
-        patches.when_imported(name, lambda module: _refuse_grpc(patches, module))
+    events: Any = asyncio.events
+    check, set_loop = vars(asyncio.BaseEventLoop)["_check_running"], events.set_event_loop
 
+    def check_running(process: Process, loop: asyncio.AbstractEventLoop) -> None:
+        if process.threads.running is None:
+            raise_unsupported(process, "run an event loop of its own", _LOOPS)
+        check(loop)
 
-def _refuse_grpc(patches: Patches, module: Any) -> None:
-    for name in ("server", "insecure_channel", "secure_channel"):
-        refused = per_process(
-            vars(module)[name], unsupported_function("run gRPC", _GRPC), nodes_only=True
-        )
-        patches.set(module, name, refused)
+    def set_event_loop(process: Process, loop: asyncio.AbstractEventLoop | None) -> None:
+        if process.threads.running is not None:
+            set_loop(loop)
+
+    for name, simulated in (
+        ("new_event_loop", lambda process: asyncio.SelectorEventLoop()),
+        ("set_event_loop", set_event_loop),
+        ("set_event_loop_policy", lambda process, policy: None),
+    ):
+        patches.function(events, name, per_process(vars(events)[name], simulated, nodes_only=True))
+    guard = per_process(check, check_running, nodes_only=True)
+    patches.set(asyncio.BaseEventLoop, "_check_running", guard)

@@ -9,7 +9,8 @@ import sys
 from collections.abc import Callable
 from contextlib import ExitStack
 from importlib.abc import MetaPathFinder
-from importlib.machinery import ModuleSpec, PathFinder
+from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from types import BuiltinFunctionType
 from typing import Any
 
 from planc_runtime.backends.sim.halt_errors import ProcessGone
@@ -30,6 +31,7 @@ class Patches:
 
     def __init__(self) -> None:
         self._undo = ExitStack()
+        self._imports = _ImportWatch()
         self._replaced: dict[int, tuple[Any, Any]] = {}
         """Maps the id of an original to (original, replacement), for references in other
         modules.
@@ -56,6 +58,8 @@ class Patches:
         original = vars(module).get(name)
         if original is not None:
             functools.update_wrapper(value, original)
+            if isinstance(original, (BuiltinFunctionType, type)):
+                value = _Unbound(value)
             self._replaced[id(original)] = (original, value)
             self.set(module, name, value)
 
@@ -74,13 +78,13 @@ class Patches:
         self._undo.callback(callback, *args)
 
     def when_imported(self, name: str, patch: Callable[[Any], None]) -> None:
-        """Patch a module now if it is loaded, or else when it is first imported."""
+        """Patch a module now if it is loaded, and whenever a process imports its own copy."""
         if name in sys.modules:
             patch(sys.modules[name])
-        else:
-            watch = _ImportWatch(name, patch)
-            sys.meta_path.insert(0, watch)
-            self._undo.callback(sys.meta_path.remove, watch)
+        if not self._imports.patches:
+            sys.meta_path.insert(0, self._imports)
+            self._undo.callback(sys.meta_path.remove, self._imports)
+        self._imports.patches[name] = patch
 
     def update_references(self) -> None:
         """Replace the references to patched functions in all other modules."""
@@ -108,24 +112,37 @@ class Patches:
                     namespace[key] = replacements[id(namespace[key])]
 
 
+class _Unbound(staticmethod):  # type: ignore[type-arg]
+    """A function that, like a built-in one, does not become a method when a class stores it."""
+
+    def __reduce__(self) -> str:
+        # Functions are copied and pickled by name.
+        return str(self.__func__.__name__)
+
+
+class _WatchedLoader(SourceFileLoader):
+    """A distinct type, which the isolation of modules does not replace with its caching loader."""
+
+
 class _ImportWatch(MetaPathFinder):
     """Import hook that runs a callback after a module has been executed."""
 
-    def __init__(self, name: str, done: Callable[[Any], None]) -> None:
-        self._name = name
-        self._done = done
+    def __init__(self) -> None:
+        self.patches: dict[str, Callable[[Any], None]] = {}
 
     def find_spec(self, name: str, path: Any, target: Any = None) -> ModuleSpec | None:
-        if name != self._name:
+        if name not in self.patches:
             return None
         spec = PathFinder.find_spec(name, path)
         if spec is None or spec.loader is None:
             return None
+        if type(spec.loader) is SourceFileLoader:
+            spec.loader = _WatchedLoader(name, spec.loader.path)
         execute = spec.loader.exec_module
 
         def execute_and_tell(module: Any) -> None:
             execute(module)
-            self._done(module)
+            self.patches[name](module)
 
         spec.loader.exec_module = execute_and_tell  # type: ignore[method-assign]
         return spec

@@ -1,110 +1,138 @@
-"""Patches that make `socket` and `select.poll` use the simulated network instead of the real one.
+"""Patches that make `socket` use the simulated network instead of the real one.
 
-Libraries often create a socket only to pass it to asyncio (`sock=`). Binding such a socket reserves
-a port on the simulated host, and nothing on the real one.
+Binding a socket reserves a port on the simulated host, and nothing on the real one. Socket pairs
+and pipes stay real, because they connect only the threads of one node, but block in virtual time.
 """
 
 from __future__ import annotations
 
-import errno
-import select
+import os
 import socket
+import ssl
+import stat
+from select import POLLIN
 from typing import Any
-from weakref import WeakKeyDictionary
 
-from planc_runtime.backends.sim import dns
-from planc_runtime.backends.sim.patches.blocking_sockets import HELP, BlockingSockets, refuse_tls
+from planc_runtime.backends.sim import dns, socket_calls
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.ports import WILDCARDS
 from planc_runtime.backends.sim.process import PROCESS, Process
-from planc_runtime.backends.sim.sockets import FIRST_DESCRIPTOR, open_sockets, os_error
+from planc_runtime.backends.sim.raw_tcp import RawStream
+from planc_runtime.backends.sim.readiness import HELP, Watch
+from planc_runtime.backends.sim.real_filesystem import status
+from planc_runtime.backends.sim.sockets import LINGER
 from planc_runtime.backends.sim.unsupported import unsupported_function
 
-_ASYNC_ONLY = ("connect_ex", "accept", "sendto", "recvfrom")
-_BACKLOG = 128
-"""The default of `socket.listen`."""
+_RECEIVING = ("accept", "recv", "recv_into", "recvfrom", "recvfrom_into", "recvmsg")
+_SENDING = ("send", "sendall", "sendto", "sendmsg", "shutdown", "connect", "connect_ex")
+_OTHERS = ("bind", "listen", "getsockname", "getpeername")
+_INTERNET = (socket.AF_INET, socket.AF_INET6)
 
 
 def apply(patches: Patches) -> None:
-    blocking = BlockingSockets()
-    bound: WeakKeyDictionary[socket.socket, Any] = WeakKeyDictionary()
+    for name in (*_RECEIVING, *_SENDING, *_OTHERS):
+        _method(patches, name)
+    _track_descriptors(patches)
+    _report_errors(patches)
+    # OpenSSL and sendfile(2) would use the real, unconnected descriptor.
+    refusal = unsupported_function("use TLS over a blocking socket", HELP)
+    wrap = per_process(ssl.SSLContext.wrap_socket, refusal, nodes_only=True)
+    patches.set(ssl.SSLContext, "wrap_socket", wrap)
+    copy = vars(socket.socket)["_sendfile_use_send"]
+    sendfile = per_process(socket.socket.sendfile, lambda _, *args, **keys: copy(*args, **keys))
+    patches.set(socket.socket, "sendfile", sendfile)
+    read = os.read
 
-    def bind(process: Process, sock: socket.socket, address: Any) -> None:
-        host, port = address[:2]
-        if process.loop.behaviour.socket_states and sock.type == socket.SOCK_STREAM:
-            if sock in bound:
-                raise os_error(errno.EINVAL)
-            listener = process.loop.bind_socket(sock, host, port)
-            host, port = host if host in WILDCARDS else listener.address, listener.port
-        bound[sock] = (host or "0.0.0.0", port or process.host.ports.ephemeral("tcp"))
+    def read_when_ready(process: Process, number: int, size: int) -> bytes:
+        found = status(number)
+        if found is not None and stat.S_IFMT(found.st_mode) in (0, stat.S_IFIFO):
+            _await_real(process, number, None if os.get_blocking(number) else 0)
+        return read(number, size)
 
-    def listen(process: Process, sock: socket.socket, backlog: int = _BACKLOG) -> None:
-        if process.loop.behaviour.socket_states and sock not in bound:
-            bind(process, sock, ("", 0))
-        if (listener := process.loop.listener_of(sock)) is not None:
-            listener.listen(backlog)
-
-    def shutdown(process: Process, sock: socket.socket, how: int) -> None:
-        listener = process.loop.listener_of(sock)
-        if listener is not None and listener.listening:
-            listener.sock.shutdown(how)
-        else:
-            blocking.shutdown(process, sock, how)
-
-    def getsockname(process: Process, sock: socket.socket) -> Any:
-        return blocking.name(sock, "sockname") or bound.get(sock, ("0.0.0.0", 0))
-
-    def getpeername(process: Process, sock: socket.socket) -> Any:
-        if (name := blocking.name(sock, "peername")) is None:
-            raise os_error(errno.ENOTCONN)
-        return name
-
-    _method(patches, "bind", bind)
-    _method(patches, "getsockname", getsockname)
-    _method(patches, "listen", listen)
-    _method(patches, "shutdown", shutdown)
-    _method(patches, "getpeername", getpeername)
-    for name in _ASYNC_ONLY:
-        _method(patches, name, unsupported_function(f"call {name}() of a blocking socket", HELP))
-    for name in ("connect", "recv", "recv_into", "send", "sendall"):
-        _method(patches, name, getattr(blocking, name))
-    close = vars(socket.socket)["_real_close"]
-
-    def real_close(sock: socket.socket, *args: Any) -> None:
-        if (process := PROCESS.get()) is not None:
-            blocking.close(process, sock)
-            if (listener := process.loop.listener_of(sock)) is not None:
-                listener.close()
-        close(sock, *args)
-
-    patches.set(socket.socket, "_real_close", real_close)
-    refuse_tls(patches)
+    patches.function(os, "read", per_process(read, read_when_ready, nodes_only=True))
     for name, simulated in (
         ("getaddrinfo", _getaddrinfo),
-        ("gethostbyname", lambda process, host: _getaddrinfo(process, host, 0)[0][4][0]),
+        ("gethostbyname", lambda process, host: _host_entry(process, host)[2][0]),
+        ("gethostbyname_ex", _host_entry),
+        ("gethostbyaddr", _host_entry),
+        ("getnameinfo", _getnameinfo),
         ("gethostname", lambda process: process.host.name),
         ("getfqdn", lambda process, name="": name or process.host.name),
     ):
         real = getattr(socket, name)
         patches.function(socket, name, per_process(real, simulated))
-    patches.function(select, "poll", per_process(select.poll, lambda process: Poll()))
 
 
-def _method(patches: Patches, name: str, simulated: Any) -> None:
-    """Override a method that `socket.socket` inherits from its base written in C."""
-    real = getattr(socket.socket, name)
+def _override(patches: Patches, name: str, method: Any) -> None:
+    """Override a method that `socket.socket` defines, or inherits from its base written in C."""
+    (patches.set if name in vars(socket.socket) else patches.add)(socket.socket, name, method)
 
-    def method(self: socket.socket, *args: Any) -> Any:
+
+def _method(patches: Patches, name: str) -> None:
+    real, simulated = getattr(socket.socket, name), getattr(socket_calls, name)
+
+    def method(self: socket.socket, *args: Any, **keywords: Any) -> Any:
         process = PROCESS.get()
-        if process is None or self.family not in (socket.AF_INET, socket.AF_INET6):
-            return real(self, *args)
-        return simulated(process, self, *args)
+        if process is not None and self.family in _INTERNET:
+            return simulated(process, self, *args, **keywords)
+        if process is None or not process.is_node or self.fileno() < 0:
+            return real(self, *args, **keywords)
+        if name in _RECEIVING:
+            flags = args[1] if name in ("recv", "recvfrom") and len(args) > 1 else 0
+            _await_real(process, self.fileno(), socket_calls.timeout_of(self, flags))
+        result = real(self, *args, **keywords)
+        process.descriptors_changed()
+        return result
 
-    if name in vars(socket.socket):
-        patches.set(socket.socket, name, method)
-    else:
-        setattr(socket.socket, name, method)
-        patches.undo(delattr, socket.socket, name)
+    _override(patches, name, method)
+
+
+def _await_real(process: Process, number: int, timeout: float | None) -> None:
+    """Wait in virtual time until a real descriptor can be read without blocking."""
+    watch = Watch(lambda: process.loop.sockets.events(number, POLLIN), real=True)
+    if timeout == 0 or watch.ready():
+        return
+    if not process.readiness.wait(watch, timeout, "recv", network=False):
+        raise TimeoutError("timed out")
+
+
+def _track_descriptors(patches: Patches) -> None:
+    module: Any = socket
+    close, detach, dup = vars(socket.socket)["_real_close"], socket.socket.detach, module.dup
+
+    def close_simulated(process: Process, sock: socket.socket, *args: Any) -> None:
+        endpoint = process.loop.sockets.of(sock)
+        if isinstance(endpoint, RawStream) and endpoint.transport is not None:
+            endpoint.transport.sock.setsockopt(*LINGER, sock.getsockopt(*LINGER, 8))
+        process.loop.sockets.close(sock.fileno())
+        process.loop.unbound_listeners.pop(sock, None)
+        close(sock, *args)
+        process.descriptors_changed()
+
+    def detach_simulated(process: Process, sock: socket.socket) -> int:
+        process.loop.sockets.detach(sock.fileno())
+        return detach(sock)
+
+    def duplicate(process: Process, number: int) -> int:
+        copy: int = dup(number)
+        process.loop.sockets.duplicate(number, copy)
+        return copy
+
+    patches.set(socket.socket, "_real_close", per_process(close, close_simulated))
+    patches.set(socket.socket, "detach", per_process(detach, detach_simulated))
+    patches.set(socket, "dup", per_process(dup, duplicate))
+
+
+def _report_errors(patches: Patches) -> None:
+    real = socket.socket.getsockopt
+
+    def getsockopt(process: Process, sock: socket.socket, *args: Any) -> Any:
+        if args == (socket.SOL_SOCKET, socket.SO_ERROR):
+            endpoint = process.loop.sockets.of(sock)
+            if hasattr(endpoint, "take_error"):
+                return endpoint.take_error()
+        return real(sock, *args)
+
+    _override(patches, "getsockopt", per_process(real, getsockopt))
 
 
 def _getaddrinfo(
@@ -120,41 +148,11 @@ def _getaddrinfo(
     return dns.resolve(network, process.host, host, port, family=family, type=type, flags=flags)
 
 
-class Poll:
-    """Replacement for `select.poll` that handles simulated descriptors and delegates real ones."""
-
-    def __init__(self) -> None:
-        self._real: select.poll | None = None
-        """Created when the first real descriptor is registered."""
-        self._simulated: dict[int, int] = {}
-
-    def register(self, fd: Any, mask: int = select.POLLIN) -> None:
-        number = fd if isinstance(fd, int) else fd.fileno()
-        if number >= FIRST_DESCRIPTOR:
-            self._simulated[number] = mask
-        else:
-            if self._real is None:
-                self._real = _REAL_POLL()
-            self._real.register(number, mask)
-
-    modify = register
-
-    def unregister(self, fd: Any) -> None:
-        number = fd if isinstance(fd, int) else fd.fileno()
-        if self._simulated.pop(number, None) is None:
-            if self._real is None:
-                raise KeyError(number)
-            self._real.unregister(number)
-
-    def poll(self, timeout: float | None = None) -> list[tuple[int, int]]:
-        ready = []
-        for number, mask in self._simulated.items():
-            sock = open_sockets.get(number)
-            if sock is None:
-                ready.append((number, select.POLLNVAL))
-            elif mask & select.POLLIN and sock.readable():
-                ready.append((number, select.POLLIN))
-        return ready if self._real is None else ready + self._real.poll(0)
+def _host_entry(process: Process, host: str) -> tuple[str, list[str], list[str]]:
+    addresses = [info[4][0] for info in _getaddrinfo(process, host, 0, type=socket.SOCK_STREAM)]
+    return dns.reverse(process.loop.network, addresses[0]), [], addresses
 
 
-_REAL_POLL = select.poll
+def _getnameinfo(process: Process, address: Any, flags: int) -> tuple[str, str]:
+    is_numeric = flags & socket.NI_NUMERICHOST
+    return address[0] if is_numeric else _host_entry(process, address[0])[0], str(address[1])

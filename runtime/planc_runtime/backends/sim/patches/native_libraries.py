@@ -1,0 +1,67 @@
+"""Patches that stop well-known libraries before their C code opens a socket on the real network.
+
+`native_sockets` detects other libraries, but only after they have done so.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Any
+
+from planc_runtime.backends.sim.native_sockets import HELP
+from planc_runtime.backends.sim.patches.patcher import Patches, per_process
+from planc_runtime.backends.sim.process import PROCESS
+from planc_runtime.backends.sim.unsupported import unsupported_function
+
+_GRPC = ("server", "insecure_channel", "secure_channel")
+_ENTRY_POINTS = {
+    "grpc": ("gRPC", _GRPC),
+    "grpc.aio": ("gRPC", _GRPC),
+    "zmq": ("ZeroMQ", ("Context.socket", "Socket.__init__")),
+    "psycopg": ("psycopg", ("connect", "Connection.connect", "AsyncConnection.connect")),
+    "psycopg2": ("psycopg2", ("connect",)),
+    "MySQLdb": ("mysqlclient", ("connect", "Connect", "Connection")),
+    "mariadb": ("MariaDB Connector", ("connect",)),
+    "pyodbc": ("ODBC", ("connect",)),
+    "pycurl": ("libcurl", ("Curl",)),
+    "confluent_kafka": ("librdkafka", ("Producer", "Consumer")),
+    "pynng": ("nng", ("Socket.listen", "Socket.dial")),
+    "uvloop": ("uvloop", ("new_event_loop", "Loop")),
+    "gevent.monkey": ("gevent", ("patch_all", "patch_socket")),
+    "gevent.hub": ("gevent", ("Hub.__init__",)),
+    "eventlet": ("eventlet", ("monkey_patch", "listen", "connect")),
+}
+"""The name of each module's library, and the callables that lead to its sockets."""
+
+
+def apply(patches: Patches) -> None:
+    for module, (library, paths) in _ENTRY_POINTS.items():
+        refuse = unsupported_function(f"run {library}", HELP)
+        patches.when_imported(module, partial(_guard, patches, paths, refuse))
+
+
+def _guard(patches: Patches, paths: tuple[str, ...], refuse: Any, module: Any) -> None:
+    for path in paths:
+        owner, _, name = path.rpartition(".")
+        holder = getattr(module, owner, None) if owner else module
+        if (real := getattr(holder, "__dict__", {}).get(name)) is None:
+            continue
+        if isinstance(real, classmethod):
+            patches.set(
+                holder, name, classmethod(per_process(real.__func__, refuse, nodes_only=True))
+            )
+        elif isinstance(real, type):
+            patches.set(holder, name, _guarded_class(real, refuse))
+        else:
+            patches.set(holder, name, per_process(real, refuse, nodes_only=True))
+
+
+def _guarded_class(real: Any, refuse: Any) -> type:
+    """Return a subclass that nodes cannot instantiate. Annotations and subclasses keep working."""
+
+    def new(cls: type, *args: Any, **keywords: Any) -> Any:
+        if (process := PROCESS.get()) is not None and process.is_node:
+            refuse(process)
+        return real.__new__(cls, *args, **keywords)
+
+    return type(real)(real.__name__, (real,), {"__new__": new})  # type: ignore[no-any-return]
