@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from planc_runtime.checkers.log_patterns import Log, lines_of
+from planc_runtime.checkers.log_traceback_parser import Raised, parse_tracebacks
 from planc_runtime.checkers.operation_formatting import plural
 
 MAX_LINES = 200_000
@@ -18,17 +19,16 @@ MAX_LINES = 200_000
 MAX_REPORTED = 3
 """The number of distinct exceptions that are reported, most frequent first."""
 _MAX_WIDTH = 160
-_TRACEBACK_HEADER = "Traceback (most recent call last):"
-_FRAME = re.compile(r'\s*File "(?P<file>[^"]+)", line (?P<line>\d+), in ')
-_EXCEPTION_LINE = re.compile(r"(?P<type>[A-Za-z_][\w.]*)(: .*)?$")
-_PANIC = re.compile(
-    r"(panic: |fatal error: |thread '.*' panicked at |Exception in thread \"[^\"]*\" ).*"
-)
-"""Panics and uncaught exceptions in Go, Rust and Java."""
 _CONNECTION_ERRORS = re.compile(r"Connection\w*Error|BrokenPipeError|TimeoutError|\w*CancelledError"
                         r"|IncompleteReadError|KeyboardInterrupt|SystemExit")  # fmt: skip
 """Exceptions that healthy nodes raise when a connection is closed."""
-_LIBRARY_PATH = re.compile(r"[\\/]lib[\\/]python\d|[\\/](site|dist)-packages[\\/]|^<")
+_LIBRARY_PATH = re.compile(
+    r"[\\/]lib[\\/]python\d|[\\/](site|dist)-packages[\\/]|^<|planc_runtime/"
+)
+_PACKAGES = re.compile(r".*[\\/](site|dist)-packages[\\/]")
+_ENTRY_POINT = re.compile(r" (<module>|_run_module_as_main)$|planc_runtime/.* (_guard|_load)$")
+"""The outermost frame of an exception that nothing caught, in a real or a simulated process."""
+_SHUTDOWN = ("CancelledError", "SystemExit")
 _NUMBER = re.compile(r"\d+")
 
 
@@ -70,20 +70,52 @@ def _exceptions_of(log: Log, root: Path) -> Iterator[LoggedException]:
 
 def exceptions_in(lines: Iterable[str], root: Path) -> Iterator[LoggedException]:
     """Yield each exception in the lines, with its innermost frame in user code."""
-    places: list[str] | None = None
-    for line in lines:
-        if _TRACEBACK_HEADER in line:
-            places = []
-        elif places is None:
-            if match := _PANIC.match(line):
-                yield LoggedException(match.group())
-        elif frame := _FRAME.match(line):
-            places.append(f"{_relative_path(frame['file'], root)}:{frame['line']}")
-        elif not line.startswith((" ", "\t")) and (end := _EXCEPTION_LINE.match(line)):
-            if not _CONNECTION_ERRORS.fullmatch(end["type"].rpartition(".")[2]):
-                user_frames = [place for place in places if not _LIBRARY_PATH.search(place)]
-                yield LoggedException(line, (user_frames or places or [""])[-1])
-            places = None
+    for outermost in parse_tracebacks(lines):
+        for raised in outermost.all():
+            if not _CONNECTION_ERRORS.fullmatch(raised.type):
+                yield _logged(raised, root)
+
+
+def fatal_exception(lines: Sequence[str], root: Path) -> str:
+    """Describe the innermost exception that ended a program, or return "" if its log has none."""
+    found = parse_tracebacks(lines)
+    fatal = [each for each in found if _is_uncaught(each)]
+    last = next((line for line in reversed(lines) if line.strip()), "")
+    if not fatal and found and (last == found[-1].message or last.endswith("+" + "-" * 36)):
+        # The program logged the exception itself and then exited.
+        fatal = found
+    return _innermost(fatal[-1], root) if fatal else ""
+
+
+def _is_uncaught(raised: Raised) -> bool:
+    if raised.is_panic:
+        return "thread" not in raised.message[:20] or bool(
+            re.search("['\"]main['\"]", raised.message)
+        )
+    return any(_ENTRY_POINT.search(f"{file} {function}") for file, _, function in raised.frames[:1])
+
+
+def _innermost(raised: Raised, root: Path) -> str:
+    """Descend into groups and past cancellations, and name the root of a chain of causes."""
+    if raised.members:
+        members = [each for each in raised.members if each.type not in _SHUTDOWN] or raised.members
+        more = f" (and {len(members) - 1} more in its group)" if len(members) > 1 else ""
+        return _innermost(members[0], root) + more
+    cause = raised.earlier
+    if cause is not None and raised.type in _SHUTDOWN:
+        return _innermost(cause, root)
+    text = str(_logged(raised, root))
+    if cause is None or raised.link != "cause":
+        return text
+    while cause.earlier is not None and cause.link == "cause" and not cause.members:
+        cause = cause.earlier
+    return text if cause.type in _SHUTDOWN else f"{text}, caused by {_innermost(cause, root)}"
+
+
+def _logged(raised: Raised, root: Path) -> LoggedException:
+    places = [f"{_relative_path(file, root)}:{line}" for file, line, _ in raised.frames]
+    own = [place for place in places if not _LIBRARY_PATH.search(place)]
+    return LoggedException(raised.message, _PACKAGES.sub("", (own or places or [""])[-1]))
 
 
 def _relative_path(file: str, root: Path) -> str:

@@ -175,7 +175,7 @@ class Lifecycle:
         path = self.config.folder / "history.jsonl"
         with writing(path):
             self.oplog.history.write_jsonl(path)
-        self.monitors.store()
+        self.monitors.store(self.topology.nodes(), self.recorder.summary.faults)
 
     async def _tear_down(self) -> None:
         """Close what the engine opened. The backend stops the nodes and closes the world."""

@@ -63,7 +63,7 @@ def _expectation(expectation: ExpectationSummary) -> Iterator[str]:
     if expectation.wanted:
         yield f"    wanted:   {expectation.wanted}"
     evidence = head_lines(expectation.evidence, EVIDENCE_LINES, "are on the plan's page")
-    yield from (f"    {line}" for line in evidence)
+    yield from (f"    {line}" for line in (*evidence, *expectation.log_lines))
 
 
 def totals(run: RunReport) -> str:

@@ -50,6 +50,8 @@ class ExpectationSummary(Record):
     evidence: list[str] = Field(default_factory=list)
     """The minimal evidence as lines of text. It is empty if the expectation passed."""
     data: dict[str, Any] = Field(default_factory=dict)
+    log_lines: list[str] = Field(default_factory=list)
+    """A heading and the nodes' log lines that are nearest to the violation and mention it."""
 
 
 class FaultSummary(Record):

@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import asyncio
 from pathlib import Path
+from traceback import format_exception
+from typing import Any
 
 import pytest
 
 from planc_runtime.checkers.log_exception_parser import (
     LoggedException,
     exceptions_in,
+    fatal_exception,
     summarize_exceptions,
 )
 from planc_runtime.checkers.log_patterns import Log
@@ -67,3 +71,54 @@ def test_each_kind_is_reported_once_and_the_most_frequent_first(tmp_path: Path) 
         "n0, n1 logged 3 times: KeyError: 1 (plans/shop/stock.py:47)",
         "n1 logged 1 time: Odd: one (plans/shop/stock.py:47)",
     ]
+
+
+def raising(error: BaseException, cause: BaseException | None = None) -> BaseException:
+    """Return an exception with a real traceback."""
+    try:
+        raise error from cause
+    except BaseException:
+        return error
+
+
+def group(*members: Any) -> Any:
+    return raising(BaseExceptionGroup("unhandled errors in a TaskGroup", members))
+
+
+@pytest.mark.parametrize(
+    ("error", "described"),
+    [
+        (raising(ValueError("a: b")), "ValueError: a: b (HERE)"),
+        (group(group(raising(ValueError("deep")))), "ValueError: deep (HERE)"),
+        (group(KeyError("never raised")), "KeyError: 'never raised'"),
+        (
+            group(raising(asyncio.CancelledError()), raising(ConnectionResetError()), OSError(1)),
+            "ConnectionResetError (HERE) (and 1 more in its group)",
+        ),
+        (
+            raising(RuntimeError("outer"), group(raising(KeyError(1), raising(OSError(0))))),
+            "RuntimeError: outer (HERE), caused by KeyError: 1 (HERE), caused by OSError: 0 (HERE)",
+        ),
+        (raising(asyncio.CancelledError(), raising(KeyError(2))), "KeyError: 2 (HERE)"),
+    ],
+)
+def test_the_fatal_exception_is_the_innermost_one(error: BaseException, described: str) -> None:
+    lines = (traceback("KeyError: 'handled'") + "".join(format_exception(error))).splitlines()
+    here = f"{Path(__file__).name}:{raising.__code__.co_firstlineno + 3}"
+    assert fatal_exception(lines, Path(__file__).parent) == described.replace("HERE", here)
+
+
+@pytest.mark.parametrize(
+    ("text", "described"),
+    [
+        (traceback("KeyError: 'handled'") + "shutting down\n", ""),
+        ("panic: nil map\n\ngoroutine 1 [running]:\n", "panic: nil map"),
+        ("thread 'worker' panicked at a.rs:7:5:\nbye\n", ""),
+        (
+            'Exception in thread "main" Outer: x\n\tat A\nCaused by: B: y\nCaused by: C: z\n\tat D',
+            'Exception in thread "main" Outer: x, caused by C: z',
+        ),
+    ],
+)
+def test_only_an_uncaught_exception_is_fatal(text: str, described: str) -> None:
+    assert fatal_exception(text.splitlines(), ROOT) == described

@@ -158,6 +158,8 @@ def _lines(failure: Failure) -> Iterator[tuple[str, int]]:
         yield f"      {line}", 10
     if len(evidence) > shown:
         yield f"      ... {len(evidence) - EVIDENCE_LINES} more lines are in the report", 10
+    for line in failure.log_lines:
+        yield f"      {line}", 19
 
 
 def _print(console: Console, text: str, indent: int, style: str | None = None) -> None:

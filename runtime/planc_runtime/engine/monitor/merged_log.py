@@ -1,48 +1,89 @@
-"""Writer that merges the logs of all nodes into one file in time order.
+"""Writer of the logs with times and fault markers: one for each node, and one for all nodes.
 
-Lines are ordered by time, and lines with equal times in the order of writing. This is also a causal
-order.
+The nodes' own logs stay as they were written, because probes and expectations match their lines.
+Lines are ordered by time, and lines with equal times in the order of writing. On the simulator this
+is also a causal order.
 """
 
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
+from typing import NamedTuple
+
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.results.summary import FaultSummary
 
 NAME = "log.txt"
+NODE_FOLDER = "timed-logs"
 LINE_TIMES = "lines.jsonl"
-"""The temporary file with the time of each line, which is deleted after merging."""
+"""The temporary file with the exact time of each line, which is deleted after merging."""
+POLLED_TIMES = "arrivals.jsonl"
+MAX_POLLED_BYTES = 4 << 20
+"""The number of bytes that are copied from the end of a real server's log."""
 
 
-def write_merged_log(folder: Path) -> None:
-    """Merge the logs in a scenario's folder, using the recorded times at which they grew."""
-    found = sorted(_pieces(folder), key=lambda each: each[0])
+class _Piece(NamedTuple):
+    time: float
+    node: str
+    """Empty for a fault marker."""
+    text: str
+
+
+def fault_markers(faults: Iterable[FaultSummary]) -> list[tuple[float, str]]:
+    """Return the time and the text of the start and the end of each fault, in time order."""
+    markers = []
+    for fault in faults:
+        if fault.hold is not InjectionStatus.SKIPPED:
+            name = " ".join(fault.name.split())
+            name += f" [{', '.join(fault.targets)}]" if fault.targets else ""
+            markers.append((fault.start, f">>> fault: {name}"))
+            if fault.end is not None and fault.end > fault.start:
+                markers.append((fault.end, f"<<< healed: {name}"))
+    return sorted(markers, key=lambda each: each[0])
+
+
+def write_merged_log(folder: Path, faults: Sequence[FaultSummary] = ()) -> None:
+    """Write the timed logs in a scenario's folder, using the times at which the logs grew."""
+    is_exact = (folder / LINE_TIMES).exists()
+    output = list(_pieces(folder, LINE_TIMES if is_exact else POLLED_TIMES))
     (folder / LINE_TIMES).unlink(missing_ok=True)
-    if not found:
+    if not output:
         return
-    widest = max(len(node) for _, node, _ in found)
-    with (folder / NAME).open("w", encoding="utf-8", newline="\n") as file:
-        for second, node, text in found:
-            for line in text.splitlines():
-                file.write(f"{second:12.6f}  {node:<{widest}}  {line}\n")
+    nodes = dict.fromkeys(piece.node for piece in output)
+    markers = [_Piece(round(time, 6), "", text) for time, text in fault_markers(faults)]
+    found = sorted(markers + output, key=lambda each: each.time)
+    _write(folder / NAME, found, max(map(len, nodes)))
+    (folder / NODE_FOLDER).mkdir(exist_ok=True)
+    for node in nodes:
+        own = (piece for piece in found if piece.node in ("", node))
+        _write(folder / NODE_FOLDER / f"{node}.log", own, 0)
 
 
-def _pieces(folder: Path) -> Iterator[tuple[float, str, str]]:
-    """Yield each piece of output as (time, node, text)."""
+def _write(path: Path, pieces: Iterable[_Piece], width: int) -> None:
+    with path.open("w", encoding="utf-8", newline="\n") as file:
+        for time, node, text in pieces:
+            prefix = f"{time:12.6f}  " + (f"{node:<{width}}  " if width else "")
+            file.writelines(f"{prefix}{line}\n" for line in text.splitlines())
+
+
+def _pieces(folder: Path, times: str) -> Iterator[_Piece]:
+    """Yield each piece of output in the order in which it was recorded."""
     contents: dict[str, bytes] = {}
     begins: dict[str, int] = {}
     try:
-        rows = (folder / LINE_TIMES).read_text("utf-8").splitlines()
-        for row in map(json.loads, rows):
-            name, size = row["log"], row["size"]
+        for row in map(json.loads, (folder / times).read_text("utf-8").splitlines()):
+            name, size, node = row["log"], row["size"], row["log"].removesuffix(".log")
             if name not in contents:
-                contents[name] = (folder / "logs" / name).read_bytes()
+                content = contents[name] = (folder / "logs" / name).read_bytes()
+                if times == POLLED_TIMES and len(content) > MAX_POLLED_BYTES:
+                    begins[name] = content.find(b"\n", len(content) - MAX_POLLED_BYTES) + 1
+                    yield _Piece(row["t"], node, f"planc: the earlier lines are in logs/{name}")
             begin = begins.get(name, 0)
             # A recorded size may be in the middle of a line.
             end = begins[name] = max(begin, contents[name].rfind(b"\n", begin, size) + 1)
             if end > begin:
-                text = contents[name][begin:end].decode("utf-8", "replace")
-                yield row["t"], name.removesuffix(".log"), text
+                yield _Piece(row["t"], node, contents[name][begin:end].decode("utf-8", "replace"))
     except OSError:
         return

@@ -4,12 +4,15 @@ data.
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Sequence
+
 from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
 from planc_runtime.engine.monitor.merged_log import LINE_TIMES, write_merged_log
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
 from planc_runtime.engine.monitor.network_message_log_writer import write_messages
 from planc_runtime.engine.monitor.resource_gauges import ResourceGauges
 from planc_runtime.engine.monitor.status_poller import Observer
+from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import writing
@@ -18,6 +21,7 @@ from planc_runtime.interfaces.backend import (
     TimestampsOutput,
     World,
 )
+from planc_runtime.results.summary import FaultSummary
 
 
 class Monitors:
@@ -50,14 +54,17 @@ class Monitors:
             # Virtual time stops while planc works, so only real time can be overloaded.
             self._overload.begin(self._world)
 
-    def store(self) -> None:
+    def store(self, nodes: Iterable[ClusterNode], faults: Sequence[FaultSummary]) -> None:
         self._scraper.store()
         if isinstance(self._world, RecordsMessages):
             write_messages(self._config.folder, self._world.messages())
         if self._line_times is not None:
             self._line_times.close()
-            with writing(self._config.folder):
-                write_merged_log(self._config.folder)
+        else:
+            for node in nodes:
+                self._log_timestamps.record_size(node)
+        with writing(self._config.folder):
+            write_merged_log(self._config.folder, faults)
 
     async def close(self) -> None:
         await self._gauges.close()

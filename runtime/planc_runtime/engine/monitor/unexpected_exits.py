@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import signal
 from dataclasses import dataclass
+from pathlib import Path
 
+from planc_runtime.checkers.log_exception_parser import fatal_exception
 from planc_runtime.engine.nodes.log_tail import last_lines
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -17,6 +20,8 @@ from planc_vocabulary.faults import FAULTS
 
 GRACE_PERIOD = 2.0
 """Seconds after a fault is healed in which it may still explain an exit."""
+_TRACEBACK_LINES = 2_000
+"""The number of lines that are searched. Cancelled tasks can log many after the cause."""
 PROBE_GRACE_PERIOD = 45.0
 """The same for a liveness probe: its default period, and the default time to shut down."""
 
@@ -51,6 +56,8 @@ class UnexpectedExits:
         self._world = world
         self._faults = faults
         self._seen: set[tuple[ClusterNode, int]] = set()
+        self._explained: dict[Path, int] = {}
+        """The size of each log at its node's last exit."""
         self.all: list[NodeExit] = []
 
     def check(self, node: ClusterNode) -> None:
@@ -71,10 +78,19 @@ class UnexpectedExits:
         if node.node.exit_status == 0 and not cause and not node.service.ports:
             description += "; a program that runs to completion needs the setting `job`"
         log = node.save_log()
+        if node.node.exit_status and (raised := self._fatal_exception(log)):
+            description += f": {raised}"
         last, now = tuple(last_lines(log)), self._world.now()
         self.all.append(
             NodeExit(node.machine, description, cause, str(log), last, now, node.restarting)
         )
+
+    def _fatal_exception(self, log: Path) -> str:
+        """Describe the exception that ended a node, ignoring output before its previous exit."""
+        lines = last_lines(log, _TRACEBACK_LINES, start=self._explained.get(log, 0))
+        with contextlib.suppress(OSError):
+            self._explained[log] = log.stat().st_size
+        return fatal_exception(lines, self._config.root)
 
     def _cause(self, node: ClusterNode) -> str:
         """Return the fault that explains an exit, or the setting that allows it."""

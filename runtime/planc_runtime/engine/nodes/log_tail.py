@@ -11,11 +11,12 @@ _LINE = 4096
 """The number of bytes that are read per line."""
 
 
-def last_lines(log: Path, count: int = TAIL) -> list[str]:
-    """Return the last lines, oldest first, or none if the log does not exist."""
+def last_lines(log: Path, count: int = TAIL, start: int = 0) -> list[str]:
+    """Return the last lines after an offset, oldest first, or none if the log does not exist."""
     try:
         with log.open("rb") as file:
-            file.seek(max(0, file.seek(0, os.SEEK_END) - count * _LINE))
+            size = file.seek(0, os.SEEK_END)
+            file.seek(max(start if start <= size else 0, size - count * _LINE))
             content = file.read(count * _LINE)
     except OSError:
         return []

@@ -8,7 +8,7 @@ import re
 import shlex
 from dataclasses import dataclass, field
 
-from planc_runtime.checkers.log_exception_parser import LoggedException, exceptions_in
+from planc_runtime.checkers.log_exception_parser import fatal_exception
 from planc_runtime.clients.error_hints import suggest_fix
 from planc_runtime.engine.nodes.http_request_builder import describe_request, quoted
 from planc_runtime.engine.nodes.log_tail import last_lines
@@ -146,11 +146,9 @@ class Readiness:
         """Return the location of the node's service in the plan."""
         return str(self.config.line(node.service.location))
 
-    def _fatal_exception(self, node: ClusterNode) -> LoggedException | None:
-        """Return the exception at the end of a node's log, with its location in user code."""
-        lines = [line for line in last_lines(node.save_log(), _MAX_TRACEBACK_LINES) if line.strip()]
-        found = list(exceptions_in(lines, self.config.root))
-        return found[-1] if found and found[-1].message == lines[-1] else None
+    def _fatal_exception(self, node: ClusterNode) -> str:
+        """Return the exception that ended a node, with its location in user code."""
+        return fatal_exception(last_lines(node.save_log(), _MAX_TRACEBACK_LINES), self.config.root)
 
     def _wrong_address(self, node: ClusterNode, request: object) -> str:
         """Describe a mismatch between the probed address and the node's listening addresses."""

@@ -83,3 +83,4 @@ def _expectation(expectation: ExpectationSummary) -> Iterator[str]:
         yield "    evidence:"
         for piece in head_lines(expectation.evidence, SHOWN, "are in the report"):
             yield from (f"        {line}" for line in piece.splitlines())
+    yield from (f"    {line}" for line in expectation.log_lines)

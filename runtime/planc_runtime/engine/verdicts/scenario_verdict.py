@@ -12,6 +12,7 @@ from typing import Any
 from planc_runtime.checkers import log_exception_parser
 from planc_runtime.checkers.log_patterns import Log
 from planc_runtime.engine import replay_command
+from planc_runtime.engine.monitor.merged_log import LINE_TIMES, POLLED_TIMES
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
 from planc_runtime.engine.nodes.template_rendering import plain, render_template
@@ -24,6 +25,7 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.temporal_condition_evaluator import WaitTimedOut
 from planc_runtime.engine.verdicts.http_warnings import status_remarks
 from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons, lag_p99
+from planc_runtime.engine.verdicts.violation_log_lines import lines_near
 from planc_runtime.errors import (
     CannotRun,
     Inconclusive,
@@ -34,7 +36,7 @@ from planc_runtime.errors import (
     StepFailed,
 )
 from planc_runtime.faults.active_fault_registry import ActiveFaults
-from planc_runtime.history.log_timestamps import LogSizes
+from planc_runtime.history.log_timestamps import LogSizes, read_arrivals
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.backend import HasRemarks, ReportsBreakage, ReportsUnsupported
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -56,6 +58,8 @@ from planc_runtime.workloads import LoadStats
 
 NO_UNEXPECTED_EXIT = "no node ends by itself"
 """The implicit expectation of every scenario. Stored results identify it by this text."""
+_EXPLAINED = 3
+"""The number of violations for which the logs are searched."""
 
 
 class OutOfTime(StepFailed):
@@ -279,13 +283,24 @@ class ScenarioOutcome:
             for node in (each for each in self.topology.nodes() if each.failed_probe):
                 summary.because += f"\n{node.name} was not ready: {node.failed_probe}"
         if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
-            logs = [Log(node.name, node.save_log(), LogSizes()) for node in self.topology.nodes()]
-            summary.because = "\n".join(
-                [
-                    summary.because,
-                    *log_exception_parser.summarize_exceptions(logs, self.config.root),
-                ]
-            )
+            self._mention_logs(failed)
+
+    def _mention_logs(self, failed: list[ExpectationSummary]) -> None:
+        """Add the nodes' exceptions, and their log lines about each violation."""
+        summary, folder = self.recorder.summary, self.config.folder
+        times = read_arrivals(folder / LINE_TIMES) or read_arrivals(folder / POLLED_TIMES)
+        logs = [
+            Log(node.name, node.save_log(), times.get(node.log_path.name, LogSizes()))
+            for node in self.topology.nodes()
+        ]
+        lines = log_exception_parser.summarize_exceptions(logs, self.config.root)
+        summary.because = "\n".join([summary.because, *lines])
+        operations, faults = (
+            self.oplog.history.operations,
+            [each.record for each in self.faults.all],
+        )
+        for failure in [each for each in failed if each.text != NO_UNEXPECTED_EXIT][:_EXPLAINED]:
+            failure.log_lines = lines_near(failure, operations, logs, faults, self.phases.now())
 
     def _fail_unexpected_exits(self) -> None:
         """Add a failed expectation for each node that exited without a cause in the plan."""

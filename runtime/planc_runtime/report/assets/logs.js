@@ -5,10 +5,10 @@ const LINE = 19;
 const SPARE = 8;
 
 class Logs {
-  constructor(host, logs, jumped) {
+  constructor(host, logs, faults, jumped) {
     this.jumped = jumped;
     this.nodes = logs.map((log) => log.node);
-    this.lines = merged(logs);
+    this.lines = merged(logs, faults);
     this.shown = this.lines;
     this.time = null;
     this.current = -1;
@@ -57,9 +57,10 @@ class Logs {
   filter() {
     const wanted = this.find.value.toLowerCase();
     const node = this.node.value;
-    this.shown = this.lines.filter((line) => (node === "" || line.node === Number(node))
+    this.shown = this.lines.filter((line) => (node === "" || line.node < 0 || line.node === Number(node))
       && (!wanted || line.text.toLowerCase().includes(wanted)));
-    this.found.textContent = `${count(this.shown.length)} line${this.shown.length === 1 ? "" : "s"}`;
+    const logged = this.shown.filter((line) => line.node >= 0).length;
+    this.found.textContent = `${count(logged)} line${logged === 1 ? "" : "s"}`;
     this.rows.style.height = `${Math.max(this.shown.length, 1) * LINE}px`;
     if (this.time === null) this.draw();
     else this.jump(this.time);
@@ -87,7 +88,7 @@ class Logs {
       "data-time": line.time === null ? undefined : line.time,
     },
     html("span", { class: "at" }, line.time === null ? "" : line.time.toFixed(3)),
-    html("span", { class: "who" }, this.nodes[line.node]),
+    html("span", { class: "who" }, this.nodes[line.node] ?? ""),
     html("span", { class: "text" }, line.text));
     made.style.top = `${n * LINE}px`;
     return made;
@@ -95,8 +96,16 @@ class Logs {
 }
 
 // Merge the lines of all nodes by time. A line without a time stays after its predecessor.
-function merged(logs) {
+// The markers of faults belong to no node, and appear only among lines that have times.
+function merged(logs, faults) {
   const lines = [];
+  const mark = (time, text) => lines.push({ node: -1, text, time, order: time, gap: true });
+  if (logs.some((log) => log.times.some((time) => time !== null))) {
+    for (const fault of faults.filter((each) => each.hold !== "skipped")) {
+      mark(fault.start, `>>> fault: ${fault.name}`);
+      if (fault.end > fault.start) mark(fault.end, `<<< healed: ${fault.name}`);
+    }
+  }
   logs.forEach((log, node) => {
     let before = 0;
     log.lines.forEach((text, n) => {

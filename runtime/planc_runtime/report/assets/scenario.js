@@ -25,7 +25,7 @@ class Scenario {
     this.timeline = new Timeline(host, this.data, (time, what) => this.selected(time, what));
     const logs = this.element.querySelector(".logs");
     if (this.data.logs.some((log) => log.lines.length)) {
-      this.logs = new Logs(logs, this.data.logs, (time) => {
+      this.logs = new Logs(logs, this.data.logs, this.data.faults, (time) => {
         this.timeline.view.bringIn(time);
         this.timeline.pinned = time;
         this.timeline.draw();
