@@ -14,6 +14,7 @@ from planc.runner.kubernetes.project_upload import ProjectUpload
 from planc.runner.kubernetes.remote_session import RemoteSession
 from planc.runner.kubernetes.target import Target
 from planc.runner.request import RunRequest
+from planc.runner_image.builder import _write as _write_image
 from planc_runtime.kubernetes.runner.protocol import Message
 from planc_runtime.kubernetes.runner.secret_filter import SecretFilter
 
@@ -72,11 +73,12 @@ def test_the_pod_can_write_only_results(tmp_path):
     assert sorted(written) == [f"{root}/.planc/baselines/a.json", f"{root}/reports/p/log.txt"]
 
 
-def test_credentials_stay_on_this_host(tmp_path, monkeypatch):
+def test_credentials_and_the_image_stay_on_this_host(tmp_path, monkeypatch):
     root = tmp_path / "project"
     for name in ("planc.yaml", ".env", "kubeconfig", "chart/.helmignore", "reports/old", "../key"):
         (root / name).parent.mkdir(parents=True, exist_ok=True)
         (root / name).write_text("")
+    _write_image(root / "planc-image.tar", "i:1", [])
     (root / "outside").symlink_to(tmp_path / "key")
     monkeypatch.setenv("KUBECONFIG", str(root / "kubeconfig"))
     upload, request = ProjectUpload(Project.find(root)), RunRequest(root=root)

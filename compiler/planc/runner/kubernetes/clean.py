@@ -52,11 +52,11 @@ async def _clean_namespace(client: Client, target: Target, creator: str | None) 
     settings = replace(settings, run_id=creator or settings.run_id)
     # Holding the Lease keeps a new run out, and taking it deletes what the old one owned.
     uid = await lease.acquire(client, settings.run_id)
-    keeper = asyncio.create_task(lease.keep(client, uid))
+    renewal = asyncio.create_task(lease.keep(client, uid))
     try:
         problems = await undo_journal(client, None)
     finally:
-        keeper.cancel()
+        renewal.cancel()
     owns = creator is not None and not problems
     problems += await end_run(client, replace(settings, lease_uid=uid, owns_namespace=owns))
     if problems:

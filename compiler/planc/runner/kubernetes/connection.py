@@ -60,13 +60,13 @@ class Connection:
         await self._provisioner.claim_namespace()
         settings = self._provisioner.settings
         # The pod renews the Lease as soon as it runs, but pulling its image can take minutes.
-        keeper = asyncio.create_task(lease.keep(self._client, settings.lease_uid))
+        renewal = asyncio.create_task(lease.keep(self._client, settings.lease_uid))
         try:
             pod = await self._provisioner.start_pod()
             await self._connect()
         finally:
-            keeper.cancel()
-            await asyncio.gather(keeper, return_exceptions=True)
+            renewal.cancel()
+            await asyncio.gather(renewal, return_exceptions=True)
         where = f"namespace {settings.namespace} on node {pod['spec'].get('nodeName')}"
         self._log(f"run {settings.run_id}: the runner pod is in {where}")
 

@@ -241,6 +241,12 @@ class _Checker:
     async def _check_pod(self, pod: Object, faults: set[str], agents: list[Kind]) -> None:
         client, name, uid = self._client, pod["metadata"]["name"], pod["metadata"]["uid"]
         patch = partial(client.patch, type="strategic", dry_run=True)
+        shared = [key for key in ("hostNetwork", "hostPID") if pod["spec"].get(key)]
+        if "hostNetwork" in shared or (shared and agents and not self._target.allow_host_access):
+            self._result.checks[f"inject faults into pod {name}"] = CannotRun(
+                f"it uses {' and '.join(shared)}",
+                help="`hostPID` needs --allow-host-access, and `hostNetwork` is not supported",
+            )
         for kind in agents:
             change = {"spec": {"ephemeralContainers": [self._agent(kind, default_container(pod))]}}
             await self._check(

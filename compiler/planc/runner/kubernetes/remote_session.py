@@ -21,7 +21,7 @@ from planc.runner.kubernetes.target import BACKEND, Target
 from planc.runner.pytest_supervisor import PYTEST
 from planc.runner.request import RunRequest
 from planc_runtime.kubernetes.runner import protocol
-from planc_runtime.report import assemble
+from planc_runtime.report import analyze, render
 from planc_runtime.results import manifest, progress_messages
 from planc_runtime.session_request import SessionRequest
 
@@ -113,7 +113,7 @@ class RemoteSession:
 
     def render(self) -> None:
         if self.request.render_reports and self._begun and not self.request.phase:
-            assemble(self.request.reports)
+            render(analyze(self.request.reports))
 
     def exit(self, status: int) -> None:
         self.returncode = status

@@ -40,13 +40,13 @@ class Supervisor:
 
     async def run(self) -> None:
         asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, self._terminated.set)
-        keeper = asyncio.create_task(lease.keep(self._client, self._settings.lease_uid))
+        renewal = asyncio.create_task(lease.keep(self._client, self._settings.lease_uid))
         others = [
             asyncio.create_task(self._serve()),
             asyncio.create_task(self._secrets.follow(self._client)),
             asyncio.create_task(self._await_termination()),
         ]
-        done, _ = await asyncio.wait([keeper, *others], return_when=asyncio.FIRST_COMPLETED)
+        done, _ = await asyncio.wait([renewal, *others], return_when=asyncio.FIRST_COMPLETED)
         for task in others:
             task.cancel()
         try:
@@ -58,7 +58,7 @@ class Supervisor:
                 await asyncio.wait([self._finishing], timeout=5)
         finally:
             problems = await end_run(self._client, self._settings)
-            keeper.cancel()
+            renewal.cancel()
         await self._send(protocol.encode("closed", problems=problems))
 
     async def _await_termination(self) -> None:
