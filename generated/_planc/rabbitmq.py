@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-queue = planc.client(  # :66
+queue = planc.client(  # :83
     "queue",
     over="python",
     folder="@planc",
@@ -21,7 +21,7 @@ queue = planc.client(  # :66
 rabbitmq = planc.service(  # :4
     "rabbitmq",
     folder="@planc",
-    command="rabbitmq-server -eval 'os:cmd(\"find ~/db -exec sync {} +\")'",
+    command='rabbitmq-server -rabbit server_properties \'[{planc_starting,"true"}]\'\n             -eval \'ok = file:eval(os:getenv("HOME") ++ "/after_start.erl")\'',
     env={
         "HOME": planc.text(planc.var("node")["data"]),
         "RABBITMQ_NODENAME": planc.text("rabbit@", planc.var("node")["ip"]),
@@ -48,6 +48,7 @@ rabbitmq = planc.service(  # :4
         "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": "+S 1:1 +SDcpu 1:1 +SDio 2 +sbwt none +sbwtdcpu none +sbwtdio none +P 65536 +Q 8192",
     },
     files={
+        "after_start.erl": 'Db = os:getenv("RABBITMQ_MNESIA_BASE").\nos:cmd("find ~/db -exec sync {} +").\napplication:set_env(rabbit, server_properties, []).\nWatch = fun Loop(Known) ->\n  Found = filelib:wildcard("*/quorum/*/*/config", Db),\n  [catch begin\n     {ok, Folder} = file:open(filename:join(Db, filename:dirname(New)), [read, raw, directory]),\n     file:sync(Folder),\n     file:close(Folder)\n   end || New <- Found -- Known],\n  timer:sleep(250),\n  Loop(Found)\nend.\nspawn(fun() -> Watch([]) end).\n',
         ".erlang.cookie": "planc",
         "plugins": "[rabbitmq_prometheus].\n",
         "rabbitmq.conf": planc.text(
@@ -123,20 +124,20 @@ rabbitmq = planc.service(  # :4
         ),
     },
     after_ready=lambda node: planc.sequence(
-        planc.do_wait_until(  # :60
+        planc.do_wait_until(  # :77
             planc.succeeds(planc.do_call(queue, "create", on=node)),
             within=planc.quantity("2min"),
         ),
-        planc.do_python(  # :61
+        planc.do_python(  # :78
             "planc_libraries.rabbitmq_status:wait_for_cluster",
             node,
         ),
     ),
 )
 
-rabbitmq_nodes = planc.cluster("rabbitmq_nodes", planc.nodes(3, rabbitmq))  # :73
+rabbitmq_nodes = planc.cluster("rabbitmq_nodes", planc.nodes(3, rabbitmq))  # :90
 
-rabbitmq_load = planc.workload(  # :77
+rabbitmq_load = planc.workload(  # :94
     "rabbitmq_load",
     on=rabbitmq_nodes,
     client=queue,

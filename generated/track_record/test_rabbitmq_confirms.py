@@ -29,7 +29,7 @@ orders = planc.workload(  # :12
 @planc.scenario(  # :19
     PLAN,
     "a power cut loses messages that were published without confirms",
-    timeout=300.0,
+    timeout=600.0,
     only_on=["local"],
     needs=["lose_unsynced", "slow_disk"],
     user_code=["planc_libraries.rabbitmq_status:wait_for_cluster", rabbitmq.queue],
@@ -50,7 +50,7 @@ async def test_a_power_cut_loses_messages_that_were_published_without(
         run.at(4.0, planc.lose_unsynced(planc.node(rabbitmq_nodes, "n1")))  # :30
     await s.wait_until(  # :32
         planc.is_ready(planc.node(rabbitmq_nodes, "n1")),
-        within=planc.quantity("1min"),
+        within=planc.quantity("3min"),
     )
     await s.expect(planc.history().is_not("at-least-once"))  # :34
 
@@ -58,7 +58,7 @@ async def test_a_power_cut_loses_messages_that_were_published_without(
 @planc.scenario(  # :37
     PLAN,
     "a power cut loses confirmed messages of a classic queue",
-    timeout=300.0,
+    timeout=600.0,
     only_on=["local"],
     needs=["lose_unsynced", "slow_disk"],
     user_code=["planc_libraries.rabbitmq_status:wait_for_cluster", rabbitmq.queue],
@@ -79,7 +79,7 @@ async def test_a_power_cut_loses_confirmed_messages_of_a_classic_queue(
         run.at(4.0, planc.lose_unsynced(planc.node(rabbitmq_nodes, "n1")))  # :48
     await s.wait_until(  # :50
         planc.is_ready(planc.node(rabbitmq_nodes, "n1")),
-        within=planc.quantity("1min"),
+        within=planc.quantity("3min"),
     )
     await s.expect(planc.history().is_not("at-least-once"))  # :52
 
@@ -87,7 +87,7 @@ async def test_a_power_cut_loses_confirmed_messages_of_a_classic_queue(
 @planc.scenario(  # :55
     PLAN,
     "control: a quorum queue keeps confirmed messages",
-    timeout=300.0,
+    timeout=600.0,
     only_on=["local"],
     needs=["lose_unsynced", "slow_disk"],
     user_code=["planc_libraries.rabbitmq_status:wait_for_cluster", rabbitmq.queue],
@@ -108,6 +108,6 @@ async def test_control_a_quorum_queue_keeps_confirmed_messages(
         run.at(4.0, planc.lose_unsynced(planc.node(rabbitmq_nodes, "n1")))  # :66
     await s.wait_until(  # :68
         planc.is_ready(planc.node(rabbitmq_nodes, "n1")),
-        within=planc.quantity("1min"),
+        within=planc.quantity("3min"),
     )
     await s.expect(planc.history().is_("at-least-once"))  # :70

@@ -17,6 +17,8 @@ MAX_VOTERS = 7
 async def form(first: Any) -> None:
     """Initiate the replica set, and wait until every member has the clients' collections."""
     [node] = first
+    if node.external:
+        return  # Its chart or its operator forms the replica set.
     info = node.launch.info
     peers = await running_peers(node, "mongodb")
     members = [

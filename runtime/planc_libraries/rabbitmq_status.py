@@ -18,6 +18,8 @@ from planc_libraries.rabbitmq_clients import QUEUE, connect
 from planc_runtime.clients.credentials import environment_of
 
 _PATH = "/metrics/detailed?family=queue_coarse_metrics"
+_STARTING = "planc_starting"
+"""The server property that the service `rabbitmq` has until its start is complete."""
 
 
 class _Scraper:
@@ -44,10 +46,11 @@ async def _accepts_client(node: Any) -> bool:
         async with asyncio.timeout(5):
             # The driver would log every refused connection.
             (await asyncio.open_connection(address, port))[1].close()
-            await (await connect(address, port, environment_of(node.launch))).close()
+            connection: Any = await connect(address, port, environment_of(node.launch))
+            async with connection:
+                return _STARTING not in connection.transport.connection.server_properties
     except Exception:
         return False
-    return True
 
 
 async def wait_for_cluster(first: Any) -> None:

@@ -4,7 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from planc_runtime.clients.credentials import Credentials, of_driver, of_redis
+from planc_runtime.clients.credentials import (
+    Credentials,
+    of_driver,
+    of_mongodb,
+    of_rabbitmq,
+    of_redis,
+)
 
 
 @pytest.mark.parametrize(
@@ -39,3 +45,16 @@ def test_sql(driver: str, variables: str, expected: tuple[str, str, str]) -> Non
 def test_redis(command: list[str], password: str) -> None:
     env = {"SECRET": "expanded", "REDIS_PASSWORD": "from the environment"}
     assert of_redis(env, command).password == password
+
+
+def test_mongodb() -> None:
+    assert of_mongodb({}) == Credentials()
+    for prefix in ("MONGO", "MONGODB"):
+        env = {f"{prefix}_INITDB_ROOT_USERNAME": "u", f"{prefix}_INITDB_ROOT_PASSWORD": "p"}
+        assert of_mongodb(env) == Credentials("u", "p")
+
+
+def test_rabbitmq() -> None:
+    assert of_rabbitmq({}) == Credentials("guest", "guest", "/")
+    env = {"RABBITMQ_DEFAULT_USER": "u", "RABBITMQ_DEFAULT_VHOST": "v"}
+    assert of_rabbitmq(env) == Credentials("u", "guest", "v")

@@ -139,6 +139,8 @@ def test_init_and_check_name_what_is_missing(
     assert "`psycopg`, which is not installed: `pip install 'planc[sql]'`\n" in out
     assert main(["init", str(tmp_path), "--system", "valkey"]) == 0
     assert "`micromamba install conda-forge::valkey-server`" in capsys.readouterr().out
+    assert main(["init", str(tmp_path), "--system", "kafka"]) == 0
+    assert "installed: `python -m planc_libraries.kafka_install`" in capsys.readouterr().out
     main(["check", str(tmp_path / "plans/postgres.plan"), "--on", "local"])
     out = capsys.readouterr().out
     assert "--> plans/postgres.plan:" in out
