@@ -60,7 +60,7 @@ async def test_a_power_cut_loses_messages_that_were_published_without(
     "a power cut loses confirmed messages of a classic queue",
     timeout=600.0,
     only_on=["local"],
-    needs=["lose_unsynced", "slow_disk"],
+    needs=["lose_unsynced"],
     user_code=["planc_libraries.rabbitmq_status:wait_for_cluster", rabbitmq.queue],
 )
 async def test_a_power_cut_loses_confirmed_messages_of_a_classic_queue(
@@ -71,11 +71,7 @@ async def test_a_power_cut_loses_confirmed_messages_of_a_classic_queue(
         planc.nodes(1, rabbitmq.rabbitmq),
         set={"queue_type": "classic", "confirms": True},
     )
-    async with s.run(orders, seconds=5.0) as run:  # :46
-        run.at(  # :47
-            2.0,
-            planc.slow_disk(planc.node(rabbitmq_nodes, "n1"), planc.quantity("500ms")),
-        )
+    async with s.run(orders, seconds=5.0) as run:  # :47
         run.at(4.0, planc.lose_unsynced(planc.node(rabbitmq_nodes, "n1")))  # :48
     await s.wait_until(  # :50
         planc.is_ready(planc.node(rabbitmq_nodes, "n1")),
