@@ -4,6 +4,7 @@ It runs as process 1 with several threads and one child process. Each line on it
 JSON request, and its UDP port records datagrams.
 """
 
+import contextlib
 import json
 import os
 import signal
@@ -115,5 +116,8 @@ if __name__ == "__main__":
         threading.Thread(target=Server(("", port), Handler).serve_forever, daemon=True).start()
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as receiver:
         receiver.bind(("", UDP_PORT))
+        # After a pause, another thread may receive a signal, but only this one runs its handler.
+        receiver.settimeout(1.0)
         while True:
-            datagrams.append(receiver.recv(100).decode())
+            with contextlib.suppress(TimeoutError):
+                datagrams.append(receiver.recv(100).decode())

@@ -66,7 +66,7 @@ def run(cluster: KubernetesCluster, namespace: str, monkeypatch: pytest.MonkeyPa
                 asyncio.run(main())
         finally:
             if own_pods:
-                cluster.kubectl("delete", "pod", "--namespace", namespace, *names)
+                cluster.kubectl("delete", "pod", "--ignore-not-found", "-n", namespace, *names)
 
     return run
 
@@ -237,6 +237,7 @@ def test_a_replaced_pod_that_clients_could_reach_is_a_gap(run: Run) -> None:
             return await pods.as_client("d", 1.0) == "TimeoutError"
 
         await eventually(is_cut)
+        assert "clients could reach" in pods.faults.remarks[0]
         healed = await fault.heal()
         assert healed.hold is INDETERMINATE
         assert "clients could reach the new pod of d" in healed.proof

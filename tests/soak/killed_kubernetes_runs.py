@@ -100,6 +100,9 @@ class Experiment:
                 if victim != "command":
                     os.kill(runner, signal.SIGKILL)
                 while (faults := find_faults(pods)) and time.monotonic() < killed + PATIENCE:
+                    if (elapsed := time.monotonic() - killed) > LIMIT:
+                        load = os.getloadavg()[0]
+                        print(f"  after {elapsed:.0f} s, at load {load:.0f}: {'; '.join(faults)}")
                     time.sleep(0.2)
                 seconds = time.monotonic() - killed
                 with contextlib.suppress(subprocess.TimeoutExpired):

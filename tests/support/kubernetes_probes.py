@@ -32,6 +32,8 @@ def probe_pod(name: str, *contacts: str, **spec: Any) -> dict[str, Any]:
         "image": PYTHON_IMAGE,
         "command": ["python3", "-S", "-c", source, *contacts],
         "ports": [{"containerPort": PORT}, {"containerPort": OTHER_PORT}],
+        # Without a request, any other pod on a busy node can starve this one.
+        "resources": {"requests": {"cpu": "100m"}},
         "readinessProbe": {"tcpSocket": {"port": PORT}, "periodSeconds": 1, "timeoutSeconds": 5},
     }
     return {

@@ -105,7 +105,7 @@ class KubernetesWorld:
 
     @property
     def remarks(self) -> list[str]:
-        return list(self._images.shared.remarks)
+        return [*self._images.shared.remarks, *self._faults.remarks]
 
     # --- nodes and hosts
 

@@ -15,6 +15,8 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.kubernetes.agent_container import LEASE
 
 HEARTBEAT = 2.0
+_START_TIMEOUT = 90.0
+"""In a pod without a CPU request on a busy node, Python can take many seconds to start."""
 _PACKAGE = "planc_runtime.backends.kubernetes.agent"
 _COMMON = ("planc_runtime.kubernetes.agent_container", f"{_PACKAGE}.session")
 _MODULES = {
@@ -92,8 +94,8 @@ class AgentSession:
     async def start(self, kind: str, *arguments: object) -> None:
         """Start the agent's program. The session is closed if that fails."""
         try:
-            await self._exchange([_sources(kind), arguments], 2 * LEASE)
-            self.info = await self.request("hello")
+            await self._exchange([_sources(kind), arguments], _START_TIMEOUT)
+            self.info = await self.request("hello", seconds=_START_TIMEOUT)
         except BaseException:
             await self.close()
             raise

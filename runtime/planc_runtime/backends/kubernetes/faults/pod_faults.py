@@ -54,6 +54,12 @@ class PodFaults:
         """See `ReportsBreakage`."""
         return self._processes.broken or self._tasks.failure
 
+    @property
+    def remarks(self) -> list[str]:
+        """See `HasRemarks`. A cluster's `links` are never healed, so no evidence has their gaps."""
+        gaps = dict.fromkeys(gap for fault in self._network.faults for gap in fault.gaps)
+        return [f"the declared link conditions had a gap, because {gap}" for gap in gaps]
+
     async def prepare(self, nodes: Iterable[str], capabilities: Collection[str]) -> None:
         """Start the agents that some kinds of fault need, so that the faults begin on time."""
         prepare = {"process": self._processes.prepare, "network": self._network.prepare}
