@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import argparse
 import gc
+import hashlib
 import importlib.util
 import json
 import os
@@ -88,7 +89,7 @@ def scenario(module: str, test: str, reports: Path) -> Callable[[], float]:
     from planc_runtime.engine.run import run_scenario
     from planc_runtime.plan.scenario import DECLARATION
 
-    path = ROOT / "generated" / module
+    path = Path("generated", module).absolute()
     spec = importlib.util.spec_from_file_location(path.stem, path)
     assert spec is not None
     assert spec.loader is not None
@@ -129,14 +130,16 @@ def in_a_fork(work: Callable[[], Any]) -> Any:
 
 
 def measure(module: str, test: str, sampled: bool) -> dict[str, Any]:
-    """Run a scenario once, and return its simulated seconds, CPU time and samples."""
+    """Run a scenario once, and return its simulated seconds, CPU time and history's hash."""
     with tempfile.TemporaryDirectory(prefix="planc-bench-") as folder:
         samples, began = Samples(), time.process_time()
         run = scenario(module, test, Path(folder))
         if sampled:
             samples.during(run)
             return dict(samples.owners)
-        return {"simulated": run(), "spent": time.process_time() - began}
+        simulated, spent = run(), time.process_time() - began
+        history = hashlib.sha256(next(Path(folder).rglob("history.jsonl")).read_bytes())
+        return {"simulated": simulated, "spent": spent, "history": history.hexdigest()}
 
 
 def serve() -> None:
@@ -156,19 +159,24 @@ def serve() -> None:
         print(json.dumps(in_a_fork(lambda: measure(*json.loads(line)))), flush=True)  # noqa: B023
 
 
-class Side:
-    """A process that has loaded one version of planc."""
+def import_path(checkout: Path) -> str:
+    return os.pathsep.join(str(checkout / part) for part in ("runtime", "grammar", "compiler"))
 
-    def __init__(self, root: Path) -> None:
-        parts = (str(root / part) for part in ("runtime", "grammar", "compiler"))
+
+class Side:
+    """A process that has loaded one version of planc, and runs the plans of a project."""
+
+    def __init__(self, root: Path, project: Path = ROOT, core: int | None = None) -> None:
         self._process = subprocess.Popen(
             [sys.executable, __file__, "--serve"],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             text=True,
-            cwd=ROOT,
-            env={**os.environ, "PYTHONPATH": os.pathsep.join(parts)},
+            cwd=project,
+            env={**os.environ, "PYTHONPATH": import_path(root), "PYTHONHASHSEED": "0"},
         )
+        if core is not None:
+            os.sched_setaffinity(self._process.pid, {core})
 
     def ask(self, module: str, test: str, sampled: bool = False) -> dict[str, Any]:
         assert self._process.stdin is not None
