@@ -114,6 +114,7 @@ def busy_process() -> float:
 def _run_queue_wait() -> float:
     """Return how long this thread has waited for a CPU, or 0 if the kernel does not report it."""
     try:
-        return int(_SCHEDSTAT.read_text().split()[1]) / 1e9
+        with open(_SCHEDSTAT, "rb", buffering=0) as file:
+            return int(file.read(128).split()[1]) / 1e9
     except (OSError, ValueError, IndexError):
         return 0.0

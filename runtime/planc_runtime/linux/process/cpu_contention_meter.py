@@ -27,6 +27,9 @@ class CpuWaitMeter:
         self._root = root
         self._parents: dict[str, str] = {}
         self._threads: dict[str, tuple[int, int]] = {}
+        self._tasks: list[tuple[str, str]] = []
+        """The id of each thread and the path of its counters."""
+        self._listed_at: tuple[list[str], list[int]] | None = None
         self._last: tuple[float, float] | None = None
         """The time of the previous reading, and the host's busy time until then."""
 
@@ -36,7 +39,7 @@ class CpuWaitMeter:
         The first reading is zero, and so is every reading on a kernel without these counters.
         """
         now, busy = time.monotonic(), self._busy()
-        threads = dict(self._schedstats(ancestors))
+        threads = dict(self._schedstats(list(ancestors)))
         before, last = self._threads, self._last
         self._threads, self._last = threads, (now, busy)
         if last is None:
@@ -62,11 +65,19 @@ class CpuWaitMeter:
         )
         return ticks / os.sysconf("SC_CLK_TCK")
 
-    def _schedstats(self, ancestors: Iterable[int]) -> Iterator[tuple[str, tuple[int, int]]]:
-        for pid in self._descendants(ancestors):
-            for tid in self._names(f"{pid}/task"):
-                if fields := self._text(f"{pid}/task/{tid}/schedstat").split():
-                    yield tid, (int(fields[0]), int(fields[1]))
+    def _schedstats(self, ancestors: list[int]) -> Iterator[tuple[str, tuple[int, int]]]:
+        # The last field is the newest id of a process or thread. Listing them is the main cost.
+        newest = self._text("loadavg").split()[-1:]
+        if not newest or self._listed_at != (newest, ancestors):
+            self._listed_at = newest, ancestors
+            self._tasks = [
+                (tid, f"{pid}/task/{tid}/schedstat")
+                for pid in self._descendants(ancestors)
+                for tid in self._names(f"{pid}/task")
+            ]
+        for tid, path in self._tasks:
+            if fields := self._text(path).split():
+                yield tid, (int(fields[0]), int(fields[1]))
 
     def _descendants(self, ancestors: Iterable[int]) -> Iterator[str]:
         """Yield the processes below some. Parents are cached, because reading all is slow."""
@@ -94,7 +105,10 @@ class CpuWaitMeter:
 
     def _text(self, path: str, size: int = 512) -> str:
         try:
-            with open(f"{self._root}/{path}", "rb", buffering=0) as file:
-                return file.read(size).decode(errors="replace")
+            descriptor = os.open(f"{self._root}/{path}", os.O_RDONLY)
+            try:
+                return os.read(descriptor, size).decode(errors="replace")
+            finally:
+                os.close(descriptor)
         except OSError:
             return ""

@@ -49,6 +49,7 @@ class NodeSupervisor:
         self._deadline: float | None = None
         self._requested_at: float | None = None
         self._forced = False
+        self._next_check = 0.0
 
     def run(self, start: Message) -> None:
         libc.become_subreaper()
@@ -70,13 +71,22 @@ class NodeSupervisor:
                 if self._flusher is not None:
                     self._flusher.drain()
                 self._injector.process_events(ready)
-                for log in self._logs:
-                    log.enforce()
-                alive = self._reap()
+                # A database's syncs wake this loop hundreds of times a second.
+                if {self._channel, self._children} & ready or time.monotonic() >= self._next_check:
+                    alive = self._check()
         self._injector.end()
         for log in self._logs:
             log.end()
         self._report_exit()
+
+    def _check(self) -> bool:
+        """Limit the logs and reap children. Return False if no process is left."""
+        for log in self._logs:
+            log.enforce()
+        self._next_check = time.monotonic() + min(log.timeout() for log in self._logs)
+        if self._deadline is not None:
+            self._next_check = min(self._next_check, self._deadline)
+        return self._reap()
 
     def _start(self, start: Message) -> bool:
         env = dict(start["env"])
@@ -199,12 +209,10 @@ class NodeSupervisor:
             if self._auxiliary:
                 self._send_message(event="done", status=status)
 
-    def _timeout(self) -> float | None:
-        """Return the seconds until the next scheduled work, or None if there is none."""
-        waits = [self._injector.timeout(), *(log.timeout() for log in self._logs)]
-        if self._deadline is not None:
-            waits.append(max(0.0, self._deadline - time.monotonic()))
-        return min((wait for wait in waits if wait is not None), default=None)
+    def _timeout(self) -> float:
+        """Return the seconds until the next scheduled work."""
+        wait, for_faults = max(0.0, self._next_check - time.monotonic()), self._injector.timeout()
+        return wait if for_faults is None else min(wait, for_faults)
 
     def _report_exit(self) -> None:
         started_at = self._requested_at
