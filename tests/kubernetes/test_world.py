@@ -126,7 +126,7 @@ class TestAdoption:
         with ThreadPoolExecutor() as pool:
             run = pool.submit(planc, "run", "plans/watch.plan", "--adopt")
             pods = kubectl("get", "pods", "--selector=app=web", "--output=name").split()
-            begun = "while [ ! -e /tmp/begun ]; do sleep 0.2; done"
+            begun = "for _ in $(seq 200); do [ -e /tmp/begun ] && exit; sleep 1; done; exit 1"
             kubectl("exec", min(pods), "--", "sh", "-c", begun)
             kubectl("scale", "deployment/web", "--replicas=1")
 
