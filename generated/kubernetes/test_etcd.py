@@ -10,7 +10,7 @@ PLAN = planc.plan(  # :1
     owner="storage team",
     tags=["consensus", "etcd", "kubernetes"],
     severity="critical",
-    about="Each scenario deploys the Helm chart anew. With --adopt, all of them share a running release.",
+    about="Each scenario deploys the Helm chart again. With --adopt, all of them share a running release.",
     version=3,
 )
 

@@ -126,7 +126,7 @@ class TestAdoption:
         with ThreadPoolExecutor() as pool:
             run = pool.submit(planc, "run", "plans/watch.plan", "--adopt")
             pods = kubectl("get", "pods", "--selector=app=web", "--output=name").split()
-            begun = "for _ in $(seq 200); do [ -e /tmp/begun ] && exit; sleep 1; done; exit 1"
+            begun = "until [ -e /tmp/begun ]; do [ $((n += 1)) -lt 200 ] || exit 1; sleep 1; done"
             kubectl("exec", min(pods), "--", "sh", "-c", begun)
             kubectl("scale", "deployment/web", "--replicas=1")
 

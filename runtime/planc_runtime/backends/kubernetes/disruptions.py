@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 
@@ -13,7 +13,6 @@ from planc_runtime.backends.kubernetes.pod_state import PodState, controller_of
 from planc_runtime.backends.kubernetes.pod_tracker import PodTracker
 from planc_runtime.backends.kubernetes.release_node import START_TIMEOUT, ReleaseNode, Removals
 from planc_runtime.errors import Inconclusive, NotSupported
-from planc_runtime.faults.handle import CallbackHandle
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import (
     Evidence,
@@ -33,6 +32,16 @@ BUDGET_TIMEOUT = 30.0
 _REMOVAL_MARGIN = 60.0
 """Seconds beyond its grace period that kubelet gets to remove a pod."""
 _RETRY = 0.5
+
+
+@dataclass(slots=True)
+class _Handle:
+    evidence: Evidence
+    recover: Callable[[], Awaitable[Evidence]] | None = None
+
+    async def heal(self) -> Evidence:
+        recover, self.recover = self.recover, None
+        return await recover() if recover else skipped("there was nothing to heal")
 
 
 @dataclass(slots=True)
@@ -62,7 +71,7 @@ class Disruptions:
     async def drain(self, node: str) -> FaultHandle:
         host, victims = self.tracker[node].host, self.colocated(node)
         if not host or not self.tracker[node].live:
-            return CallbackHandle(skipped(f"{node} has no pod on any Kubernetes node"))
+            return _Handle(skipped(f"{node} has no pod on any Kubernetes node"))
         for victim in victims:
             self._require_controller(victim)
         await self._cordon(host)
@@ -84,7 +93,7 @@ class Disruptions:
             returned = await self._wait_replaced(_removed(results))
             return Evidence(returned.hold, f"{host} is uncordoned; {returned.proof}")
 
-        return CallbackHandle(Evidence(results[node].hold, proof), heal)
+        return _Handle(Evidence(results[node].hold, proof), heal)
 
     async def close(self) -> None:
         while self._cordons:
@@ -164,7 +173,7 @@ class Disruptions:
 
     def _handle(self, results: Mapping[str, Evidence]) -> FaultHandle:
         [evidence], removed = results.values(), _removed(results)
-        return CallbackHandle(evidence, partial(self._wait_replaced, removed) if removed else None)
+        return _Handle(evidence, partial(self._wait_replaced, removed) if removed else None)
 
     async def _wait_replaced(self, nodes: Sequence[str]) -> Evidence:
         def waiting() -> list[str]:

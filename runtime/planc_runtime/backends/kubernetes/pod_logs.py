@@ -31,7 +31,7 @@ class LogCopier:
         self._client = client
         self._path = path
         self.error: ApiError | None = None
-        """A refusal, after which the absence of a line proves nothing."""
+        """A refusal, after which the local copy is incomplete."""
 
     async def end_of(self, pod: PodState) -> Position:
         """Return the position after the lines that a running container has written so far."""

@@ -281,7 +281,7 @@ class ImageNode:
         return skipped(f"{self._name} has no process")
 
     async def run_beside(self, launch: Launch, argv: tuple[str, ...]) -> CommandResult:
-        """Run a command in a container of its own. Its two output streams cannot be told apart."""
+        """Run a command in a container of its own. Its log merges the two output streams."""
         spec = await self.spec_of(launch, {"command": argv})
         ending, output = await self._containers.run("command", spec)
         if reason := start_error(ending):
