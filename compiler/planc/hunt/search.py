@@ -16,6 +16,7 @@ from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.failover_measurement import Failover
 from planc.hunt.failure_confirmation import Confirmer
 from planc.hunt.failure_triage import Triage
+from planc.hunt.fault_model import GENERATED_KINDS
 from planc.hunt.finding_store import REPLAY_FILE, Finding, FindingStore
 from planc.hunt.parameter_variation import ParameterRange
 from planc.hunt.run_watchdog import WAITING
@@ -34,6 +35,7 @@ from planc.hunt.trial_result import (
 from planc.hunt.unclaimed_faults import unclaimed_kinds
 from planc.hunt.unresolved_schedules import UnresolvedSchedules
 from planc.syntax import nodes as n
+from planc_vocabulary.faults import HOOKED_FAULTS
 
 _ANY_NODE_WEIGHT = 3
 """The relative weight of a base scenario whose clients call any node."""
@@ -59,6 +61,11 @@ class Search:
         self.budget = budget or Budget(deterministic=deterministic)
         self.stats = HuntStats(started=self.budget.started)
         self.generator = TrialGenerator(planted_bug, ranges, self._calibrate, deterministic)
+        if executor.backend == "external":
+            # It lacks most faults, and a run for each of them would use up a short hunt.
+            reason = "the backend `external` has only the faults that hooks define"
+            self.generator.unsupported.update(GENERATED_KINDS.difference(HOOKED_FAULTS))
+            self.stats.unsupported.update(dict.fromkeys(sorted(self.generator.unsupported), reason))
         self._unresolved = unresolved or UnresolvedSchedules()
         confirmer = Confirmer(self._replay, store, deterministic, self._has_time)
         self._triage = Triage(confirmer, self.stats, self._unresolved)
