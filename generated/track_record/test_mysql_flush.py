@@ -10,7 +10,7 @@ PLAN = planc.plan(  # :1
     owner="storage team",
     tags=["track-record", "mysql", "disk"],
     severity="high",
-    about="https://dev.mysql.com/doc/refman/5.6/en/innodb-parameters.html#sysvar_innodb_flush_log_at_trx_commit",
+    about="The variable innodb_flush_log_at_trx_commit in the reference manual",
     version=3,
 )
 
