@@ -12,7 +12,13 @@ import pytest
 from planc.hunt import admission as module
 from planc.hunt.admission import Admission, Slot
 from planc.hunt.host_load import HostLoad, Reading
+from planc.hunt.trial import PlanFile
+from planc.hunt.trial_executor import _line_of
 from planc.hunt.trial_result import NOT_STARTED, TrialResult, TrialViolation
+from planc.source.load import from_text
+from planc.syntax import nodes as n
+from planc.syntax import parse
+from planc.syntax.traversal import walk
 
 GIB = 1 << 30
 
@@ -163,3 +169,14 @@ def test_the_limits_of_a_container_count(tmp_path: Path) -> None:
         meter.read()
         write(1000, 30)
         assert meter.read()[1:] == expected
+
+
+def test_a_check_is_found_on_its_line_in_another_plan() -> None:
+    def plan(*steps: str) -> PlanFile:
+        body = "".join(f"  {step}\n" for step in steps)
+        return PlanFile("a.plan", f'plan "a"\n\nscenario "b" {{\n{body}}}\n')
+
+    tree, _ = parse(from_text(plan("expect 1 < 2").text, "a.plan"))
+    check = next(node for node in walk(tree) if isinstance(node, n.Expect))
+    assert _line_of(check, plan("expect 1 < 3", "expect 1 < 2")) == 5
+    assert _line_of(check, plan("expect 1 < 2", "expect 1 < 2")) is None
