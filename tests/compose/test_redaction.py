@@ -48,3 +48,9 @@ def test_files_lose_each_form_of_a_value_and_stay_valid(tmp_path: Path) -> None:
     redacted = (tmp_path / "node.log").read_bytes()
     assert len(redacted) == len(log) + 1
     assert redacted[1:].decode().replace("*", "").split() == ["==", "…", "rooted"]
+
+
+def test_a_value_of_several_lines_is_redacted_in_a_timed_log(tmp_path: Path) -> None:
+    (tmp_path / "log.txt").write_text("1.0  first-half\n1.0  second-half\n")
+    Redactor(["first-half\nsecond-half"]).folder(tmp_path)
+    assert "half" not in (tmp_path / "log.txt").read_text()

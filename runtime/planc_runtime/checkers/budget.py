@@ -7,15 +7,14 @@ makes the verdict depend on the host.
 
 from __future__ import annotations
 
-import resource
 import time
 from dataclasses import dataclass, field
-from pathlib import Path
+
+from planc_runtime.backend_support.resident_memory import resident_mebibytes
 
 _MEMORY_EVERY = 1024
 _CLOCK_EVERY = 64
 """The number of states between clock reads. It is small because a custom model can be slow."""
-_STATM = Path("/proc/self/statm")
 
 
 class OutOfBudget(Exception):
@@ -67,12 +66,3 @@ class Budget:
         limits.
         """
         return Budget(states, self.seconds, self.mebibytes, _deadline=self._deadline)
-
-
-def resident_mebibytes() -> float:
-    """Return the resident memory of this process in MiB, or 0 if the system does not report it."""
-    try:
-        pages = int(_STATM.read_text(encoding="ascii").split()[1])
-    except (OSError, ValueError, IndexError):
-        return 0.0
-    return pages * resource.getpagesize() / (1 << 20)

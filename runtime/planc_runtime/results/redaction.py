@@ -129,6 +129,8 @@ def _encodings(value: str) -> set[bytes]:
         quote(data, safe=""),
         quote_plus(data),
         " ".join(value.split()),
+        # Timed logs put a time between the lines of a value.
+        *(line for line in value.splitlines() if len(line.strip()) >= _HEAD),
     )
     encoded = {base64.b64encode(data).rstrip(b"=")} if len(data) >= _HEAD else set()
     return {data, *encoded, *(text.encode("utf-8", "surrogatepass") for text in texts)}

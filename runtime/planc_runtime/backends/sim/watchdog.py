@@ -19,12 +19,12 @@ from time import monotonic, process_time, thread_time
 from types import CodeType, FrameType
 from typing import Any
 
+from planc_runtime.backend_support.resident_memory import resident_mebibytes
 from planc_runtime.backends.sim.budget_meter import COMPUTATION_SHARE
 from planc_runtime.backends.sim.event_loop import SimLoop
 from planc_runtime.backends.sim.halt_errors import ProcessGone, Stalled, program_line
 from planc_runtime.backends.sim.native_sockets import real_sockets, refusal
 from planc_runtime.backends.sim.process import PROCESS, Process
-from planc_runtime.checkers.budget import resident_mebibytes
 from planc_runtime.errors import PlancError
 
 CALLBACK_TIMEOUT = 20.0
