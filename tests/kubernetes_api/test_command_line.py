@@ -8,12 +8,18 @@ import json
 import pytest
 import yaml
 
+from planc.cli.kubernetes_options import read_target
 from planc.cli.main import main
+from planc.cli.run_options import run_parser
+from planc.runner.kubernetes.plan_usage import PlanUsage
+from planc.runner.kubernetes.provisioning import Provisioner
+from planc.runner.kubernetes.remote_session import RemoteSession
+from planc.runner.request import RunRequest
 from planc_runtime.errors import CannotRun
 from planc_runtime.kubernetes import resources as r
 from planc_runtime.kubernetes.credentials import context_credentials
 from planc_runtime.kubernetes.permissions import PERMISSIONS
-from planc_runtime.kubernetes.settings import OPT_IN_LABEL
+from planc_runtime.kubernetes.settings import OPT_IN_LABEL, SETTINGS_VARIABLE, RunSettings
 from support.fake_kubernetes import NAMESPACE, with_server
 
 TARGET = ["--context", "test", "--namespace", NAMESPACE, "--image", "i:1"]
@@ -148,3 +154,39 @@ def test_errors_about_a_kubeconfig_do_not_quote_it(project, caplog, damage):
     with pytest.raises(CannotRun, match=r"kubeconfig|credentials") as raised:
         asyncio.run(context_credentials("missing" if damage == "context" else "test"))
     assert TOKEN not in raised.value.message + raised.value.help + caplog.text
+
+
+@with_server
+async def test_each_option_reaches_the_runner(server, client, project, monkeypatch):
+    (project / "pod.yaml").write_text("\ufeffspec:\r\n  nodeSelector: {pool: tests}\r\n")
+    monkeypatch.setenv("PASSED", TOKEN)
+    monkeypatch.setenv("KEPT", "on this host")
+    switches = ["--adopt", "--allow-drain", "--allow-host-access"]
+    values = ["--image-pull-secret", "ci/pull", "--env", "PASSED", "--runner-pod", "pod.yaml"]
+    target = read_target(run_parser().read([*TARGET, *switches, *values]), ["kubernetes"])
+    assert read_target(run_parser().read(target.arguments), ["kubernetes"]) == target
+    server.put(r.NAMESPACES, NAMESPACE, {OPT_IN_LABEL: "true"})
+    server.objects[r.SECRETS.path("ci", "pull")] = server.put(
+        r.SECRETS, "x", type="t", data={"a": "Yg=="}
+    )
+    del server.objects[r.SECRETS.path(NAMESPACE, "x")]
+    provisioner = Provisioner(client, target, PlanUsage(()), print)
+    monkeypatch.setattr(provisioner, "_await_running", lambda: asyncio.sleep(0))
+
+    await provisioner.claim_namespace()
+    await provisioner.start_pod()
+
+    (pod,), (secret,) = await client.list(r.PODS), await client.list(r.SECRETS)
+    variables = {each["name"]: each.get("value") for each in pod["spec"]["containers"][0]["env"]}
+    settings = RunSettings(**json.loads(variables[SETTINGS_VARIABLE]))
+    assert (settings.adopt, settings.allow_drain, settings.allow_host_access) == (True,) * 3
+    assert pod["spec"]["nodeSelector"] == {"pool": "tests"}
+    assert pod["spec"]["imagePullSecrets"] == [{"name": "pull"}]
+    assert (settings.created(secret), secret["data"]) == (True, {"a": "Yg=="})
+    assert server.names(r.CLUSTER_ROLES) == [f"planc-drain-{NAMESPACE}"]
+    assert TOKEN not in json.dumps(server.objects)
+    session = RemoteSession(RunRequest(root=project), target, 2)
+    fields = session.start_fields()
+    session.exit(0)
+    assert (fields["environment"]["PASSED"], fields["secret_variables"]) == (TOKEN, ["PASSED"])
+    assert "KEPT" not in fields["environment"]
