@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 from pathlib import Path
 
 import pytest
@@ -52,4 +53,5 @@ def test_a_hunt_runs_its_schedules_in_one_runner_pod(
 
     assert outcome.status == 0, outcome.output
     assert outcome.output.count("the runner pod is in") == 1
-    assert "2 schedules" in outcome.output
+    # A schedule with a fault that the backend lacks counts as a calibration.
+    assert re.search(r"^[12] schedules?, .*\nnothing was found", outcome.output, re.MULTILINE)

@@ -97,7 +97,7 @@ OPTIONS: dict[str, tuple[str, str, Callable[[Observed], object]]] = {
 }
 ELSEWHERE = {
     # These need a repository, a scheduler, a terminal or several runs, and have tests of their own.
-    "--allow-host": "external/test_allowed_hosts.py",
+    "--allow-host": "external/test_hooks.py",
     "--changed-since": "cli/test_run_selection.py",
     "--check-determinism": "cli/test_determinism.py",
     "--coverage": "cli/test_run_selection.py",
