@@ -153,8 +153,10 @@ class _Confirmation:
             return False
         if len(self._outcomes) >= self._shrink_limit():
             raise _ShrinkingEndedError
-        # One replay, the controls and the report matter more than a smaller schedule.
-        result = self._attempt(candidate, None, reserve=3 + bool(original.planted_bug))
+        # The controls matter more than a smaller schedule. So do a replay and the report, where
+        # runs are cheap.
+        reserve = 1 + bool(original.planted_bug) + 2 * self._confirmer.deterministic
+        result = self._attempt(candidate, None, reserve)
         if result.verdict in _UNFINISHED:
             self._is_cut_short = True
             raise _ShrinkingEndedError

@@ -46,6 +46,7 @@ _NO_DATA = re.compile(
     r"|came out after|ever succeeded"
 )
 """The words with which checkers describe a history that is too thin."""
+_TIME_RESOLUTION = 1e-4
 _REASON_START = re.compile(
     r"; (?=[\w./-]+\.plan:\d+: |the workload |no operation of |the load generator |no expectation )"
 )
@@ -247,8 +248,10 @@ def _timeline(summary: ScenarioSummary, events: Sequence[Event]) -> tuple[str, .
     statuses = [each for each in events if isinstance(each, StatusEvent) and each.role]
     entries = [*_elections(statuses)]
     for fault in (each for each in summary.faults if each.hold == "installed"):
-        roles = {each.node: str(each.role) for each in statuses if each.t <= fault.start}
-        entries.append((fault.start, _describe_fault(fault, roles, summary.duration)))
+        # Events have rounded times, and a fault may start at the very status that selects it.
+        start = fault.start + _TIME_RESOLUTION
+        roles = {each.node: str(each.role) for each in statuses if each.t <= start}
+        entries.append((start, _describe_fault(fault, roles, summary.duration)))
     return tuple(f"{time:6.2f} s  {text}" for time, text in sorted(entries, key=lambda e: e[0]))
 
 
