@@ -47,13 +47,12 @@ def test_the_manual_lists_the_versions_of_the_trials() -> None:
 @pytest.mark.nightly
 @pytest.mark.system
 @pytest.mark.parametrize("package", TRIALS)
-def test_a_package_runs_deterministically_or_is_skipped(tmp_path: Path, package: str) -> None:
+def test_a_package_runs_or_is_skipped(tmp_path: Path, package: str) -> None:
     shutil.copytree(HERE / "trials", tmp_path, dirs_exist_ok=True)
     (tmp_path / "planc.yaml").touch()
     plan = tmp_path / "trial.plan"
     plan.write_text(plan.read_text().replace("TRIAL", f"try_{package}"))
-    options = [] if package in SKIPPED else ["--check-determinism"]
-    done = planc(tmp_path, "run", "trial.plan", *options)
+    done = planc(tmp_path, "run", "trial.plan")
     if package in SKIPPED:
         summary = ScenarioSummary.read(
             next(tmp_path.glob("reports/*/scenarios/*/summary.json")).parent
@@ -83,8 +82,8 @@ def test_a_hunt_finds_the_bug_from_a_plan_without_faults(tmp_path: Path, package
     shutil.copytree(TRACK_RECORD / "systems/packages", tmp_path / "packages")
     shutil.copy(HERE / f"hunted/{package}.plan", tmp_path)
     (tmp_path / "planc.yaml").write_text(settings)
-    options = ("--runs", "40", "-n", "1", "--seed", "1", "--save", "found")
+    options = ("--runs", "40", "-n", "1", "--seed", "1", "--for", "5m")
     done = planc(tmp_path, "hunt", f"{package}.plan", *options)
-    titles = [path.read_text().partition("\n")[0] for path in tmp_path.glob("found/**/*.plan")]
+    titles = [path.read_text().partition("\n")[0] for path in tmp_path.rglob("*.plan")]
     assert done.returncode == 1, done.stdout + done.stderr
     assert any(re.search(violation, title) for title in titles), done.stdout

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import socket
 from collections.abc import Callable
 from contextvars import copy_context
 from select import POLLIN, POLLNVAL, POLLOUT
@@ -109,10 +110,10 @@ class DescriptorMixin(_Base):
         accepted.setblocking(False)
         return accepted, address
 
-    async def sock_recv(self, sock: Any, nbytes: int) -> bytes:
+    async def sock_recv(self, sock: socket.socket, nbytes: int) -> bytes:
         return await self._when_ready(sock, POLLIN, sock.recv, nbytes)
 
-    async def sock_recv_into(self, sock: Any, buf: Any) -> int:
+    async def sock_recv_into(self, sock: socket.socket, buf: Any) -> int:
         return await self._when_ready(sock, POLLIN, sock.recv_into, buf)
 
     async def sock_recvfrom(self, sock: Any, bufsize: int) -> Any:
@@ -121,7 +122,7 @@ class DescriptorMixin(_Base):
     async def sock_recvfrom_into(self, sock: Any, buf: Any, nbytes: int = 0) -> Any:
         return await self._when_ready(sock, POLLIN, sock.recvfrom_into, buf, nbytes)
 
-    async def sock_sendto(self, sock: Any, data: Any, address: Any) -> int:
+    async def sock_sendto(self, sock: socket.socket, data: Any, address: Any) -> int:
         return await self._when_ready(sock, POLLOUT, sock.sendto, data, address)
 
     async def sock_sendall(self, sock: Any, data: Any) -> None:
