@@ -111,7 +111,7 @@ class _Confirmation:
             notes = [f"It needs {needs}, which the plans do not claim to tolerate.", *notes]
         notes = [*notes, self._remark] if self._remark else notes
         path = self._store.reserve_path(trial, violation, draft)
-        details = (*violation.evidence, *result.timeline, *notes)
+        details = (*result.timeline, *violation.evidence, *notes)
         return replace(
             self._store.format(trial, violation, path, details, catches=self._catches),
             result=replace(result, violations=self._consequences),

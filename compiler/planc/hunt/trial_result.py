@@ -64,7 +64,7 @@ class TrialViolation:
     symptom: str = ""
     """How the check failed, such as the type of an exception. Different bugs often differ in it."""
     evidence: tuple[str, ...] = ()
-    """The busiest lines and messages of a runaway run."""
+    """The log lines near the violation, or the busiest lines and messages of a runaway run."""
 
     @property
     def key(self) -> ViolationKey:
@@ -186,12 +186,21 @@ def _violations(
         if check is not None and not isinstance(check, n.Expect) and each.evidence:
             # For a condition over time, `measured` only states when it failed.
             measured = f"{'; '.join(each.evidence[:2])} ({measured})"
-        evidence = tuple(each.evidence) if each.text == WITHIN_BUDGET else ()
+        evidence = tuple(
+            map(_printable, each.evidence if each.text == WITHIN_BUDGET else each.log_lines)
+        )
         text = " ".join((text or measured.partition(":")[0]).split())
         violations.append(
-            TrialViolation(text, measured, check, each.concern.value, _symptom(each), evidence)
+            TrialViolation(
+                text, _printable(measured), check, each.concern.value, _symptom(each), evidence
+            )
         )
     return tuple(sorted(violations, key=lambda each: each.check in trial.base.inferred_checks))
+
+
+def _printable(text: str) -> str:
+    """Make a node's output fit for a terminal and for a comment in a plan."""
+    return "".join(each if each.isprintable() else " " for each in text)
 
 
 def _symptom(failed: ExpectationSummary) -> str:
