@@ -70,9 +70,9 @@ async def before_request(preparation: Awaitable[T], *rejections: type[Exception]
     try:
         async with asyncio.timeout(CONNECT_TIMEOUT):
             return await preparation
-    except (Refused, *rejections) as error:
-        raise Refused(describe(error)) from error
     except Exception as error:
+        if isinstance(error, (Refused, *rejections)):
+            raise Refused(describe(error)) from error
         raise ConnectionRefusedError(describe(error)) from error
 
 

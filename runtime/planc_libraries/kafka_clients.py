@@ -28,7 +28,7 @@ from planc_runtime.clients.python import Refused
 NOT_APPENDED = (10, 18, 19, 21, 29, 87)
 """The errors that precede the append: a record or batch that is too large, too few replicas,
 invalid `acks`, no authorization and an invalid record. A leader that is deposed while it waits for
-its followers responds with NOT_LEADER_OR_FOLLOWER, so that error proves nothing."""
+its followers responds with NOT_LEADER_OR_FOLLOWER, so that outcome is unknown."""
 _TOPIC_EXISTS = 36
 _TIMEOUT_MS = 30_000
 _BATCH_BYTES = 1 << 22

@@ -1,6 +1,6 @@
 """The clients for MongoDB, RabbitMQ and Kafka report a failure only with proof.
 
-Real servers give these responses only by chance, so the tests inject them below the clients.
+Real servers rarely give these responses, so the tests inject them below the clients.
 """
 
 from __future__ import annotations
