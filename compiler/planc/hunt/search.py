@@ -16,7 +16,6 @@ from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.failover_measurement import Failover
 from planc.hunt.failure_confirmation import Confirmer
 from planc.hunt.failure_triage import Triage
-from planc.hunt.fault_model import GENERATED_KINDS
 from planc.hunt.finding_store import REPLAY_FILE, Finding, FindingStore
 from planc.hunt.parameter_variation import ParameterRange
 from planc.hunt.run_watchdog import WAITING
@@ -36,6 +35,7 @@ from planc.hunt.unclaimed_faults import unclaimed_kinds
 from planc.hunt.unresolved_schedules import UnresolvedSchedules
 from planc.syntax import nodes as n
 from planc_vocabulary.faults import HOOKED_FAULTS
+from planc_vocabulary.hunt_faults import GENERATED_KINDS
 
 _ANY_NODE_WEIGHT = 3
 """The relative weight of a base scenario whose clients call any node."""
