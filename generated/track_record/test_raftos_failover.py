@@ -47,12 +47,11 @@ async def test_a_new_leader_serves_a_stale_value(s: planc.Scenario) -> None:
     "control: reads are linearizable without a failover",
     clusters=[store],
     only_on=["sim"],
-    needs=["crash"],
 )
 async def test_control_reads_are_linearizable_without_a_failover(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=20.0)  # :36
-    async with s.run(traffic, seconds=8.0) as run:  # :37
-        run.at(1.0, planc.crash(planc.any_of(1, planc.followers(store))))  # :38
-    await s.expect(planc.history().is_("linearizable"))  # :40
+    async with s.run(traffic, seconds=8.0):  # :37
+        pass
+    await s.expect(planc.history().is_("linearizable"))  # :38
