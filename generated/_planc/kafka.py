@@ -4,7 +4,7 @@
 
 import planc_runtime.api as planc
 
-topic = planc.client(  # :69
+topic = planc.client(  # :71
     "topic",
     over="python",
     folder="@planc",
@@ -23,7 +23,7 @@ kafka = planc.service(  # :4
     "kafka",
     folder="@planc",
     command=planc.text(
-        'sh -c \'[ -f "$0/log/meta.properties" ] ||\n             kafka-run-class.sh kafka.tools.StorageTool format -t cGxhbmMta2Fma2EtMDAwMQ -c "$0/server.properties" &&\n             exec kafka-run-class.sh kafka.Kafka "$0/server.properties"\' ',
+        'sh -c \'if [ ! -f "$0/log/meta.properties" ]; then\n             kafka-run-class.sh kafka.tools.StorageTool format -t cGxhbmMta2Fma2EtMDAwMQ -c "$0/server.properties" || exit\n             find "$0/log" -exec sync {} +; fi\n             exec kafka-run-class.sh kafka.Kafka "$0/server.properties"\' ',
         planc.var("node")["data"],
     ),
     env={
@@ -158,18 +158,18 @@ kafka = planc.service(  # :4
         ),
     },
     after_ready=lambda node: planc.sequence(
-        planc.do_python("planc_libraries.kafka_status:wait_for_brokers", node),  # :62
-        planc.do_wait_until(  # :63
+        planc.do_python("planc_libraries.kafka_status:wait_for_brokers", node),  # :64
+        planc.do_wait_until(  # :65
             planc.succeeds(planc.do_call(topic, "create", on=node)),
             within=planc.quantity("2min"),
         ),
-        planc.do_python("planc_libraries.kafka_status:wait_for_replicas", node),  # :64
+        planc.do_python("planc_libraries.kafka_status:wait_for_replicas", node),  # :66
     ),
 )
 
-kafka_nodes = planc.cluster("kafka_nodes", planc.nodes(3, kafka))  # :77
+kafka_nodes = planc.cluster("kafka_nodes", planc.nodes(3, kafka))  # :79
 
-kafka_load = planc.workload(  # :81
+kafka_load = planc.workload(  # :83
     "kafka_load",
     on=kafka_nodes,
     client=topic,
