@@ -53,17 +53,13 @@ mongodb = planc.service(  # :4
             "acknowledges a write that only the primary has",
             params={"write_concern": "1"},
         ),
-        "local_reads": planc.plant(
-            "reads from a primary without confirming that it still is one",
-            params={"read_concern": "local"},
-        ),
     },
     after_ready=lambda node: planc.sequence(
-        planc.do_python("planc_libraries.mongodb_replica_set:form", node),  # :31
+        planc.do_python("planc_libraries.mongodb_replica_set:form", node),  # :28
     ),
 )
 
-documents = planc.client(  # :36
+documents = planc.client(  # :33
     "documents",
     over="python",
     folder="@planc",
@@ -78,7 +74,7 @@ documents = planc.client(  # :36
     route="leader",
 )
 
-sets = planc.client(  # :45
+sets = planc.client(  # :42
     "sets",
     over="python",
     folder="@planc",
@@ -92,7 +88,7 @@ sets = planc.client(  # :45
     route="leader",
 )
 
-secondary_reads = planc.client(  # :53
+secondary_reads = planc.client(  # :50
     "secondary_reads",
     over="python",
     folder="@planc",
@@ -103,7 +99,7 @@ secondary_reads = planc.client(  # :53
     route="any",
 )
 
-admin = planc.client(  # :60
+admin = planc.client(  # :57
     "admin",
     over="python",
     folder="@planc",
@@ -114,9 +110,9 @@ admin = planc.client(  # :60
     route="leader",
 )
 
-mongodb_nodes = planc.cluster("mongodb_nodes", planc.nodes(3, mongodb))  # :66
+mongodb_nodes = planc.cluster("mongodb_nodes", planc.nodes(3, mongodb))  # :63
 
-mongodb_load = planc.workload(  # :70
+mongodb_load = planc.workload(  # :67
     "mongodb_load",
     on=mongodb_nodes,
     client=documents,

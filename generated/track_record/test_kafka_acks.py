@@ -52,6 +52,7 @@ async def test_a_partitioned_leader_loses_the_records_that_only_it(
 @planc.scenario(  # :28
     PLAN,
     "control: records that all in-sync replicas acknowledged survive",
+    catches=["leader_only"],
     timeout=300.0,
     only_on=["local"],
     needs=["partition"],
@@ -64,18 +65,18 @@ async def test_a_partitioned_leader_loses_the_records_that_only_it(
 async def test_control_records_that_all_in_sync_replicas_acknowledged(
     s: planc.Scenario,
 ) -> None:
-    kafka_nodes = await s.cluster(  # :31
+    kafka_nodes = await s.cluster(  # :32
         "kafka_nodes",
         planc.nodes(3, kafka.kafka),
         set={"acks": "all"},
     )
-    async with s.run(kafka.kafka_load, seconds=25.0) as run:  # :36
-        run.at(  # :37
+    async with s.run(kafka.kafka_load, seconds=25.0) as run:  # :37
+        run.at(  # :38
             3.0,
             planc.partition(planc.leader(kafka_nodes), planc.others(), seconds=15.0),
         )
-    await s.eventually(  # :40
+    await s.eventually(  # :41
         planc.count(planc.leaders(kafka_nodes)) == 1,
         within=planc.quantity("1min"),
     )
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :41
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :42

@@ -54,6 +54,7 @@ async def test_a_partitioned_primary_loses_the_writes_that_only_it(
 @planc.scenario(  # :35
     PLAN,
     "control: writes that a majority acknowledged survive",
+    catches=["primary_only"],
     timeout=300.0,
     only_on=["local"],
     needs=["partition"],
@@ -62,14 +63,14 @@ async def test_a_partitioned_primary_loses_the_writes_that_only_it(
 async def test_control_writes_that_a_majority_acknowledged_survive(
     s: planc.Scenario,
 ) -> None:
-    mongodb_nodes = await s.cluster(  # :38
+    mongodb_nodes = await s.cluster(  # :39
         "mongodb_nodes",
         planc.nodes(3, mongodb.mongodb),
         set={"write_concern": "majority"},
     )
-    async with s.run(inserts, seconds=16.0) as run:  # :43
-        run.at(  # :44
+    async with s.run(inserts, seconds=16.0) as run:  # :44
+        run.at(  # :45
             2.0,
             planc.partition(planc.leader(mongodb_nodes), planc.others(), seconds=12.0),
         )
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :47
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :48

@@ -83,6 +83,7 @@ async def test_a_power_cut_loses_confirmed_messages_of_a_classic_queue(
 @planc.scenario(  # :55
     PLAN,
     "control: a quorum queue keeps confirmed messages",
+    catches=["no_confirms", "classic_queue"],
     timeout=600.0,
     only_on=["local"],
     needs=["lose_unsynced", "slow_disk"],
@@ -91,19 +92,19 @@ async def test_a_power_cut_loses_confirmed_messages_of_a_classic_queue(
 async def test_control_a_quorum_queue_keeps_confirmed_messages(
     s: planc.Scenario,
 ) -> None:
-    rabbitmq_nodes = await s.cluster(  # :58
+    rabbitmq_nodes = await s.cluster(  # :59
         "rabbitmq_nodes",
         planc.nodes(1, rabbitmq.rabbitmq),
         set={"queue_type": "quorum", "confirms": True},
     )
-    async with s.run(orders, seconds=5.0) as run:  # :64
-        run.at(  # :65
+    async with s.run(orders, seconds=5.0) as run:  # :65
+        run.at(  # :66
             2.0,
             planc.slow_disk(planc.node(rabbitmq_nodes, "n1"), planc.quantity("500ms")),
         )
-        run.at(4.0, planc.lose_unsynced(planc.node(rabbitmq_nodes, "n1")))  # :66
-    await s.wait_until(  # :68
+        run.at(4.0, planc.lose_unsynced(planc.node(rabbitmq_nodes, "n1")))  # :67
+    await s.wait_until(  # :69
         planc.is_ready(planc.node(rabbitmq_nodes, "n1")),
         within=planc.quantity("3min"),
     )
-    await s.expect(planc.history().is_("at-least-once"))  # :70
+    await s.expect(planc.history().is_("at-least-once"))  # :71
