@@ -11,7 +11,6 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.controls.controller import Controller
-from planc_runtime.engine.monitor.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.monitor.monitors import Monitors
 from planc_runtime.engine.monitor.restart_supervisor import RestartSupervisor
 from planc_runtime.engine.nodes.template_rendering import number
@@ -28,6 +27,7 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.engine.statements.abort_monitor import AbortMonitor
 from planc_runtime.engine.statements.interpreter import Interpreter
+from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.verdicts.crash_loops import CrashLoops
 from planc_runtime.engine.verdicts.hand_back_check import check_hand_back

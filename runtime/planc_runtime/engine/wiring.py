@@ -24,7 +24,6 @@ from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
 from planc_runtime.engine.loads.runner import LoadRunner
 from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
-from planc_runtime.engine.monitor.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.monitor.monitors import Monitors
 from planc_runtime.engine.monitor.node_value_readers import ValueReaders
 from planc_runtime.engine.monitor.resource_gauges import ResourceGauges
@@ -62,6 +61,7 @@ from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
 from planc_runtime.engine.statements.abort_monitor import AbortMonitor
 from planc_runtime.engine.statements.backlog_drain import BacklogDrain
 from planc_runtime.engine.statements.interpreter import Interpreter
+from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.statements.run_block import BlockRunner
 from planc_runtime.engine.statements.search_loop_factory import Searches
 from planc_runtime.engine.statements.step_runner import StepRunner

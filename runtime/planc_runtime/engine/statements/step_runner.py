@@ -12,12 +12,12 @@ from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.calls.unsent_call_detection import why_unsent
 from planc_runtime.engine.clients.not_found_tracker import is_not_found
-from planc_runtime.engine.monitor.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.nodes.template_rendering import number, render_template
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
 from planc_runtime.engine.verdicts.expectation_kinds import compares_data, concern_of, is_invariant
