@@ -139,9 +139,9 @@ class BudgetMeter:
         return account.overdraft > account.limit
 
     def _report(self, account: Account, lines: Counter[tuple[str, str]]) -> OverBudget:
-        overdraft = Overdraft(
-            account.name, account.limit, account.since, account.settled, lines.copy()
-        )
+        # A run that is interrupted has not reached the limit, so it reports its own overdraft.
+        amount = min(account.limit, account.overdraft)
+        overdraft = Overdraft(account.name, amount, account.since, account.settled, lines.copy())
         return over_budget(overdraft, self._loop.network.messages)
 
     def _usage(self) -> Usage:

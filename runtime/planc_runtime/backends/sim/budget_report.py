@@ -39,7 +39,7 @@ class Usage(NamedTuple):
 
 class Overdraft(NamedTuple):
     resource: str
-    limit: float
+    amount: float
     start: Usage
     end: Usage
     lines: Counter[tuple[str, str]]
@@ -47,7 +47,7 @@ class Overdraft(NamedTuple):
 
 
 def over_budget(overdraft: Overdraft, log: MessageLog) -> OverBudget:
-    resource, limit, start, end, lines = overdraft
+    resource, amount, start, end, lines = overdraft
     setting, description = _LIMITS[resource]
     packets = end.packets - start.packets
     is_storm = packets >= max(100, (end.events - start.events) / _EVENTS_PER_PACKET)
@@ -56,7 +56,7 @@ def over_budget(overdraft: Overdraft, log: MessageLog) -> OverBudget:
     if f"{start.now:.3f}" != f"{end.now:.3f}":
         period = f"between {start.now:.3f} s and {end.now:.3f} s"
     busiest = _busiest_lines(lines)
-    message = f"{kind}: {description.format(limit)} {period}"
+    message = f"{kind}: {description.format(round(amount, 2))} {period}"
     evidence, node, line = [], "", ""
     if busiest:
         _, nodes, line = busiest[0]

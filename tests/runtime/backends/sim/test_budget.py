@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from planc_runtime.backends.sim import watchdog
+from planc_runtime.backends.sim.budget_meter import BudgetMeter
 from planc_runtime.backends.sim.halt_errors import Stalled
 from planc_runtime.errors import NotSupported, OverBudget
 from planc_vocabulary.run_budget import RunBudget
@@ -87,6 +88,15 @@ def test_endless_computation_is_reported_with_its_line(
     error = exceed(stage, program(spin + start))
     assert (error.data["kind"], error.data["limit"]) == ("livelock", "cpu")
     assert "program.py:4  for _ in range(n)" in error.message
+
+
+def test_a_suspected_livelock_reports_the_cpu_time_that_it_used(stage: Any) -> None:
+    async def scenario() -> str:
+        meter = BudgetMeter(asyncio.get_running_loop(), RunBudget())
+        assert meter.charge(3.0, 0.0, ("n1", "node.py:7")) is None
+        return meter.suspicion().message
+
+    assert "the nodes used 3 s of CPU time more than their allowance" in stage.run(scenario)
 
 
 @pytest.mark.parametrize("pause", ["pass", "await asyncio.sleep(1e-3)"])
