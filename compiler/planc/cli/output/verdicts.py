@@ -69,8 +69,8 @@ def show_unavailable(console: Console, outcomes: Sequence[ScenarioResult], backe
     _print(console, headline, 2, "bold yellow")
     for reason, number in reasons.most_common(REMARKS):
         _print(console, f"  {number} skipped: {reason}", 4, "yellow")
-    advice = f"`planc check --on {backend}` predicts this; `--fail-on-unavailable` fails such a run"
-    _print(console, f"  {advice}", 4, "yellow")
+    advice = f"`planc check --on {backend}` predicts most such skips"
+    _print(console, f"  {advice}; `--fail-on-unavailable` fails such a run", 4, "yellow")
 
 
 def _first_line(text: str) -> str:
