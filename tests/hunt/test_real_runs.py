@@ -117,6 +117,17 @@ def test_each_way_to_fail_is_a_violation_and_nothing_else_passes(write) -> None:
                 assert result.timeline[1].endswith("restart db for 100ms")
 
 
+def test_a_finding_shows_the_log_lines_near_its_violation(write, planc: Planc) -> None:
+    write('invariant expect db.status.fresh or db.name == "started"')
+    done = planc("hunt", "--runs", "3", "--seed", "1", "-n", "1", "--first")
+    assert done.status == 1, done.out
+    [path] = findings()
+    for text in (done.out, path.read_text().partition("\nplan ")[0]):
+        heading, _, lines = text.partition("nearest to the violation that mention started:")
+        assert "restart db" in heading
+        assert "db:2  started" in lines
+
+
 @pytest.mark.parametrize(
     ("field", "words"),
     [("warm", "it was true after 2.1 s"), ("fresh", "still not true after 20.5 s")],

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
+from pathlib import Path
 
 from planc.runner.pytest_supervisor import KILL_AFTER_STOPS, PytestSession, SilentObserver
 from planc.runner.result import RunProgress
@@ -20,11 +21,20 @@ def never(seconds: float) -> bool:
     return False
 
 
+def seconds_waiting_for_cpu(pid: int | None) -> float:
+    """Return how long a process was runnable without running, or 0 if the host does not say."""
+    try:
+        return int(Path(f"/proc/{pid}/schedstat").read_text().split()[1]) / 1e9
+    except (OSError, ValueError, IndexError):
+        return 0.0
+
+
 class RunWatchdog(SilentObserver):
     def __init__(self, cancel: Cancel, backend: str) -> None:
         self.session: PytestSession | None = None
         self._cancel = cancel
         self._grace = _SIM_GRACE if backend == "sim" else _REAL_GRACE
+        self._is_simulated = backend == "sim"
         self._started: float | None = None
         self._interrupted: float | None = None
 
@@ -33,7 +43,11 @@ class RunWatchdog(SilentObserver):
         assert session is not None
         # The time that a run has waited for its turn does not count.
         self._started = self._started or now
-        if not session.stops and self._cancel(now - self._started):
+        seconds = now - self._started
+        if self._is_simulated:
+            # A simulated run that a busy host slows down is not unresponsive.
+            seconds = max(0.0, seconds - seconds_waiting_for_cpu(session.pid))
+        if not session.stops and self._cancel(seconds):
             session.stop()
         if session.stops:
             self._interrupted = self._interrupted or now

@@ -68,6 +68,10 @@ class PytestSession:
         self._terminal = terminal
         self._process: Process | None = None
 
+    @property
+    def pid(self) -> int | None:
+        return None if self._process is None else self._process.pid
+
     def run(self) -> RunResult:
         """Run until the process has exited. Raises UsageError if the reports are not writable."""
         start_time = time.monotonic()
