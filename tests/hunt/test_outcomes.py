@@ -15,7 +15,7 @@ from planc.hunt.overview import overview_lines
 from planc.hunt.plan_printer import print_plan
 from planc.hunt.search import Search
 from planc.hunt.stats import HuntStats, RunPurpose
-from planc.hunt.summary import exit_status
+from planc.hunt.summary import exit_status, summary_lines
 from planc.hunt.time_budget import Budget
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
 from planc.hunt.trial_executor import compile_plan
@@ -324,3 +324,16 @@ def test_plain_random_schedules_compile_and_keep_the_limit() -> None:
     for trial in trials[:4]:
         plan = PlanFile("plans/trial.plan", print_plan(trial))
         compile_plan(Project.find(), plan, Path("test_it.py").absolute())
+
+
+def test_a_hunt_spends_no_schedule_on_a_fault_that_the_backend_lacks() -> None:
+    executor = Executor(lambda _: PASSED)
+    executor.backend = "kubernetes"
+    stats = hunt(executor, 30)
+    faults = (each.statements[0] for trial in executor.trials for each in trial.schedule)
+    kinds = {getattr(each, "kind", None) for each in faults}
+    assert "pause" in kinds
+    assert not kinds & {"slow_disk", "skew", "lose_unsynced"}
+    summary = "\n".join(summary_lines(stats, stats.coverage, load()))
+    assert "not injected: slow disk: the backend `kubernetes` lacks it" in summary
+    assert "simulated" not in summary

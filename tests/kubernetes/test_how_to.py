@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import os
-import re
 from pathlib import Path
 
 import pytest
@@ -53,5 +52,6 @@ def test_a_hunt_runs_its_schedules_in_one_runner_pod(
 
     assert outcome.status == 0, outcome.output
     assert outcome.output.count("the runner pod is in") == 1
-    # A schedule with a fault that the backend lacks counts as a calibration.
-    assert re.search(r"^[12] schedules?, .*\nnothing was found", outcome.output, re.MULTILINE)
+    assert "2 schedules" in outcome.output
+    assert "not injected: slow disk: the backend `kubernetes` lacks it" in outcome.output
+    assert "simulated" not in outcome.output

@@ -17,7 +17,8 @@ from planc.runner.kubernetes.remote_session import RemoteSession
 from planc.runner.request import RunRequest
 from planc_runtime.errors import CannotRun
 from planc_runtime.kubernetes import resources as r
-from planc_runtime.kubernetes.credentials import context_credentials
+from planc_runtime.kubernetes.client import Client
+from planc_runtime.kubernetes.credentials import Credentials, context_credentials
 from planc_runtime.kubernetes.permissions import PERMISSIONS
 from planc_runtime.kubernetes.settings import OPT_IN_LABEL, SETTINGS_VARIABLE, RunSettings
 from support.fake_kubernetes import NAMESPACE, with_server
@@ -190,3 +191,41 @@ async def test_each_option_reaches_the_runner(server, client, project, monkeypat
     session.exit(0)
     assert (fields["environment"]["PASSED"], fields["secret_variables"]) == (TOKEN, ["PASSED"])
     assert "KEPT" not in fields["environment"]
+
+
+@pytest.mark.parametrize(
+    ("pods", "refusal"),
+    [
+        ('nodes 2 of web\nstatefulset "web"', ""),
+        ('nodes 2 of web\nstatefulset "wbe"', "the release has no statefulset wbe"),
+        ('nodes 2 of web\ndeployment "web"', "the release has no deployment web"),
+        ('nodes 3 of web\nstatefulset "web"', "the statefulset web has 2 replicas"),
+    ],
+)
+@with_server
+async def test_a_dry_run_compares_a_cluster_with_its_manifests(
+    server, client, project, capsys, monkeypatch, pods, refusal
+):
+    async def resource_of(*_):
+        return r.STATEFUL_SETS
+
+    async def from_context(*_):
+        return Client(Credentials(server.url), NAMESPACE)
+
+    monkeypatch.setattr(Client, "resource_of", resource_of)
+    monkeypatch.setattr(Client, "from_context", from_context)
+    spec = {"replicas": 2, "template": {"spec": {"containers": [{"name": "web"}]}}}
+    workload = {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "web"}}
+    (project / "web.yaml").write_text(json.dumps({**workload, "spec": spec}))
+    plan = PLAN.replace('nodes 2 of web\n  selector "app=web"', f'{pods}\nmanifests "web.yaml"')
+    (project / "plans/p.plan").write_text(plan.replace("drain node of n1 for 1s", "evict n1"))
+    status = await asyncio.to_thread(main, ["run", "--on", "kubernetes", *TARGET, "--dry-run"])
+    output = capsys.readouterr().out
+    assert (status, "nothing was refused" in output) == (int(bool(refusal)), not refusal)
+    assert refusal in output
+
+
+def test_the_image_needs_the_extra(project, capsys, monkeypatch):
+    monkeypatch.setattr("importlib.util.find_spec", lambda name: None)
+    assert main(["kubernetes", "image", "--image", "i:1"]) == 2
+    assert "pip install 'planc[kubernetes]'" in capsys.readouterr().err

@@ -29,6 +29,7 @@ from planc.hunt.time_budget import Budget
 from planc.hunt.trial_executor import TrialExecutor, local_executor
 from planc.hunt.trial_result import RUN_ENDS
 from planc.hunt.unresolved_schedules import UnresolvedSchedules
+from planc.hunt.unsupported_faults import unsupported_kinds
 from planc.project.project import Project
 from planc.runner.pytest_supervisor import on_stop_signal
 
@@ -93,7 +94,7 @@ class Hunt:
         selected = {base.location for base in self.bases}
         for location in (base.location for base in bases if base.location not in selected):
             unused[location] = f"its services do not have the planted bug `{request.planted_bug}`"
-        self.overview = list(overview_lines(self.bases, unused))
+        self.overview = list(overview_lines(self.bases, unused, unsupported_kinds(request.backend)))
         self._ranges = list(parse_ranges(project.config.hunt.get("vary", {}), self.bases))
 
     def run(self, observer: HuntObserver) -> HuntResult:

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.fault_model import DOWN_KINDS, FaultModel
@@ -10,7 +11,9 @@ from planc.hunt.unclaimed_faults import DESCRIPTIONS
 from planc_vocabulary.hunt_faults import DELAY_KINDS, GENERATED_KINDS
 
 
-def overview_lines(bases: Sequence[BaseScenario], unused: Mapping[str, str]) -> Iterator[str]:
+def overview_lines(
+    bases: Sequence[BaseScenario], unused: Mapping[str, str], unsupported: Collection[str] = ()
+) -> Iterator[str]:
     """`unused` holds the scenarios that are no base scenario, each with the reason."""
     # The cases of one scenario differ only in their values.
     distinct = {base.location: base for base in reversed(bases)}
@@ -22,7 +25,11 @@ def overview_lines(bases: Sequence[BaseScenario], unused: Mapping[str, str]) -> 
     for location, reason in unused.items():
         yield f"{location}: not used: {reason}"
     yield "every run also checks that it ends, and that no node exits unless it is `mortal`"
-    models = (model for base in bases for model in base.fault_models)
+    models = (
+        replace(model, unclaimed=model.unclaimed.difference(unsupported))
+        for base in bases
+        for model in base.fault_models
+    )
     yield from dict.fromkeys(map(_describe_faults, models))
     notes = [note for base in bases for note in base.notes]
     if any(not note.is_checked or note.reason == "a guess" for note in notes):

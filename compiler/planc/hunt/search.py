@@ -33,9 +33,8 @@ from planc.hunt.trial_result import (
 )
 from planc.hunt.unclaimed_faults import unclaimed_kinds
 from planc.hunt.unresolved_schedules import UnresolvedSchedules
+from planc.hunt.unsupported_faults import unsupported_kinds
 from planc.syntax import nodes as n
-from planc_vocabulary.faults import HOOKED_FAULTS
-from planc_vocabulary.hunt_faults import GENERATED_KINDS
 
 _ANY_NODE_WEIGHT = 3
 """The relative weight of a base scenario whose clients call any node."""
@@ -59,13 +58,14 @@ class Search:
     ) -> None:
         deterministic = executor.backend == "sim"
         self.budget = budget or Budget(deterministic=deterministic)
-        self.stats = HuntStats(started=self.budget.started)
+        self.stats = HuntStats(started=self.budget.started, is_simulated=deterministic)
         self.generator = TrialGenerator(planted_bug, ranges, self._calibrate, deterministic)
-        if executor.backend == "external":
-            # It lacks most faults, and a run for each of them would use up a short hunt.
-            reason = "the backend `external` has only the faults that hooks define"
-            self.generator.unsupported.update(GENERATED_KINDS.difference(HOOKED_FAULTS))
-            self.stats.unsupported.update(dict.fromkeys(sorted(self.generator.unsupported), reason))
+        # A run for each fault that the backend lacks would use up a short hunt.
+        lacking = unsupported_kinds(executor.backend)
+        self.generator.unsupported.update(lacking)
+        models = [model for base in bases for model in base.fault_models]
+        wanted = {kind for model in models for kind in model.usable_kinds | model.unclaimed}
+        self.stats.unsupported.update({k: why for k, why in lacking.items() if k in wanted})
         self._unresolved = unresolved or UnresolvedSchedules()
         confirmer = Confirmer(self._replay, store, deterministic, self._has_time)
         self._triage = Triage(confirmer, self.stats, self._unresolved)

@@ -28,6 +28,8 @@ class HuntStats:
     verdicts: Counter[str] = field(default_factory=Counter)
     """The number of runs by verdict, for all purposes."""
     simulated_seconds: float = 0.0
+    is_simulated: bool = True
+    """False if the scenarios ran in real time."""
     purposes: Counter[RunPurpose] = field(default_factory=Counter)
     started: float = field(default_factory=time.monotonic)
     findings: list[Finding] = field(default_factory=list)

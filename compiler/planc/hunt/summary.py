@@ -43,7 +43,7 @@ def progress_line(stats: HuntStats) -> str:
         plural(stats.purposes[RunPurpose.SCHEDULE], "schedule"),
         plural(stats.purposes[RunPurpose.REPLAY], "replay"),
         plural(calibrations, "calibration") if calibrations else "",
-        f"{simulated} simulated",
+        f"{simulated} {'simulated' if stats.is_simulated else 'in scenarios'}",
         f"{stats.runs * 60 / max(now - stats.started, 1.0):.0f} runs/min",
         f"{plural(new_states, 'new state')} in the last minute",
         plural(len(stats.findings), "finding"),
@@ -59,8 +59,9 @@ def summary_lines(
     models = [model for base in bases for model in base.fault_models]
     kinds_by_role: dict[str, frozenset[str]] = {}
     for model in models:
+        kinds = model.usable_kinds.difference(stats.unsupported)
         for role in model.roles:
-            kinds_by_role[role] = kinds_by_role.get(role, frozenset()) | model.usable_kinds
+            kinds_by_role[role] = kinds_by_role.get(role, frozenset()) | kinds
     if coverage.injections:
         yield from (f"not covered: {gap}" for gap in coverage.describe_gaps(kinds_by_role))
     for kind, reason in stats.unsupported.items():

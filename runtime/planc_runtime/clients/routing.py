@@ -102,7 +102,7 @@ class RoutedConnection:
         if not self.sticky:
             self._choose()
         endpoint = self._endpoints[self.at]
-        connection = self._fast_path.ready(endpoint)
+        connection = None if self._avoids(endpoint) else self._fast_path.ready(endpoint)
         if connection is None:
             self._chosen = True
             return None
@@ -128,20 +128,26 @@ class RoutedConnection:
             reply = self._fast_path.interpret(response, operation_spec, scope)
         if reply is None:
             self._fast_path.resume(response)
-            observer.defer(self._try_nodes(operation_spec, scope, deadline))
+            observer.defer(self._try_nodes(operation_spec, scope, deadline, sent=True))
         else:
             reply.node = self._endpoints[self.at].node
             observer.ended(reply)
 
     async def _try_nodes(
-        self, operation_spec: OperationSpec, scope: Scope, deadline: float
+        self, operation_spec: OperationSpec, scope: Scope, deadline: float, *, sent: bool = False
     ) -> Reply:
-        """Try one node after another while the failures are definite."""
-        last = Reply(Outcome.FAIL, error="no node to ask")
+        """Try one node after another while the failures are definite.
+
+        With `sent`, the fast path has already sent the request to the current node.
+        """
+        last = Reply(Outcome.FAIL, error="no primary")
         login_failure: Reply | None = None
         for tries in range(1, 1_000_000):
             endpoint = self._endpoints[self.at]
-            last, can_retry = await self._try_node(endpoint, operation_spec, scope, deadline)
+            if self._avoids(endpoint) and not (sent and tries == 1):
+                can_retry = True
+            else:
+                last, can_retry = await self._try_node(endpoint, operation_spec, scope, deadline)
             if (last.error or "").startswith("no token:"):
                 login_failure = last
             elif login_failure and last.outcome is Outcome.FAIL and last.error in _UNREACHED:
@@ -198,6 +204,12 @@ class RoutedConnection:
             self._spec.route != "each"
             and reply.outcome is Outcome.FAIL
             and reply.fields.get("status") in MISDIRECTED
+        )
+
+    def _avoids(self, endpoint: Endpoint) -> bool:
+        """Return whether a node is a replica that would serve a read instead of redirecting it."""
+        return (
+            endpoint.is_replica is not None and len(self._endpoints) > 1 and endpoint.is_replica()
         )
 
     def _choose(self) -> None:

@@ -44,6 +44,8 @@ class Endpoint:
     """The values of the service's parameters."""
     command: tuple[str, ...] = field(default=(), compare=False, repr=False)
     """The command line that the plan or the Compose file gives the node."""
+    is_replica: Callable[[], bool] | None = field(default=None, compare=False, repr=False)
+    """Returns whether the node was last seen as a replica. None if the client may use replicas."""
 
     @property
     def scheme(self) -> str:

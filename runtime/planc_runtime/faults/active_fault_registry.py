@@ -3,16 +3,20 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Collection, Coroutine, Sequence
+from collections.abc import Awaitable, Callable, Collection, Coroutine, Sequence
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
 from planc_runtime.errors import CannotRun, PlancError
+from planc_runtime.faults.handle import PendingHandle
 from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
 from planc_runtime.faults.link_faults_for_new_clients import ExtendableHandle
 from planc_runtime.history.verdict import FaultWindow
 from planc_runtime.interfaces.backend import FaultHandle
-from planc_runtime.interfaces.fault_evidence import InjectionStatus, sum_effects
+from planc_runtime.interfaces.fault_evidence import (
+    InjectionStatus,
+    sum_effects,
+)
 from planc_runtime.interfaces.timed_fault_handle import TimedFaultHandle
 from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.location import SourceLocation
@@ -99,6 +103,28 @@ class ActiveFaults:
         injected.since = min(starts, default=self._topology.world.now())
         _update_evidence(injected)
         return self._register(injected)
+
+    async def enter_while_applying(
+        self,
+        fault: Fault,
+        nodes: Sequence[FaultTarget],
+        applying: Awaitable[Sequence[FaultHandle]],
+        since: float,
+    ) -> ActiveFault:
+        """Record a fault that takes effect long before it is verified, and wait for its evidence.
+
+        Healing it in the meantime also waits until it has been applied.
+        """
+        pending = PendingHandle(asyncio.ensure_future(applying))
+        injected = self.enter(fault, nodes, [pending], since)
+        try:
+            injected.handles = await pending.applying
+        except Exception:
+            await self.heal(injected)
+            raise
+        injected.since = self._topology.world.now()
+        _update_evidence(injected)
+        return injected
 
     def miss(self, fault: Fault, why: str) -> ActiveFault:
         """Record a fault that found no target."""

@@ -1,10 +1,18 @@
-"""Handle for an injected fault, which holds its evidence and heals it through a callback."""
+"""Handles for injected faults, which hold their evidence and heal them."""
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+import asyncio
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import dataclass
 
-from planc_runtime.interfaces.fault_evidence import Evidence, skipped
+from planc_runtime.interfaces.backend import FaultHandle
+from planc_runtime.interfaces.fault_evidence import (
+    Evidence,
+    combine_evidence,
+    indeterminate,
+    skipped,
+)
 
 
 class CallbackHandle:
@@ -28,3 +36,24 @@ class CallbackHandle:
             if heal_function is not None
             else skipped("there was nothing to heal")
         )
+
+
+@dataclass(frozen=True, slots=True)
+class PendingHandle:
+    """A `FaultHandle` that replaces the handles of a fault while it is being applied."""
+
+    applying: asyncio.Future[Sequence[FaultHandle]]
+
+    @property
+    def evidence(self) -> Evidence:
+        if self.applying.done() and (self.applying.cancelled() or self.applying.exception()):
+            return skipped("it could not be applied")
+        return indeterminate("it was requested")
+
+    async def heal(self) -> Evidence:
+        await asyncio.wait([self.applying])
+        if self.applying.cancelled() or self.applying.exception():
+            return self.evidence
+        healing = [asyncio.ensure_future(each.heal()) for each in self.applying.result()]
+        await asyncio.gather(*healing, return_exceptions=True)
+        return combine_evidence([each.result() for each in healing])

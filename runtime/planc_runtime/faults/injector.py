@@ -24,6 +24,7 @@ from planc_runtime.faults.fault_kind_dispatch import apply_fault
 from planc_runtime.faults.handle import CallbackHandle
 from planc_runtime.faults.hook_faults import has_no_undo
 from planc_runtime.faults.interfaces import Evaluator, FaultTarget, FaultTopology, Upgrades
+from planc_runtime.faults.pod_faults import KINDS as POD_FAULTS
 from planc_runtime.faults.pod_faults import with_colocated
 from planc_runtime.faults.process_faults import UP, on_each, start
 from planc_runtime.faults.statement_completion_tracker import (
@@ -42,6 +43,7 @@ from planc_runtime.faults.target_resolver import (
 )
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import installed
+from planc_runtime.interfaces.targets import ManagesPods
 from planc_runtime.plan.actions import (
     Action,
     Fault,
@@ -348,11 +350,17 @@ class FaultInjector:
         since = self._context.now()
         if fault.kind == "drain":
             targets = with_colocated(targets, self._topology)
+        applying: Awaitable[Sequence[FaultHandle]]
         if fault.kind == "start":
-            handles = await self._start(targets)
+            applying = self._start(targets)
         else:
-            handles = await apply_fault(fault, targets, self._topology, rng)
-        injected = self._faults.enter(fault, _recorded_targets(fault, targets), handles, since)
+            applying = apply_fault(fault, targets, self._topology, rng)
+        if fault.kind in POD_FAULTS and isinstance(self._topology.world, ManagesPods):
+            # A pod stops serving when its removal is requested, and is gone only much later.
+            injected = await self._faults.enter_while_applying(fault, targets.all, applying, since)
+        else:
+            handles = await applying
+            injected = self._faults.enter(fault, _recorded_targets(fault, targets), handles, since)
         if not _is_permanent(fault):
             self.injected.append(injected)
         # A client may have appeared while the fault was being applied.

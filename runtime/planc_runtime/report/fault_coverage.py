@@ -17,7 +17,7 @@ from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 NO_ROLE = "no known role"
 LINKS = "links"
 """The role that is shown for a fault without a target node."""
-GONE = ("down", "paused", "completed")
+GONE = ("down", "restarting", "paused", "completed")
 """The states whose columns come last in the table."""
 
 

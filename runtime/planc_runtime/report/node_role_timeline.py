@@ -19,6 +19,8 @@ from planc_vocabulary.faults import FAULTS
 ROUNDED = 1e-6
 """The tolerance in seconds between a time in the event log and the same time in a summary."""
 DOWN = "down"
+RESTARTING = "restarting"
+"""An orchestrator is restarting the node, which may already run."""
 PAUSED = "paused"
 COMPLETED = "completed"
 NOT_STARTED = "not started"
@@ -75,7 +77,8 @@ class Lane:
 
         A node that never had a role is simply running, and its first start does not end an outage.
         """
-        has_roles = any(s.role not in (DOWN, PAUSED, COMPLETED, UNKNOWN) for s in self.segments)
+        states = (DOWN, RESTARTING, PAUSED, COMPLETED, UNKNOWN)
+        has_roles = any(s.role not in states for s in self.segments)
         found = [
             replace(each, role=RUNNING) if each.role == UNKNOWN and not has_roles else each
             for each in self.segments
@@ -153,6 +156,8 @@ def _segments(
             down = "" if event.get("state") in ("running", "paused") else DOWN
             state = COMPLETED if event.get("completed") else down
             changes.append((at, "state", state, str(event.get("proof", ""))))
+        elif event.get("kind") == "restarting":
+            changes.append((at, "state", RESTARTING, "it may run before its start is reported"))
         elif event.get("kind") == "status":
             role = event.get("role") or ""
             changes.append((at, "role", str(role), _fields(event.get("fields"))))

@@ -11,7 +11,7 @@ from typing import Any
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.cycle_diagram import named
-from planc_runtime.report.node_role_timeline import UNKNOWN, ScenarioEvents
+from planc_runtime.report.node_role_timeline import DOWN, UNKNOWN, ScenarioEvents
 from planc_runtime.report.plain_text import in_short, seconds
 from planc_runtime.report.property_definitions import meaning
 from planc_runtime.results.summary import (
@@ -160,7 +160,9 @@ def _circumstances(
         return f"{client_label}: {culprit.get('text')} at {at:.3f} s"
     lane = scenario_events.lane(node)
     segment = lane.at(at) if lane else None
-    known = segment is not None and segment.role != UNKNOWN
+    # A start is recorded after it has happened, so a response outweighs the recorded state.
+    doubtful = (UNKNOWN, DOWN) if culprit.get("outcome") == "ok" else (UNKNOWN,)
+    known = segment is not None and segment.role not in doubtful
     role = f", which was {segment.role} at that time" if known and segment else ""
     around = list(_around(summary, node, at))
     text = f"{client_label} sent the request to {node} at {at:.3f} s{role}"

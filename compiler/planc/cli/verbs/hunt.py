@@ -73,7 +73,8 @@ def main(arguments: Sequence[str]) -> int:
     finally:
         progress.clear()
     if corpus is not None:
-        totals = f"{corpus.runs} runs, {corpus.simulated_seconds / 3600:.1f} h simulated"
+        unit = "h simulated" if result.stats.is_simulated else "h in scenarios"
+        totals = f"{corpus.runs} runs, {corpus.simulated_seconds / 3600:.1f} {unit}"
         print(f"{plural(corpus.hunts, 'hunt')} in {options.corpus}: {totals}")
     print(*summary_lines(result.stats, result.coverage, hunt.bases), sep="\n")
     if result.unresolved is not None:

@@ -84,10 +84,11 @@ def _require(options: argparse.Namespace, *names: str) -> None:
 
 
 def _image(options: argparse.Namespace) -> int:
+    _require(options, "image")
+    kubernetes_options.require_extra()
     from planc.runner_image.builder import build_image
     from planc.runner_image.packages import read_requirements
 
-    _require(options, "image")
     listed = [each for path in options.requirements for each in read_requirements(path)]
     programs = [*options.program, *(["helm"] if shutil.which("helm") else [])]
     packages = build_image(

@@ -19,7 +19,13 @@ from planc.runner.kubernetes.static_values import NotStatic, static_value
 from planc.runner.kubernetes.target import Target
 from planc_runtime.backends.kubernetes.manifests import render
 from planc_runtime.backends.kubernetes.pod_state import default_container
-from planc_runtime.backends.kubernetes.workloads import KINDS, selector_of, workload_of
+from planc_runtime.backends.kubernetes.workloads import (
+    KINDS,
+    Workload,
+    container_in,
+    selector_of,
+    workload_of,
+)
 from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.interfaces.targets import Release
 from planc_runtime.kubernetes import lease
@@ -192,6 +198,41 @@ class _Checker:
             )
             if accepted and not inside:
                 del self._result.checks[f"deploy {name}"]
+        if objects:
+            find = partial(self._find_workload, plan, cluster, objects)
+            try:
+                await self._check(f"find the pods of cluster {cluster.name}", find, key=cluster)
+            except NotStatic:
+                self._result.unchecked.append(f"the pods of cluster {cluster.name}")
+
+    async def _find_workload(self, plan: m.Plan, cluster: m.Cluster, objects: list[Object]) -> None:
+        """Compare a cluster with the workload in its release. Raises CannotRun or NotStatic."""
+        pods = cluster.pods
+        if pods is None or pods.form not in KINDS:
+            raise NotStatic
+        wanted = Workload(pods.form, str(static_value(pods.name, plan, cluster)))
+        workloads = {
+            Workload(each["kind"].lower(), each["metadata"].get("name", "")): each
+            for each in objects
+            if each["kind"].lower() in KINDS
+        }
+        if wanted not in workloads:
+            if not workloads and any(_is_custom(each) for each in objects):
+                raise NotStatic  # An operator may create the workload.
+            raise CannotRun(
+                f"the release has no {wanted}",
+                help=f"it has: {', '.join(map(str, workloads)) or 'none'}",
+            )
+        spec = workloads[wanted].get("spec") or {}
+        if pods.container is not None and "template" in spec:
+            container = str(static_value(pods.container, plan, cluster))
+            container_in(spec["template"], container, f"the {wanted}")
+        nodes, replicas = len(cluster.node_names), spec.get("replicas", 1)
+        if cluster.counted and replicas != nodes:
+            raise CannotRun(
+                f"the cluster has {nodes} nodes, but the {wanted} has {replicas} replicas",
+                help="make the number after `nodes` and the number of pods equal",
+            )
 
     def _release(self, plan: m.Plan, cluster: m.Cluster, declared: m.Release) -> Release:
         value = partial(static_value, plan=plan, cluster=cluster)
@@ -268,6 +309,11 @@ class _Checker:
             restart = {"spec": {"template": {"metadata": {"annotations": self._settings.labels}}}}
             roll_out = partial(patch, workload.resource, workload.name, restart)
             await self._check(f"roll out {workload}", roll_out)
+
+
+def _is_custom(body: Object) -> bool:
+    group = body["apiVersion"].rpartition("/")[0]
+    return "." in group and not group.endswith(".k8s.io")
 
 
 def _pod_of(workload: Object) -> Object:

@@ -74,6 +74,21 @@ class PodState:
         return loops or any(reason in obstacle for reason in _NO_IMAGE)
 
     @property
+    def missing_image(self) -> str:
+        """The first image that its node could not pull, or nothing."""
+        status = self.body.get("status") or {}
+        for each in (
+            *status.get("initContainerStatuses", []),
+            *status.get("containerStatuses", []),
+        ):
+            if each.get("state", {}).get("waiting", {}).get("reason") in (
+                *_NO_IMAGE,
+                "ErrImagePull",
+            ):
+                return str(each.get("image") or each["name"])
+        return ""
+
+    @property
     def container_spec(self) -> Object:
         containers = self.body.get("spec", {}).get("containers", [])
         return next((each for each in containers if each["name"] == self.container), {})

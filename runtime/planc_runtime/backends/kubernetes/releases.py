@@ -29,6 +29,7 @@ DEPLOY_TIMEOUT = 300.0
 ADOPT_TIMEOUT = 30.0
 HOPELESS_AFTER = 20.0
 """Seconds after which an error that only a change of the release can fix ends the wait."""
+_IMAGE_HELP = "check the image's name and tag, and that the nodes can pull it"
 
 
 @dataclass(eq=False, slots=True)
@@ -167,13 +168,13 @@ class Releases:
                 not count or any(each.hopeless for each in cluster.group.live())
             )
             if waited > limit or stuck:
-                reasons = [each.obstacle() for each in unusable()] or [
-                    f"{count} of its {wanted} pods exist"
-                ]
+                reasons = _obstacles(unusable()) or [f"{count} of its {wanted} pods exist"]
                 state = "is not healthy" if adopted else f"did not start within {waited:.0f} s"
                 raise CannotRun(
                     f"the cluster {cluster.target.cluster} {state}: {'; '.join(reasons)}",
-                    help=await self._warnings(cluster),
+                    help=_IMAGE_HELP
+                    if any(each.missing_image for each in unusable())
+                    else await self._warnings(cluster),
                 )
             with suppress(TimeoutError):
                 async with asyncio.timeout(1):
@@ -203,6 +204,17 @@ class Releases:
             )
         if other := next((n for n in self._tracker if self._tracker[n].uid == pod.uid), None):
             raise CannotRun(f"the pod {pod.pod} is already the node {other} of another cluster")
+
+
+def _obstacles(pods: list[PodState]) -> list[str]:
+    """Describe why pods are not ready. Each image that cannot be pulled is reported once."""
+    groups: dict[object, list[PodState]] = {}
+    for pod in pods:
+        groups.setdefault(pod.missing_image or pod.uid, []).append(pod)
+    return [
+        first.obstacle() + (f" (also {', '.join(e.pod for e in others)})" if others else "")
+        for first, *others in groups.values()
+    ]
 
 
 def _wrong_count(target: ClusterTarget, found: str) -> CannotRun:

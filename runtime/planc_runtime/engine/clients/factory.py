@@ -47,6 +47,7 @@ from planc_runtime.plan.requests import (
     Http,
     Line,
     ProtocolRequest,
+    Python,
     Query,
     Redis,
     Request,
@@ -144,12 +145,20 @@ class ClientFactory:
             tls_config = self.certificates.for_client(client, name) if secured else None
             place = node.name, node.host, port, node.ip6
             settings, kind = _settings(node), clients.Endpoint
+            if _needs_primary(client, node) and self._is_whole_cluster(client, node, nodes):
+                settings["is_replica"] = partial(_is_replica, node)
             if (link := node.placement.address_link) is not None:
                 settings["address_link"], kind = str(link), clients.MovingEndpoint
             found.append(kind(*place, leads, data, tls_config, **settings))
         if not found:
             raise CannotRun(f"no node has the port {client.port!r} of client {client.name!r}")
         return found
+
+    def _is_whole_cluster(
+        self, client: Client, node: ClusterNode, nodes: Sequence[ClusterNode]
+    ) -> bool:
+        """Return whether the client chooses among all nodes, and not among those a step names."""
+        return all(e in nodes for e in served_by(client, self.topology.nodes_of(node.cluster)))
 
     def endpoints_of(self, client: Client, cluster: str) -> list[Endpoint]:
         """Return the endpoints of a client in one cluster."""
@@ -284,6 +293,20 @@ def _program(service: Service) -> object:
     command = service.command.pieces[0] if isinstance(service.command, Text) else service.command
     first = command.split() if isinstance(command, str) else []
     return tuple(takewhile(lambda word: not word.startswith("-"), first)) or service.name
+
+
+def _needs_primary(client: Client, node: ClusterNode) -> bool:
+    """Return whether a client must avoid the replicas of a bundled Redis or SQL service.
+
+    They serve stale reads, whereas the followers of other services may forward or redirect them.
+    """
+    probe = node.service.status and node.service.status.request
+    is_bundled = isinstance(probe, Python) and probe.reference.startswith("planc_libraries.")
+    return is_bundled and client.route == "leader" and client.over in ("redis", "sql")
+
+
+def _is_replica(node: ClusterNode) -> bool:
+    return node.last_role == "follower"
 
 
 def _leads(node: ClusterNode) -> bool:

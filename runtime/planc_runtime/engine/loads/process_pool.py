@@ -1,7 +1,7 @@
 """Pool of forked processes that generate the load of one workload in parallel.
 
 Each process reports that it is ready, waits for the start signal, and returns its operations at the
-end. In between it receives only the current leaders and the time to stop.
+end. In between it receives only the current roles and the time to stop.
 """
 
 from __future__ import annotations
@@ -90,19 +90,21 @@ async def _coordinate(
         for channel in channels:
             channel.say(message)
 
-    async def publish_leaders() -> None:
+    async def publish_roles() -> None:
         published = None
         while True:
             leaders = {each.node for each in worker.endpoints if each.leads and each.leads()}
-            if leaders != published:
-                broadcast("leaders", published := leaders)
+            replicas = {e.node for e in worker.endpoints if e.is_replica and e.is_replica()}
+            if (leaders, replicas) != published:
+                published = leaders, replicas
+                broadcast("roles", leaders, replicas)
             await context.observed()
 
     if until is not None:
         until.add_done_callback(
             lambda done: None if done.cancelled() else broadcast("until", done.result())
         )
-    publisher = asyncio.create_task(publish_leaders())
+    publisher = asyncio.create_task(publish_roles())
     receivers = [
         asyncio.create_task(_receive(worker, channel, oplog, overload)) for channel in channels
     ]
@@ -151,8 +153,15 @@ async def _work(worker: LoadWorker, seconds: float | None, channel: Channel) -> 
     history, overload = History(), OverloadMonitor(worker.context.now)
     result = _WorkerResult(history.columns, worker.values, worker.processes, overload.spans)
     leaders: set[str] = set()
-    known = [replace(each, leads=partial(leaders.__contains__, each.node))
-             for each in worker.endpoints]  # fmt: skip
+    replicas: set[str] = set()
+    known = [
+        replace(
+            each,
+            leads=partial(leaders.__contains__, each.node),
+            is_replica=each.is_replica and partial(replicas.__contains__, each.node),
+        )
+        for each in worker.endpoints
+    ]
     start_signal, until = asyncio.Event(), asyncio.get_running_loop().create_future()
 
     async def drive() -> None:
@@ -165,9 +174,10 @@ async def _work(worker: LoadWorker, seconds: float | None, channel: Channel) -> 
     async def listen() -> None:
         while True:
             match await channel.hear():
-                case "leaders", nodes:
-                    leaders.clear()
-                    leaders.update(nodes)
+                case "roles", new_leaders, new_replicas:
+                    for nodes, new in ((leaders, new_leaders), (replicas, new_replicas)):
+                        nodes.clear()
+                        nodes.update(new)
                     start_signal.set()
                 case "until", moment:
                     until.set_result(moment)

@@ -125,6 +125,8 @@ class ClusterNode:
         """True if a control prevents it from restarting."""
         self._status: Any = UNKNOWN
         self._role: str | None = None
+        self.last_role: str | None = None
+        """The role in its last status, which is kept while the node is down or silent."""
         self.probe_error = ""
         """The reason why the last status probe failed."""
         self.has_reported = False
@@ -257,7 +259,7 @@ class ClusterNode:
         """Store a new status, and return whether it differs from the previous one."""
         self.probe_error, self.has_reported = "", True
         changed = self._status is UNKNOWN or status != self._status or role != self._role
-        self._status, self._role = status, role
+        self._status, self._role, self.last_role = status, role, role
         return changed
 
     def record_changes(self, now: float) -> None:
@@ -342,6 +344,9 @@ class ClusterNode:
         if self.starts and self.state not in (NodeState.RUNNING, NodeState.PAUSED):
             with contextlib.suppress(OSError):
                 self.logged_before = self.log.size()
+        if self.external and self.starts and self.state not in (_RUNNING, NodeState.PAUSED):
+            # Its orchestrator reports a start seconds after the program may have begun to serve.
+            self._listener.emit("restarting", node=self.name)
         evidence = await self.node.start(launch)
         if self.external and self.host != self.placement.address:
             self.switch_address(self.placement.address)

@@ -142,6 +142,10 @@ async def main() -> None:
     settings = RunSettings.from_environment()
     async with Client.in_cluster(settings.namespace) as client:
         await Supervisor(client, settings, Path(protocol.WORK)).run()
+        # The run has just deleted this pod. If kubelet's SIGTERM arrived after the event loop had
+        # restored the default action, the pod would end with the status `Error`.
+        asyncio.get_running_loop().remove_signal_handler(signal.SIGTERM)
+        signal.signal(signal.SIGTERM, signal.SIG_IGN)
 
 
 if __name__ == "__main__":

@@ -53,6 +53,7 @@ const CALM = new Set(["follower", "replica", "slave", "backup", "standby", "runn
 function roleClass(role) {
   if (role === "down" || role === "paused" || role === "unknown") return role;
   if (role === "completed") return role;
+  if (role === "restarting") return "unknown";
   if (role === "not started") return "not-started";
   if (STRONG.has(role)) return "leader";
   if (CALM.has(role)) return "follower";

@@ -13,6 +13,8 @@ from planc_runtime.backends.docker.image_process import image_process
 from planc_runtime.backends.kubernetes import manifests
 from planc_runtime.backends.kubernetes.deployer import Deployer, merge_patch, plant
 from planc_runtime.backends.kubernetes.image_nodes.container_spec import command_line
+from planc_runtime.backends.kubernetes.pod_state import PodState
+from planc_runtime.backends.kubernetes.releases import _obstacles
 from planc_runtime.errors import CannotRun, NotSupported
 from planc_runtime.interfaces.container import Container
 from planc_runtime.interfaces.node import Launch
@@ -117,3 +119,17 @@ def test_an_image_gets_the_same_command_line_as_on_docker(
     args = found.get("args") or (() if "command" in found else ("default",))
     expected = image_process(launch, Mock(), image, launch).argv
     assert (*found.get("command", entry_point), *args) == expected
+
+
+def test_an_image_that_cannot_be_pulled_is_reported_once() -> None:
+    def pod(name: str, reason: str) -> PodState:
+        waiting = {"reason": reason, "message": f"cannot pull app:1 for {name}"}
+        status = {"name": "app", "image": "app:1", "state": {"waiting": waiting}}
+        body = {"metadata": {"name": name, "uid": name}, "spec": {"containers": [{"name": "app"}]}}
+        return PodState.of({**body, "status": {"containerStatuses": [status]}})
+
+    pods = [pod("a", "ImagePullBackOff"), pod("b", "ErrImagePull"), pod("c", "CrashLoopBackOff")]
+    first, second = _obstacles(pods)
+
+    assert first.endswith("ImagePullBackOff: cannot pull app:1 for a (also b)")
+    assert "CrashLoopBackOff" in second

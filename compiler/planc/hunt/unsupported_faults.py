@@ -1,0 +1,18 @@
+"""The generated faults that a backend lacks on every host, according to its capability table."""
+
+from __future__ import annotations
+
+from planc.vocabulary.backends import BACKENDS
+from planc_vocabulary.faults import FAULTS
+from planc_vocabulary.hunt_faults import GENERATED_KINDS
+
+
+def unsupported_kinds(name: str) -> dict[str, str]:
+    """Return each kind with the reason. A hunt finds those of a plug-in by trying them."""
+    if (backend := BACKENDS.get(name)) is None:
+        return {}
+    return {
+        kind: f"the backend `{name}` lacks it: {backend.modes[0].support[needed].means}"
+        for kind in sorted(GENERATED_KINDS)
+        if (needed := FAULTS[kind].capability) not in backend.capabilities
+    }
