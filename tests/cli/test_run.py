@@ -335,6 +335,7 @@ def test_an_unknown_bug(project: Path, planc: Planc) -> None:
     done = planc("run", "--plant", "bug")
     assert done.status == 2
     assert "no scenario of these plans catches `bug`" in done.err
+    assert "add `catches bug` to a scenario" in done.err
 
 
 def test_an_error_takes_precedence_over_the_interrupt_that_it_caused() -> None:

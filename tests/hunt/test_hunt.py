@@ -169,6 +169,8 @@ def test_coverage_gaps_are_described(tmp_path: Path) -> None:
         "no leader was hit by lose unsynced",
         "no node had the role candidate",
     ]
+    alone = coverage.describe_gaps({"leader": kinds, "candidate": kinds}, only_node="n1")
+    assert list(alone) == ["n1 was not hit by lose unsynced"]
 
 
 def test_planc_yaml_restricts_the_fault_model(starter: Path, planc: Planc) -> None:

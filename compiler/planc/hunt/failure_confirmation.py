@@ -19,6 +19,9 @@ from planc.hunt.unclaimed_faults import unclaimed_needs
 
 Run = Callable[[Trial, PlanFile | None], TrialResult]
 """See `TrialExecutor.run`."""
+_TIMELINE_HEADING = (
+    "Times since the scenario began (the plan's `at` counts from the start of the load):"
+)
 REPLAYS = 10
 """On real servers, the replays measure how often a finding fails."""
 _SIM_REPLAYS = 3
@@ -111,7 +114,8 @@ class _Confirmation:
             notes = [f"It needs {needs}, which the plans do not claim to tolerate.", *notes]
         notes = [*notes, self._remark] if self._remark else notes
         path = self._store.reserve_path(trial, violation, draft)
-        details = (*result.timeline, *violation.evidence, *notes)
+        timeline = (_TIMELINE_HEADING, *result.timeline) if result.timeline else ()
+        details = (*timeline, *violation.evidence, *notes)
         return replace(
             self._store.format(trial, violation, path, details, catches=self._catches),
             result=replace(result, violations=self._consequences),

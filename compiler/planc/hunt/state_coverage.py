@@ -32,13 +32,20 @@ class StateCoverage:
         self.roles += other.roles
         self.states |= other.states
 
-    def describe_gaps(self, kinds_by_role: Mapping[str, frozenset[str]]) -> Iterator[str]:
-        """Yield the roles that were never observed, and the faults that never hit each role."""
+    def describe_gaps(
+        self, kinds_by_role: Mapping[str, frozenset[str]], only_node: str = ""
+    ) -> Iterator[str]:
+        """Yield the roles that were never observed, and the faults that never hit each role.
+
+        `only_node` names the node of a cluster of one, which cannot be expected in every role.
+        """
         for role, kinds in kinds_by_role.items():
             if not self.roles[role]:
-                yield f"no node had the role {role}"
+                if not only_node:
+                    yield f"no node had the role {role}"
             elif missed := sorted(kind for kind in kinds if not self.injections[kind, role]):
-                yield f"no {role} was hit by {', '.join(e.replace('_', ' ') for e in missed)}"
+                subject = f"{only_node} was not" if only_node else f"no {role} was"
+                yield f"{subject} hit by {', '.join(e.replace('_', ' ') for e in missed)}"
 
 
 def measure_coverage(events: Iterable[Event]) -> StateCoverage:

@@ -87,9 +87,11 @@ class Compiled:
     def require_plant(self, bug: str) -> None:
         """Raise UsageError if no scenario claims to catch this bug."""
         if bug not in self.bugs:
+            advice = f"add `catches {bug}` to a scenario that must fail when this bug is planted"
+            if self.bugs:
+                advice += f", or plant a bug that they catch: {', '.join(self.bugs)}"
             raise UsageError(
-                f"no scenario of these plans catches `{bug}`",
-                suggestion(bug, self.bugs, f"they catch: {', '.join(self.bugs) or 'nothing'}"),
+                f"no scenario of these plans catches `{bug}`", suggestion(bug, self.bugs, advice)
             )
 
 

@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.message_delivery import order_per_sender
 from planc_runtime.checkers.message_history_extraction import PUTS, TAKES, Channel
-from planc_runtime.checkers.operation_formatting import describe, plural, value_text
+from planc_runtime.checkers.operation_formatting import describe, plural, seconds, value_text
 from planc_runtime.checkers.subscriptions import (
     REGISTRATION,
     Subscription,
@@ -25,11 +25,13 @@ from planc_runtime.checkers.subscriptions import (
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.checkers.watches import watch_ordered
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
-from planc_runtime.history.operation_kinds import checked_operations, verb_of
+from planc_runtime.history.operation_kinds import SUBSCRIBERS, checked_operations, verb_of
 
 _WORST_FIRST = (Result.FAILED, Result.INCONCLUSIVE, Result.PASSED)
 _MAX_SHOWN = 50
 """The number of anomalies in a counterexample."""
+_MAX_DELIVERIES = 3
+"""The number of deliveries that are listed for one anomaly."""
 
 
 class _Anomaly(NamedTuple):
@@ -107,7 +109,7 @@ def _delivery(name: str, found: Sequence[Subscription], writes: Sequence[Write])
             name,
             f"{measured} of {total}",
             {o.index: o for each in shown for o in each.operations}.values(),
-            [f"{each.text}: {describe(o)}" for each in shown for o in each.operations],
+            [line for each in shown for line in _evidence(each)],
             culprits={each.operations[-1].index for each in shown},
             mark={"lost": "lost", "duplicated": "again"}.get("".join(counts), "wrong"),
             **data,
@@ -119,6 +121,20 @@ def _delivery(name: str, found: Sequence[Subscription], writes: Sequence[Write])
         reason = "no write was acknowledged during a subscription, so no delivery could be checked"
         return inconclusive(name, reason, **data)
     return passed(name, f"all {total} were delivered", **data)
+
+
+def _evidence(anomaly: _Anomaly) -> list[str]:
+    """State an anomaly once, followed by its writes and its first deliveries."""
+    if len(anomaly.operations) == 1:
+        return [f"{anomaly.text}: {describe(anomaly.operations[0])}"]
+    deliveries = [o for o in anomaly.operations if o.workload.endswith(SUBSCRIBERS)]
+    lines = [describe(o) for o in anomaly.operations if not o.workload.endswith(SUBSCRIBERS)]
+    for each in deliveries[:_MAX_DELIVERIES]:
+        source = f" by {each.node}" if each.node else ""
+        lines.append(f"delivered{source} at {seconds(each.invoked)} s")
+    if (more := len(deliveries) - _MAX_DELIVERIES) > 0:
+        lines.append(f"and {more:,} more, until {seconds(deliveries[-1].invoked)} s")
+    return [anomaly.text, *(f"  {line}" for line in lines)]
 
 
 def _lost(subscription: Subscription) -> Iterator[_Anomaly]:
@@ -142,7 +158,8 @@ def _surplus(subscription: Subscription, written: dict[object, Write]) -> Iterat
         received = f"{subscription} received {value_text(message)}"
         operations = [*(write.operation for write in writes), *deliveries]
         if possible:
-            yield _Anomaly("duplicated", f"{received} {len(deliveries)} times", operations)
+            text = f"{subscription} received {len(deliveries):,} copies of {value_text(message)}"
+            yield _Anomaly("duplicated", text, operations)
         elif writes:
             yield _Anomaly("unexpected", f"{received}, whose write had failed", operations)
         elif (other := written.get(message)) is not None:

@@ -350,6 +350,17 @@ class RecordsMessages(Protocol):
 
 
 @runtime_checkable
+class CountsDeliveries(Protocol):
+    """A world that charges the messages of subscribers to the budget of the run."""
+
+    def count_connection(self, subscriber: int) -> None:
+        """Record that a subscriber has connected, after which it may receive a backlog."""
+
+    def count_delivery(self, subscriber: int, node: str, message: Any) -> None:
+        """Record a delivery, and end the run if it exceeds the budget."""
+
+
+@runtime_checkable
 class ReportsListeners(Protocol):
     """A world that can list a node's listening sockets, which helps to explain a failed probe."""
 

@@ -94,3 +94,17 @@ CASES = {
 def test_exactly_once(case: str) -> None:
     operations, wanted = CASES[case]
     assert verdict("exactly-once", operations) == wanted
+
+
+def test_a_duplicate_is_stated_once_with_its_first_deliveries() -> None:
+    history = History()
+    for each in [*BEGIN, *(event("delivery", at, "a") for at in (3, 4, 5, 6)), END]:
+        history.end(history.begin(decode(encode(each))))
+    assert list(HISTORY_CHECKS["exactly-once"](history, options={}, budget=Budget()).evidence) == [
+        "subscriber 1 of k received 5 copies of a",
+        "  client 0 publish(k, a) from 2.000 to 2.100 s",
+        "  delivered at 2.050 s",
+        "  delivered at 3.000 s",
+        "  delivered at 4.000 s",
+        "  and 2 more, until 6.000 s",
+    ]

@@ -5,16 +5,18 @@ second and for each request that they receive, and the budget limits only the ov
 events and CPU time expire, so a storm that starts late is detected as quickly as an early one.
 
 The event loop charges events, which is deterministic. The watchdog's thread charges CPU time and
-memory. planc's own clients and checkers are never charged.
+memory. planc's own clients and checkers are never charged, but the messages that nodes deliver to
+subscribers are.
 """
 
 from __future__ import annotations
 
 from collections import Counter
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backends.sim.budget_report import Overdraft, Usage, over_budget
+from planc_runtime.backends.sim.delivery_costs import DeliveryCosts
 from planc_runtime.backends.sim.halt_errors import callback_line
 from planc_runtime.errors import OverBudget
 from planc_vocabulary.run_budget import RunBudget
@@ -29,6 +31,8 @@ INSTANT_FACTOR = 5
 """Events at one virtual instant, such as a bulk load, may exceed the budget by this factor."""
 COMPUTATION_SHARE = 0.1
 """The charged share of CPU time in long callbacks, such as imports and password hashes."""
+_EVENTS_PER_DELIVERY = 20
+"""The limit on deliveries is the limit on events divided by this."""
 _SCENARIO_REQUEST = 0.1
 """The weight of a request from the scenario's host. Most of those are status polls."""
 _START = Usage()
@@ -75,6 +79,9 @@ class BudgetMeter:
         """The samples by node and line since the account was last in balance."""
         self._lines: dict[str, Counter[tuple[str, str]]] = {"cpu": Counter(), "memory": Counter()}
         self._at_instant = 0
+        self.deliveries = DeliveryCosts(lambda: self._usage().requests)
+        self._flood = Account("deliveries", budget.events / _EVENTS_PER_DELIVERY, 1 / 5, 0)
+        self._flood_lines: Counter[tuple[str, str]] = Counter()
 
     @property
     def instant_limit(self) -> float:
@@ -93,8 +100,16 @@ class BudgetMeter:
         account.unsettled += STRIDE / INSTANT_FACTOR if self._at_instant > 10_000 else STRIDE
         if account.overdraft > account.limit / 2 and (place := callback_line(callback)):
             self._event_lines[place] += 1
+        if self._flood.overdraft > 0 and (place := callback_line(callback)):
+            self._flood_lines[place] += 1
         if self._is_exceeded(account, self._event_lines) and loop.halted is None:
             loop.halt(self._report(account, self._event_lines))
+
+    def deliver(self, subscriber: int, node: str, message: Any) -> None:
+        """Charge a message that a subscriber has received."""
+        self._flood.unsettled += self.deliveries.record(subscriber, node, message)
+        if self._loop.halted is None and self._is_exceeded(self._flood, self._flood_lines):
+            self._loop.halt(self._report(self._flood, self._flood_lines))
 
     def charge(self, seconds: float, mebibytes: float, place: tuple[str, str]) -> OverBudget | None:
         """Charge CPU time and memory to a node's line. Returns the error if over budget."""
@@ -133,7 +148,11 @@ class BudgetMeter:
     def _is_exceeded(self, account: Account, lines: Counter[tuple[str, str]]) -> bool:
         if account.unsettled < account.limit * _SETTLE_EVERY:
             return False
-        account.settle(self._usage())
+        usage = self._usage()
+        if account is self._flood:
+            # Time earns deliveries for each subscriber, and not for each node.
+            usage = usage._replace(nodes=self.deliveries.subscribers)
+        account.settle(usage)
         if account.overdraft <= 0:
             lines.clear()
         return account.overdraft > account.limit
@@ -142,7 +161,7 @@ class BudgetMeter:
         # A run that is interrupted has not reached the limit, so it reports its own overdraft.
         amount = min(account.limit, account.overdraft)
         overdraft = Overdraft(account.name, amount, account.since, account.settled, lines.copy())
-        return over_budget(overdraft, self._loop.network.messages)
+        return over_budget(overdraft, self._loop.network.messages, self.deliveries.latest)
 
     def _usage(self) -> Usage:
         network, scenario = self._loop.network, self._loop.controller.host.name
@@ -153,4 +172,5 @@ class BudgetMeter:
                 requests += count * (_SCENARIO_REQUEST if source == scenario else 1)
             elif target in nodes:
                 packets += count
-        return Usage(self._loop.now, max(len(nodes), 1), requests, packets, self.samples * STRIDE)
+        events, deliveries = self.samples * STRIDE, self.deliveries.total
+        return Usage(self._loop.now, max(len(nodes), 1), requests, packets, events, deliveries)

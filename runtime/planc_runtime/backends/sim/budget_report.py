@@ -18,6 +18,7 @@ _EVENTS_PER_PACKET = 50
 _NUMBER = re.compile(r"\d+")
 _LIMITS = {
     "events": ("events", "the nodes ran {:,.0f} events more than their allowance"),
+    "deliveries": ("events", "subscribers received {deliveries:,} messages"),
     "cpu": ("cpu-seconds", "the nodes used {:g} s of CPU time more than their allowance"),
     "callback": ("cpu-seconds", "one callback used {:g} s of CPU time and did not return"),
     "memory": ("memory-mib", "the nodes allocated {:,.0f} MiB more than their allowance"),
@@ -35,6 +36,8 @@ class Usage(NamedTuple):
     packets: int = 0
     """The packets between nodes."""
     events: int = 0
+    deliveries: int = 0
+    """The messages that subscribers received."""
 
 
 class Overdraft(NamedTuple):
@@ -46,17 +49,22 @@ class Overdraft(NamedTuple):
     """The weight of each node and source line."""
 
 
-def over_budget(overdraft: Overdraft, log: MessageLog) -> OverBudget:
+def over_budget(overdraft: Overdraft, log: MessageLog, delivery: str = "") -> OverBudget:
+    """Build the error for an overdraft. `delivery` describes the latest charged delivery."""
     resource, amount, start, end, lines = overdraft
     setting, description = _LIMITS[resource]
     packets = end.packets - start.packets
-    is_storm = packets >= max(100, (end.events - start.events) / _EVENTS_PER_PACKET)
-    kind = "message storm" if is_storm else "memory" if resource == "memory" else "livelock"
+    deliveries = end.deliveries - start.deliveries
+    many = max(100, (end.events - start.events) / _EVENTS_PER_PACKET)
+    is_storm = packets >= many
+    is_flood = resource == "deliveries" or deliveries >= many
+    kind = "memory" if resource == "memory" else "livelock"
+    kind = "message storm" if is_storm or is_flood else kind
     period = f"at {end.now:.3f} s"
     if f"{start.now:.3f}" != f"{end.now:.3f}":
         period = f"between {start.now:.3f} s and {end.now:.3f} s"
     busiest = _busiest_lines(lines)
-    message = f"{kind}: {description.format(round(amount, 2))} {period}"
+    message = f"{kind}: {description.format(round(amount, 2), deliveries=deliveries)} {period}"
     evidence, node, line = [], "", ""
     if busiest:
         _, nodes, line = busiest[0]
@@ -67,13 +75,16 @@ def over_budget(overdraft: Overdraft, log: MessageLog) -> OverBudget:
     if is_storm:
         evidence.append(f"the nodes exchanged {packets:,} packets in that time")
         evidence += _busiest_messages(log, start.now)
+    if is_flood:
+        evidence.append(f"subscribers received {deliveries:,} messages in that time")
+        evidence += [f"  the last: {delivery}"] if delivery else []
     data = {
         "kind": kind,
         "limit": "cpu" if resource == "callback" else resource,
         "node": node,
         "line": line,
         "at": end.now,
-        "deterministic": resource == "events",
+        "deterministic": resource in ("events", "deliveries"),
     }
     advice = f"if this work is intended, raise `budget.{setting}` in planc.yaml"
     return OverBudget(message, evidence, data, help=advice)

@@ -74,6 +74,12 @@ class SimWorld(FaultMixin):
     def messages(self) -> Iterator[Mapping[str, Any]]:
         return self.network.messages.rows()
 
+    def count_connection(self, subscriber: int) -> None:
+        self.loop.budget.deliveries.connect(subscriber)
+
+    def count_delivery(self, subscriber: int, node: str, message: Any) -> None:
+        self.loop.budget.deliver(subscriber, node, message)
+
     def prepare_user_code(self) -> None:
         self.loop.modules.enable_user_code()
 

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+import gc
 import linecache
 from collections import Counter
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Sequence
 from functools import partial
-from types import CodeType, FrameType
+from types import AsyncGeneratorType, CodeType, CoroutineType, FrameType, GeneratorType
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backends.sim.package_sharing_policy import is_installed
@@ -19,6 +20,15 @@ if TYPE_CHECKING:
     from planc_runtime.backends.sim.callbacks import Callback
 
 _MAX_SHOWN = 40
+_SUSPENDED = {
+    CoroutineType: ("cr_frame", "cr_await"),
+    GeneratorType: ("gi_frame", "gi_yieldfrom"),
+    AsyncGeneratorType: ("ag_frame", "ag_await"),
+}
+"""The attributes with the frame of each kind of coroutine, and with the object that it awaits."""
+_WRAPPERS = frozenset(
+    {"anext_awaitable", "async_generator_asend", "async_generator_athrow", "coroutine_wrapper"}
+)
 
 
 class ProcessGone(BaseException):
@@ -86,16 +96,32 @@ def describe(task: Task[Any]) -> str:
 
 def waiting_at(coroutine: Any) -> tuple[str, int]:
     """Return the innermost line outside the standard library at which a coroutine waits."""
-    place = ("?", 0)
-    while coroutine is not None:
-        frame = getattr(coroutine, "cr_frame", None) or getattr(coroutine, "gi_frame", None)
-        if frame is None:
+    return next(iter(_waiting_lines(coroutine)), ("?", 0))
+
+
+def _waiting_lines(awaited: Any) -> list[tuple[str, int]]:
+    """Return the program lines of a chain of awaits, innermost first, or else its first line."""
+    lines = []
+    while awaited is not None:
+        if type(awaited).__name__ in _WRAPPERS:
+            # These objects have no attribute for the generator that they drive.
+            awaited = next(iter(gc.get_referents(awaited)), None)
+            continue
+        names = _SUSPENDED.get(type(awaited))
+        if names is None or (frame := getattr(awaited, names[0])) is None:
             break
-        path = frame.f_code.co_filename
-        if place == ("?", 0) or _is_program_file(path):
-            place = (path, frame.f_lineno)
-        coroutine = getattr(coroutine, "cr_await", None) or getattr(coroutine, "gi_yieldfrom", None)
-    return place
+        lines.append((frame.f_code.co_filename, frame.f_lineno))
+        awaited = getattr(awaited, names[1])
+    return [line for line in reversed(lines) if _is_program_file(line[0])] or lines[:1]
+
+
+def _blamed_line(lines: Sequence[tuple[str, int]]) -> str:
+    """Describe a stack, innermost first, by the project's line and the library that it calls."""
+    if not lines:
+        return "?"
+    own = next((line for line in lines if not is_installed(line[0])), lines[0])
+    inside = "" if own == lines[0] else f"  (inside {lines[0][0]}:{lines[0][1]})"
+    return _source_line(*own) + inside
 
 
 def is_program_frame(frame: FrameType) -> bool:
@@ -121,16 +147,26 @@ def program_line(frame: FrameType | None, stop: Collection[CodeType] = ()) -> st
     return "?"
 
 
+def busy_line(frame: FrameType | None, stop: Collection[CodeType] = ()) -> str:
+    """Describe a stack like `program_line`, but prefer the project's code to installed packages."""
+    lines = []
+    while frame is not None and frame.f_code not in stop:
+        if is_program_frame(frame):
+            lines.append((frame.f_code.co_filename, frame.f_lineno or 0))
+        frame = frame.f_back
+    return _blamed_line(lines)
+
+
 def callback_line(callback: Callback) -> tuple[str, str] | None:
     """Return the node of a callback and the line of program code at which it will continue."""
     function: Any = callback.call
     owner: Any = getattr(function, "__self__", None)
     name = callback.process.name
     if isinstance(owner, asyncio.Task):
-        path, number = waiting_at(owner.get_coro())
-        return (name, _source_line(path, number)) if number else None
+        lines = _waiting_lines(owner.get_coro())
+        return (name, _blamed_line(lines)) if lines else None
     if hasattr(owner, "suspended_frame"):
-        return owner.process.name, program_line(owner.suspended_frame())
+        return owner.process.name, busy_line(owner.suspended_frame())
     if isinstance(owner, asyncio.BaseTransport):
         protocol = owner.get_protocol()
         function = getattr(protocol, "data_received", getattr(protocol, "datagram_received", None))

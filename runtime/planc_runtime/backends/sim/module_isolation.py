@@ -53,6 +53,8 @@ class PrivateState:
         self.names: set[str] = set()
         """The names of its private modules."""
         self.modules: dict[str, ModuleType] = {}
+        self.reported: set[str] = set()
+        """The shared packages that its log already names."""
         self.kind: object = None
         """An interned key that is identical for processes with the same module names."""
         self.imported = False
@@ -204,7 +206,10 @@ class ModuleSwitch(MetaPathFinder):
             return self._common(private_state, name, path)
         spec = self._find_with_others(name, path)
         if spec is not None and has_c_extension(spec):
-            process.log_text(_SHARED.format(name))
+            # A program may look for a package before it imports it.
+            if name not in private_state.reported:
+                private_state.reported.add(name)
+                process.log_text(_SHARED.format(name))
             return self._common(private_state, name, path)
         return self._own(private_state, name, spec)
 

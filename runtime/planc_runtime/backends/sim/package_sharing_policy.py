@@ -22,7 +22,7 @@ _STATELESS = frozenset({
     "aiohappyeyeballs", "aiohttp", "aiosignal", "annotated_types", "anyio", "attr", "attrs",
     "certifi", "charset_normalizer", "click", "dns", "exceptiongroup", "fastapi", "frozenlist",
     "google", "greenlet", "grpc", "h11", "h2", "hpack", "httpcore", "httptools", "httpx",
-    "hyperframe", "idna", "markupsafe", "msgpack", "multidict", "orjson", "propcache",
+    "hyperframe", "idna", "lupa", "markupsafe", "msgpack", "multidict", "orjson", "propcache",
     "pydantic", "pydantic_core", "rpds", "sniffio", "starlette", "typing_extensions",
     "typing_inspection", "ujson", "uvicorn", "uvloop", "websockets", "wsproto", "yaml", "yarl",
     "zstandard",

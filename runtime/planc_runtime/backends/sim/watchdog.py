@@ -22,7 +22,7 @@ from typing import Any
 from planc_runtime.backend_support.resident_memory import resident_mebibytes
 from planc_runtime.backends.sim.budget_meter import COMPUTATION_SHARE
 from planc_runtime.backends.sim.event_loop import SimLoop
-from planc_runtime.backends.sim.halt_errors import ProcessGone, Stalled, program_line
+from planc_runtime.backends.sim.halt_errors import ProcessGone, Stalled, busy_line
 from planc_runtime.backends.sim.native_sockets import real_sockets, refusal
 from planc_runtime.backends.sim.process import PROCESS, Process
 from planc_runtime.errors import PlancError
@@ -102,7 +102,7 @@ class Watchdog:
         """Return the name of a running node and its current line."""
         worker = process.threads.running if process.has_threads else None
         frame = sys._current_frames().get(self._main if worker is None else worker.real)
-        return process.name, program_line(frame, stop=self._places)
+        return process.name, busy_line(frame, stop=self._places)
 
     def _inspect(self, number: int, frame: FrameType | None) -> None:
         """Halt the run if it must end, and raise ProcessGone in a callback that does not return."""

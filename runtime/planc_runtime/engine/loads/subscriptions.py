@@ -27,6 +27,7 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.columnar_buffer import Completion, Invocation
 from planc_runtime.history.operation_kinds import CONNECT, DELIVERY, END, KIND, SUBSCRIBERS
+from planc_runtime.interfaces.backend import CountsDeliveries
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import Subscribers, Workload
 from planc_runtime.plan.value_range_checks import check_limit
@@ -51,16 +52,23 @@ class _Journal:
     process: int
     args: tuple[Any, ...]
     invocations: dict[str, Invocation]
+    budget: CountsDeliveries | None
 
     def connected(self, began: float, node: str, position: Any, error: str | None) -> None:
+        if self.budget is not None and error is None:
+            self.budget.count_connection(self.process)
         self.record(CONNECT, node, position, error, began)
 
     def received(self, node: str, value: Any) -> None:
+        if self.budget is not None:
+            self.budget.count_delivery(self.process, node, value)
         self.runner.controls.deliver(
             self.workload, self.process, lambda: self.record(DELIVERY, node, value)
         )
 
     def unreadable(self, node: str, error: str) -> None:
+        if self.budget is not None:
+            self.budget.count_delivery(self.process, node, error)
         self.record(DELIVERY, node, None, error)
 
     def record(
@@ -149,7 +157,8 @@ class SubscriptionRunner:
             kind: Invocation(operation.name, name, means, {KIND: kind})
             for kind in (CONNECT, DELIVERY, END)
         }
-        suffix = self.topology.key_suffix
+        suffix, world = self.topology.key_suffix, self.topology.world
+        budget = world if isinstance(world, CountsDeliveries) else None
         for index in range(count * keys):
             process, key = (
                 next(self.oplog.processes),
@@ -159,7 +168,7 @@ class SubscriptionRunner:
             transport = transport_of(spec)
             if not isinstance(transport, StreamingTransport):
                 raise CannotRun(f"a client over {client.over} cannot subscribe to a stream")
-            journal = _Journal(self, workload.name, process, args, invocations)
+            journal = _Journal(self, workload.name, process, args, invocations, budget)
             subscriber = Subscriber(
                 spec,
                 transport,
@@ -171,7 +180,7 @@ class SubscriptionRunner:
                 start=index,
                 lifetime=group.reconnect,
             )
-            yield _Member(subscriber, transport, journal, self.topology.world.host(host))
+            yield _Member(subscriber, transport, journal, world.host(host))
 
     async def _drain(self, members: Sequence[_Member]) -> None:
         """Wait until each subscriber has all its messages, or has waited long enough for them."""

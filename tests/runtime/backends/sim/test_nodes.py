@@ -129,13 +129,14 @@ def test_a_package_with_parts_in_c_is_shared_and_named(stage: Any, installed: Pa
     (installed / "helper.py").write_text("")
 
     async def scenario() -> list[str]:
-        entry = stage.program("counter", COUNTER.replace("import memory", "import helper, memory"))
+        imports = "import importlib.util; importlib.util.find_spec('memory'); import helper, memory"
+        entry = stage.program("counter", COUNTER.replace("import memory", imports))
         await stage.start("n1", entry=entry)
         await stage.start("n2", entry=entry)
         return [await stage.ask(name, "+") for name in ("n1", "n1", "n2", "n1")]
 
     assert stage.run(scenario) == ["1", "2", "3", "4"]
-    assert "package memory are written in C" in stage.log("n1")
+    assert stage.log("n1").count("package memory are written in C") == 1
     memory, helper = sys.modules.pop("memory"), sys.modules.pop("helper")
     assert memory.helper is helper
 
