@@ -39,13 +39,20 @@ class StateCoverage:
 
         `only_node` names the node of a cluster of one, which cannot be expected in every role.
         """
+        if only_node:
+            hit = {kind for kind, role in self.injections if role in kinds_by_role}
+            if missed := sorted(frozenset().union(*kinds_by_role.values()) - hit):
+                yield f"{only_node} was not hit by {_listed(missed)}"
+            return
         for role, kinds in kinds_by_role.items():
             if not self.roles[role]:
-                if not only_node:
-                    yield f"no node had the role {role}"
+                yield f"no node had the role {role}"
             elif missed := sorted(kind for kind in kinds if not self.injections[kind, role]):
-                subject = f"{only_node} was not" if only_node else f"no {role} was"
-                yield f"{subject} hit by {', '.join(e.replace('_', ' ') for e in missed)}"
+                yield f"no {role} was hit by {_listed(missed)}"
+
+
+def _listed(kinds: Iterable[str]) -> str:
+    return ", ".join(kinds).replace("_", " ")
 
 
 def measure_coverage(events: Iterable[Event]) -> StateCoverage:

@@ -57,13 +57,17 @@ def summary_lines(
 ) -> Iterator[str]:
     """Yield the closing lines. `coverage` includes that of the corpus, if there is one."""
     models = [model for base in bases for model in base.fault_models]
-    kinds_by_role: dict[str, frozenset[str]] = {}
+    kinds_by_node: dict[str, dict[str, frozenset[str]]] = {}
     for model in models:
+        # A cluster of one is described by its node, and all larger ones by their roles.
+        only_node = model.nodes[0] if len(model.nodes) == 1 else ""
+        kinds_by_role = kinds_by_node.setdefault(only_node, {})
         kinds = model.usable_kinds.difference(stats.unsupported)
         for role in model.roles:
             kinds_by_role[role] = kinds_by_role.get(role, frozenset()) | kinds
-    if coverage.injections:
-        yield from (f"not covered: {gap}" for gap in coverage.describe_gaps(kinds_by_role))
+    for only_node, kinds_by_role in kinds_by_node.items() if coverage.injections else ():
+        for gap in coverage.describe_gaps(kinds_by_role, only_node):
+            yield f"not covered: {gap}"
     for kind, reason in stats.unsupported.items():
         yield f"not injected: {kind.replace('_', ' ')}: {reason}"
     injected = {kind for kind, _ in stats.coverage.injections}

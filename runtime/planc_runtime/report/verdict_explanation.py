@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
+from planc_runtime.history.operation_kinds import SUBSCRIBERS
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.cycle_diagram import named
@@ -165,7 +166,10 @@ def _circumstances(
     known = segment is not None and segment.role not in doubtful
     role = f", which was {segment.role} at that time" if known and segment else ""
     around = list(_around(summary, node, at))
-    text = f"{client_label} sent the request to {node} at {at:.3f} s{role}"
+    event = f"{client_label} sent the request to"
+    if str(culprit.get("workload")).endswith(SUBSCRIBERS):
+        event = f"subscriber {culprit.get('process')} received the message from"
+    text = f"{event} {node} at {at:.3f} s{role}"
     return text + (f"; {around[0]}" if around else "; no fault was active")
 
 

@@ -13,6 +13,7 @@ from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.history import Operation, Result
 from planc_runtime.report import assemble
 from planc_runtime.report.property_definitions import MEANING, meaning
+from planc_vocabulary.operation_semantics import Meaning
 from support.histories import history, op
 
 Leave = Callable[..., Path]
@@ -102,6 +103,19 @@ def test_a_stale_read_is_pointed_at_by_what_it_missed(page: Callable[..., Any]) 
         "acknowledged 220 ms before the read began"
     )
     assert words["Because"].startswith("client 3 sent the request to n3 at 4.120 s")
+
+
+def test_a_delivery_is_not_called_a_request(page: Callable[..., Any]) -> None:
+    def event(kind: str, at: float, value: str | None = None) -> Operation:
+        means = Meaning("subscribe", ("key",))
+        fields = {"workload": "w/subscribers", "extra": {"kind": kind}, "means": means}
+        return op(1, "feed", "k", at=(at, at), value=value, node="n2", **fields)
+
+    write = op(0, "publish", "k", "a", at=(2.0, 2.1), workload="w")
+    deliveries = [event("delivery", at, "a") for at in (3.0, 4.0)]
+    document = page("exactly-once", [event("connect", 0.0), write, *deliveries, event("end", 9.0)])
+    because = explanation(document)["Because"]
+    assert because.startswith("subscriber 1 received the message from n2 at 4.000 s")
 
 
 @pytest.mark.parametrize(
