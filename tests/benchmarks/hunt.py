@@ -20,8 +20,6 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from tables import put
-
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.finding_store import FindingStore
@@ -45,7 +43,6 @@ def main() -> None:
     parser.add_argument("--bug", nargs="*", help="hunt only these bugs")
     parser.add_argument("--shrink", action="store_true")
     parser.add_argument("--into", type=Path, default=Path("build/hunts"))
-    parser.add_argument("--write", action="store_true", help="update docs/performance.md")
     options = parser.parse_args()
     options.into.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="planc-bench-") as folder:
@@ -57,10 +54,7 @@ def main() -> None:
                 path.write_text(json.dumps(record, indent=1))
                 print(*(value for name, value in record.items() if name != "plans"), flush=True)
     records = [json.loads(each.read_text()) for each in options.into.glob("*.json")]
-    table = list(rows([each for each in records if each["way"] == options.way]))
-    print("\n".join(table))
-    if options.write:
-        put("tests/benchmarks/hunt.py", table)
+    print("\n".join(rows([each for each in records if each["way"] == options.way])))
 
 
 def create_project(root: Path) -> Project:
