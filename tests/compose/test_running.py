@@ -81,7 +81,7 @@ def test_a_stack_runs_on_docker_and_its_secrets_reach_no_report(planc: Planc) ->
     assert "stack.plan:9" in done.out
     assert "stack.plan:8" not in done.out
     assert "empty: NOT_SET" in " ".join(done.out.split())
-    (log,) = Path("reports").rglob("seed.log")
+    (log,) = Path("reports").rglob("logs/seed.log")
     assert " ".join("*" * len(each) for each in SECRETS) + " planted" in log.read_text()
     assert "canary" not in done.out + done.err
     for folder in ("reports", "generated", ".planc"):
@@ -205,7 +205,7 @@ def test_logs_are_redacted_if_only_the_runner_is_killed() -> None:
 
     def wait_for(text: str) -> None:
         deadline = time.monotonic() + 120
-        while not any(text in log.read_text() for log in Path("reports").rglob("seed.log")):
+        while not any(text in log.read_text() for log in Path("reports").rglob("logs/seed.log")):
             assert time.monotonic() < deadline, f"the log never contained {text}"
             time.sleep(0.2)
 

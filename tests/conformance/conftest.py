@@ -25,8 +25,10 @@ class Place(NamedTuple):
 
 
 DOCKER = Place("docker")
+ELSEWHERE = {"external", "kubernetes"}
+"""`external` starts no nodes, and tests/kubernetes runs this suite on the test cluster."""
 PLACES = [
-    *map(Place, sorted(BUILT_IN)),
+    *map(Place, sorted(BUILT_IN.keys() - ELSEWHERE)),
     *(Place("local", mode) for mode in network_mode.MODES),
 ]
 
