@@ -1,2 +1,2 @@
-# The plans in hunted/ are inputs of the hunt benchmark, and pytest does not collect them.
-collect_ignore = ["hunted"]
+# These plans are inputs of the hunt benchmarks, and pytest does not collect them.
+collect_ignore = ["hunted", "untuned"]

@@ -7,6 +7,9 @@ import pytest
 from support.kubernetes import KubernetesCluster, require_cluster
 from support.kubernetes_runs import load_runner_image
 
+collect_ignore = ["world_project"]
+"""Its plans are inputs of the tests, which run them on the cluster."""
+
 
 @pytest.fixture(scope="session")
 def cluster() -> KubernetesCluster:
