@@ -17,7 +17,7 @@ from planc_vocabulary.protocols import PROTOCOLS
 from support.docker import python_image, require_engine
 from support.ordinary_user import OrdinaryUser
 
-NOT_SETTINGS = {*dict(fields(m.Declaration)), "kind", "folder"}
+NOT_SETTINGS = {*dict(fields(m.Declaration)), "kind", "folder", "tolerates"}
 CONTAINERS_ONLY = {"compose", "image", "build", "entrypoint", "container", "volumes"}
 """Settings that only `docker` has, so that the backends cannot differ in them."""
 

@@ -58,7 +58,8 @@ def test_a_world_reports_the_capabilities_of_its_table(
         pytest.skip("; ".join(f"no {one}: {reason}" for one, reason in refused.items()))
     assert refused == {}
     if reasons:
-        assert set(reasons) == set(CAPABILITIES) - named
+        # The faults of pods are missing on every host, so the table alone gives their reason.
+        assert set(reasons) == set(CAPABILITIES) - named - set(WITHOUT_PODS)
 
 
 def _must_have(refused: dict[str, str]) -> bool:
