@@ -197,7 +197,8 @@ def test_every_field_reaches_the_plug_in(tmp_path: Path) -> None:
         "simulator": 1, "plant": "bug", "control": "x", "control_of": ["a.plan::test_a=y"],
         "repeat": 3, "stretch": 1.5, "coverage": True, "new_baseline": True, "phase": 2,
         "phase_tags": "slow", "render_reports": False, "direct": True, "progress": "-",
-        "watchdog_fd": 9, "lock_fd": 8, "stack_backend": "local",
+        "watchdog_fd": 9, "lock_fd": 8, "stack_backend": "local", "stop_at": 12,
+        "allow_hosts": ["127.0.0.1:1"],
     }  # fmt: skip
     assert set(values) == {field.name for field in fields(SessionRequest)}
     assert parsed(tmp_path, RunRequest(root=tmp_path, **values)) == SessionRequest(**values)
