@@ -10,7 +10,7 @@ from pathlib import Path
 from random import Random
 from typing import Any, Protocol
 
-from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
+from planc_runtime.faults.active_fault_registry import HEALED_BY_START, ActiveFault, ActiveFaults
 from planc_runtime.faults.interfaces import FaultTarget
 from planc_runtime.history.history import History
 from planc_runtime.history.windows import Timeline
@@ -25,20 +25,7 @@ from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.results.summary import ScenarioSummary
 
 _NOT_FAULTS = frozenset({"start", "resume"})
-STOPPING_FAULTS = frozenset(
-    {
-        "crash",
-        "stop",
-        "restart",
-        "lose_unsynced",
-        "upgrade",
-        "roll_back",
-        "rollout",
-        "delete_pod",
-        "evict",
-        "drain",
-    }
-)
+STOPPING_FAULTS = HEALED_BY_START
 """The faults after which a node has to recover its state."""
 
 
