@@ -1,0 +1,112 @@
+"""Projects made with release 0.5.0 (commit ab0c5abb, module format 3) keep working.
+
+`third_release/` holds plans, generated modules and stored results as that release wrote them.
+`stored/kept_reports` is the folder of two runs of `planc run --coverage`, without its log and its
+large pages. Its coverage data names the project's folder `/project`. Nothing in the folder is ever
+regenerated or edited.
+"""
+
+import json
+import shutil
+import sqlite3
+from contextlib import closing
+from pathlib import Path
+from xml.etree import ElementTree
+
+import pytest
+
+from .projects import planc, python, recorded_runs, verdicts
+
+pytestmark = pytest.mark.process
+
+RELEASE = Path(__file__).parent / "third_release"
+STORED = RELEASE / "stored"
+FINDING = "plans/found/history_is_linearizable_after_restart.plan"
+MEASURED_IN = "/project"
+
+
+@pytest.fixture
+def project(tmp_path):
+    return shutil.copytree(RELEASE, tmp_path / "project")
+
+
+@pytest.fixture
+def reports(project):
+    """The stored report folder, as if its coverage had been measured in the copy."""
+    folder = project / "stored" / "kept_reports"
+    for path in folder.rglob(".coverage.*"):
+        with closing(sqlite3.connect(path)) as data, data:
+            data.execute("UPDATE file SET path = replace(path, ?, ?)", (MEASURED_IN, str(project)))
+    for path in (*folder.rglob("sources.json"), *folder.rglob("coverage.xml")):
+        path.write_text(path.read_text("utf-8").replace(MEASURED_IN, str(project)), "utf-8")
+    return folder
+
+
+def covered_lines(reports):
+    lines = ElementTree.parse(reports / "starter" / "small" / "coverage.xml").iterfind(
+        ".//class[@filename='plans/starter/systems/register.py']/lines/line"
+    )
+    return {line.get("number") for line in lines if line.get("hits") != "0"}
+
+
+def test_generated_modules_give_the_same_verdicts_and_lines(project):
+    stored = json.loads((STORED / "verdicts.json").read_text(encoding="utf-8"))
+
+    done = python(project, "-m", "pytest", "-q", "generated")
+
+    expected = {(plan, test): stored[plan][test] for plan in stored for test in stored[plan]}
+    assert verdicts(project / "reports") == expected, done.stdout
+    assert "failing.plan:13" in done.stdout
+
+
+def test_a_saved_finding_still_reproduces(project):
+    done = planc(project, "run", FINDING, "--plant", "memory_only")
+
+    assert list(verdicts(project / "reports").values()) == ["failed"], done.stdout + done.stderr
+
+
+@pytest.mark.nightly
+def test_a_hunt_adds_to_a_stored_corpus(project):
+    corpus = project / "stored" / "corpus"
+    [stored] = corpus.iterdir()
+    content = stored.read_bytes()
+
+    options = ("--runs", "2", "--seed", "2", "-n", "1", "--corpus", str(corpus))
+    done = planc(project, "hunt", "plans/starter/small.plan", *options)
+
+    assert "2 hunts" in done.stdout + done.stderr
+    assert stored.read_bytes() == content
+
+
+def test_a_history_can_be_rechecked(project):
+    [path] = (STORED / "kept_reports").glob("**/scenarios/*/history.jsonl")
+
+    done = planc(project, "recheck", str(path), "--property", "linearizable")
+
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+def test_reports_can_be_rebuilt_with_their_coverage_gates_and_trends(project, reports):
+    runs, lines = recorded_runs(reports), covered_lines(reports)
+
+    done = python(project, "-m", "planc_runtime.report", str(reports))
+
+    assert done.returncode == 0, done.stdout + done.stderr
+    page = (reports / "starter" / "small" / "index.html").read_text(encoding="utf-8")
+    assert "a restart loses no write" in page
+    assert "success rate" in (reports / "index.html").read_text(encoding="utf-8")
+    assert (len(runs), len(lines)) == (2, 56)
+    assert runs.items() <= recorded_runs(reports).items()
+    assert covered_lines(reports) == lines
+
+
+def test_a_run_adds_to_the_stored_reports(project, reports):
+    runs = recorded_runs(reports)
+
+    done = planc(
+        project, "run", "plans/starter/small.plan", "--coverage", "--reports", str(reports)
+    )
+
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert runs.items() < recorded_runs(reports).items()
+    assert covered_lines(reports)
