@@ -48,6 +48,11 @@ def print_line(text: str) -> None:
 
 
 def print_error(error: UsageError) -> None:
+    # Where both streams go to one log, buffered output would otherwise follow the error.
+    try:  # noqa: SIM105 (contextlib is slow to import)
+        sys.stdout.flush()
+    except OSError:
+        pass
     use_color = colored(sys.stderr)
     head = f"{RED}error{RESET}{BOLD}: " if use_color else "error: "
     print(f"{head}{error.message}{RESET if use_color else ''}", file=sys.stderr)

@@ -48,6 +48,15 @@ def open_log(reports: Path) -> IO[bytes]:
         return (reports / LOG).open("wb")
 
 
+def log_tail(log: Path, count: int) -> str:
+    """Return the last lines of pytest's output, or nothing if the file cannot be read."""
+    try:
+        lines = log.read_text(encoding="utf-8", errors="replace").splitlines()
+    except OSError:
+        return ""
+    return "\n".join(lines[-count:])
+
+
 @contextmanager
 def request_file(request: SessionRequest) -> Iterator[Path]:
     """Write a request into its report directory for the duration of the block."""

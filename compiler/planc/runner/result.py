@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 
 from planc.errors import UsageError
 from planc_runtime.results.progress_messages import (
+    ErrorInTest,
     ImageAdvanced,
     ScenarioAdvanced,
     ScenarioResult,
@@ -47,6 +48,7 @@ class RunProgress:
     seed: int | None = None
     running: dict[str, RunningScenario] = field(default_factory=dict)
     outcomes: list[ScenarioResult] = field(default_factory=list)
+    test_errors: list[ErrorInTest] = field(default_factory=list)
     error: str = ""
     """The first error that kept the run from completing."""
     help: str = ""
@@ -74,6 +76,8 @@ class RunProgress:
                 self.running.pop(message.id, None)
                 self.outcomes.append(message)
                 return message
+            case ErrorInTest():
+                self.test_errors.append(message)
             case SessionError():
                 self.record_error(message.text, message.help)
             case TerminalRequested():
@@ -132,6 +136,7 @@ def combine(parts: Sequence[RunResult]) -> RunResult:
         seed=last.seed,
         running=last.running,
         outcomes=[outcome for each in ran for outcome in each.outcomes],
+        test_errors=[error for each in ran for error in each.progress.test_errors],
         error=last.error,
         help=last.help,
         finished=last.finished,

@@ -202,6 +202,13 @@ class Session:
         if line is not None and not self._is_worker:
             self._begun = True
             self._write_line(line)
+        elif report.failed and self._begun:
+            crash = getattr(report.longrepr, "reprcrash", None)
+            text = (crash.message if crash else report.longreprtext).strip().partition("\n")[0]
+            self._emit(progress_messages.ErrorInTest(report.nodeid, report.when or "", text))
+            if report.when == "setup":
+                # The reports list it as not run, instead of omitting it.
+                self._started.discard(report.nodeid)
 
     # --- completion
 

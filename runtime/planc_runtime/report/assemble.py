@@ -74,6 +74,7 @@ def render(analysis: Analysis, gates: GateResults | None = None) -> Assembled:
             (plan.folder / SCENARIOS).mkdir(parents=True, exist_ok=True)
             _write_summaries(plan)
         views += [html.view(plan, None) for plan in run.earlier]
+        junit.write_gates(reports, gates)
         summary_json.write_run_summary(reports / "summary.json", analysis.summary, gates)
         write_whole(reports / "summary.md", markdown.render(run, gates))
         write_whole(reports / TRENDS, html.render_trends(run, analysis.history, gates))

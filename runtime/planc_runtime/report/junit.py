@@ -1,4 +1,4 @@
-"""Renderer of a plan's results as JUnit XML for build servers.
+"""Renderer of a plan's results and of a run's gates as JUnit XML for build servers.
 
 The schema allows properties only on a suite. A scenario's properties are therefore prefixed with
 its name ("test_x.line"), and are repeated in its system-out, which build servers display.
@@ -12,14 +12,17 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from itertools import chain, count
+from pathlib import Path
 
 from junit_xml import TestCase, TestSuite
 
+from planc_runtime.atomic_files import write_whole
 from planc_runtime.report.model import PlanReport, ScenarioReport
 from planc_runtime.report.plain_text import describe, in_short
 from planc_runtime.results.detection_power import power_of
 from planc_runtime.results.junit_xml_serializer import junit_document, suite_element
-from planc_runtime.results.manifest import DID_NOT_RUN
+from planc_runtime.results.manifest import DID_NOT_RUN, GATES_JUNIT
+from planc_runtime.results.quality_gate_results import Gate, GateResults, GateVerdict
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 
@@ -33,6 +36,25 @@ def render(plan: PlanReport) -> str:
         if scenario.summary.skip == "unavailable" and (skipped := case.find("skipped")) is not None:
             skipped.set("type", "unavailable")
     return junit_document([element])
+
+
+def write_gates(reports: Path, gates: GateResults | None) -> None:
+    """Write a test case for each gate, because a gate can fail a run in which all scenarios pass.
+
+    Raises OSError.
+    """
+    if gates is not None and gates.gates:
+        suite = TestSuite("gates", list(map(_gate_case, gates.gates)))
+        (reports / GATES_JUNIT).parent.mkdir(exist_ok=True)
+        write_whole(reports / GATES_JUNIT, junit_document([suite_element(suite)]))
+
+
+def _gate_case(gate: Gate) -> TestCase:
+    outcome = f"{gate.measured}; wanted {gate.wanted}"
+    case = TestCase(gate.name, classname="gates", file="planc.yaml", stdout=outcome)
+    if gate.verdict is not GateVerdict.PASSED:
+        case.add_failure_info(outcome, "\n".join([outcome, *gate.details]), gate.verdict.label)
+    return case
 
 
 def _names(scenarios: Sequence[ScenarioReport]) -> list[str]:
@@ -55,6 +77,7 @@ def _case(plan: PlanReport, scenario: ScenarioReport, name: str) -> TestCase:
     case = TestCase(
         name,
         classname=_class_name(plan),
+        file=plan.source,
         elapsed_sec=summary.wall,
         stdout=_system_out(summary),
     )
@@ -77,7 +100,7 @@ def _not_reached(plan: PlanReport, taken: set[str]) -> Iterator[TestCase]:
         others = (f"{row.title} ({DID_NOT_RUN}, {number})" for number in count(1))
         name = next(name for name in chain([row.title], others) if name not in taken)
         taken.add(name)
-        case = TestCase(name, classname=_class_name(plan))
+        case = TestCase(name, classname=_class_name(plan), file=plan.source)
         case.add_skipped_info(f"{DID_NOT_RUN}: {row.because}")
         yield case
 

@@ -22,6 +22,8 @@ from planc_vocabulary.format_versions import RUN
 
 FILE_NAME = "run.json"
 DID_NOT_RUN = "did not run"
+GATES_JUNIT = "_gates/junit.xml"
+"""The gates as test cases. The top of the folder is left to a project's own `--junitxml`."""
 PLAN_OUTPUTS = (
     "scenarios",
     "coverage",
@@ -108,6 +110,7 @@ def begin_run(reports: Path, plans: Iterable[str], *, new_baseline: bool = False
     with explain_write_errors(reports):
         check_writable(reports)
         remove_tree(reports / quality_gate_results.FILE_NAME)
+        remove_tree(reports / GATES_JUNIT)
         write_manifest(reports, RunManifest(plans=keys, new_baseline=new_baseline))
         for key in keys:
             clear_plan(reports, key)

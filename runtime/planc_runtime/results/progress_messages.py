@@ -116,6 +116,16 @@ class ScenarioResult:
 
 
 @dataclass(frozen=True, slots=True)
+class ErrorInTest:
+    """pytest failed a test for a reason that no verdict includes, such as an error in a fixture."""
+
+    id: str
+    phase: str = ""
+    """"setup", "call" or "teardown"."""
+    text: str = ""
+
+
+@dataclass(frozen=True, slots=True)
 class SessionError:
     """The session cannot continue, for example because it cannot write its reports."""
 
@@ -139,6 +149,7 @@ ProgressLine = (
     | ScenarioAdvanced
     | ImageAdvanced
     | ScenarioResult
+    | ErrorInTest
     | SessionError
     | TerminalRequested
     | SessionFinished
@@ -149,6 +160,7 @@ _TYPES: dict[str, type[ProgressLine]] = {
     "phase": ScenarioAdvanced,
     "image": ImageAdvanced,
     "end": ScenarioResult,
+    "test-error": ErrorInTest,
     "trouble": SessionError,
     "terminal": TerminalRequested,
     "finished": SessionFinished,

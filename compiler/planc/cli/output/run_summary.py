@@ -12,7 +12,7 @@ from planc.errors import UsageError
 from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE
 from planc.gates.threshold_checks import percent
 from planc.project.project import Compiled
-from planc.runner.report_dir import LOG, display_path
+from planc.runner.report_dir import LOG, display_path, log_tail
 from planc.runner.report_pipeline import RunReports
 from planc.runner.request import RunRequest
 from planc.runner.result import INTERRUPTED, NO_TESTS, RunResult, totals
@@ -71,7 +71,7 @@ def status_of(result: RunResult, reports: Path) -> int:
     help = f"its output is in {display_path(reports / LOG)}"
     if result.status < 0:
         raise UsageError(f"the run was killed by {_signal_name(-result.status)}", help)
-    print(_tail(reports / LOG), file=sys.stderr)
+    print(log_tail(reports / LOG, LOG_TAIL_LINES), file=sys.stderr)
     raise UsageError(f"pytest could not run (exit status {result.status})", help)
 
 
@@ -80,11 +80,3 @@ def _signal_name(number: int) -> str:
         return signal.Signals(number).name
     except ValueError:
         return f"signal {number}"
-
-
-def _tail(log: Path) -> str:
-    try:
-        lines = log.read_text(encoding="utf-8", errors="replace").splitlines()
-    except OSError:
-        return ""
-    return "\n".join(lines[-LOG_TAIL_LINES:])

@@ -16,6 +16,7 @@ from planc.cli import kubernetes_options
 from planc.cli.console import print_line, rich_console, text_width
 from planc.cli.output import verdicts
 from planc.cli.output.diagnostics import compile_plans
+from planc.cli.output.exit_reason import show_exit_reason
 from planc.cli.output.gates import show_gates
 from planc.cli.output.progress import progress_display
 from planc.cli.output.run_summary import show_run, status_of
@@ -199,7 +200,12 @@ class _Run:
                 print(line, flush=True)
         show_gates(rich_console(width=text_width()), gates)
         status = exit_status(config, gates.gates, inputs, status)
-        return self._status_with_stacks(result, config, status)
+        if result.progress.test_errors:
+            # No gate excuses an error in a fixture, because no rate counts it.
+            status = FINDINGS
+        final = self._status_with_stacks(result, config, status)
+        further = ["the Compose scenarios did not run"] if final != status else []
+        return show_exit_reason(final, self.reports.folder, gates, result, further)
 
     def _status_with_stacks(self, result: RunResult, config: Gates, status: int) -> int:
         """Return the exit status of a run in which a Compose stack may not have been tested."""
@@ -208,6 +214,7 @@ class _Run:
             return status
         is_excluded = self.options.backend_chosen and self.options.on in WITHOUT_CONTAINERS
         fix = "use `--on docker`" if is_excluded else "the reasons are above"
+        sys.stdout.flush()
         print(f"warning: Compose scenarios were skipped ({skipped}); {fix}", file=sys.stderr)
         is_accepted = is_excluded or config.unavailable_rate is not None
         return INCONCLUSIVE if status == CLEAN and not is_accepted else status
@@ -234,7 +241,9 @@ class _Run:
             verdicts.show_differences(differences, len(result.outcomes))
         show_gates(rich_console(width=text_width()), gates)
         gated = exit_status(config, gates.gates, inputs, CLEAN)
-        return FINDINGS if differences or gated == FINDINGS else status
+        status = FINDINGS if differences or gated == FINDINGS else status
+        further = ["the two runs differ"] if differences else []
+        return show_exit_reason(status, self.reports.folder, gates, result, further)
 
     def report_unaffected(self, config: Gates) -> int:
         """Report that no selected scenario can be affected by the change."""
@@ -248,7 +257,8 @@ class _Run:
         gates, inputs = self._check_gates((), config)
         self.reports.render(gates)
         show_gates(rich_console(width=text_width()), gates)
-        return exit_status(config, gates.gates, inputs, CLEAN)
+        status = exit_status(config, gates.gates, inputs, CLEAN)
+        return show_exit_reason(status, self.reports.folder, gates)
 
     def analyze(self, result: RunResult) -> None:
         plans = [plan.key for plan in self.selection.compiled.plans]
@@ -257,6 +267,7 @@ class _Run:
     def show(self, result: RunResult) -> int:
         """Print the result and return its status without gates. Raises UsageError."""
         show_run(result, self.request(), self.selection.compiled, self.reports)
+        sys.stdout.flush()
         return status_of(result, self.reports.folder)
 
     def _execute(self, request: RunRequest) -> RunResult:
