@@ -1,5 +1,5 @@
 # These two commands do all set-up on a host that has only Python 3.11 or later:
-#   make run    runs example plans on the simulator and on a real three-node etcd
+#   make run    runs example plans on the simulator, on a real three-node etcd and, with Go, on a Go server
 #   make test   runs the unit tests and one scenario on a real server
 PYTHON ?= python3
 VENV   ?= .venv
@@ -12,12 +12,18 @@ install = { $(PIP) uv && $(BIN)/uv pip install --quiet --compile-bytecode --pyth
 	|| $(PIP) -e '.[$(1)]'
 SUITE_EXTRAS := inputs,quickstart,sql,systems,tls
 
-.PHONY: run suite test test-slow test-all coverage check docs renew clean
+.PHONY: run run-go suite test test-slow test-all coverage check docs renew clean
 
+# Each run has its own report directory, because a run replaces the merged coverage of the last.
 # Statuses 3 (inconclusive) and 4 (all skipped) mean that nothing failed. The output gives the reason.
 run: $(VENV)/.for-run
 	$(BIN)/planc run plans/quickstart --on sim --coverage
-	$(BIN)/planc run plans/etcd/etcd.plan --on local || [ $$? -ge 3 ]
+	$(BIN)/planc run plans/etcd/etcd.plan --on local --reports reports/etcd-run || [ $$? -ge 3 ]
+	@if command -v go >/dev/null; then $(MAKE) --no-print-directory run-go; fi
+
+run-go: $(VENV)/.for-run
+	go build -C plans/counter/systems -buildvcs=false -cover -o bin/counter
+	$(BIN)/planc run plans/counter --on local --coverage --reports reports/go-run || [ $$? -ge 3 ]
 
 # Runs one folder of plans/, and installs its Python dependencies: make suite NAME=mesh [ON=sim]
 NAME := quickstart

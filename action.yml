@@ -54,14 +54,17 @@ inputs:
 
 outputs:
   comment:
-    description: A file with the comparison as Markdown, ready as a comment; empty when nothing was compared.
-    value: ${{ steps.diff.outputs.comment }}
+    description: A file with the comparison and the code coverage as Markdown, ready as a comment; empty without both.
+    value: ${{ steps.run.outputs.comment || steps.diff.outputs.comment }}
   sarif:
     description: A folder with the findings as SARIF, for github/codeql-action/upload-sarif.
     value: ${{ steps.check.outputs.sarif }}
   reports:
     description: The folder of the reports.
     value: ${{ steps.run.outputs.reports }}
+  coverage:
+    description: The merged code coverage as Cobertura XML; empty unless the run measured it.
+    value: ${{ steps.run.outputs.coverage }}
   status:
     description: How the run ended, `passed`, `failed`, `inconclusive`, `skipped` (all of it); empty when nothing was run.
     value: ${{ steps.run.outputs.status }}
@@ -174,6 +177,7 @@ runs:
         ARGUMENTS: ${{ inputs.arguments }}
         INCONCLUSIVE: ${{ inputs.inconclusive }}
         UNAVAILABLE: ${{ inputs.unavailable }}
+        COMMENT: ${{ steps.diff.outputs.comment }}
       run: |
         read -rd '' -a plans <<<"$PLANS" || true
         read -rd '' -a more <<<"$ARGUMENTS" || true
@@ -183,6 +187,12 @@ runs:
         status=0
         planc run "${plans[@]}" ${BACKEND:+--on "$BACKEND"} --reports "$reports" "${more[@]}" || status=$?
         if [ -f "$reports/summary.md" ]; then cat "$reports/summary.md" >>"$GITHUB_STEP_SUMMARY"; fi
+        if [ -f "$reports/_coverage/coverage.xml" ]; then
+          comment="$RUNNER_TEMP/planc-comment.md"
+          { if [ -n "$COMMENT" ]; then cat "$COMMENT" && echo; fi; cat "$reports/_coverage/table.md"; } >"$comment"
+          echo "comment=$comment" >>"$GITHUB_OUTPUT"
+          echo "coverage=$reports/_coverage/coverage.xml" >>"$GITHUB_OUTPUT"
+        fi
         case "$status" in
           0) verdict=passed ;;
           3) verdict=inconclusive ;;

@@ -1,4 +1,4 @@
-# A GitLab CI template for planc. It annotates merge requests, publishes JUnit results and keeps the reports.
+# A GitLab CI template for planc. It annotates merge requests, publishes JUnit results and coverage, and keeps the reports.
 #
 #   include:
 #     - local: vendor/planc/docs/ci/planc.gitlab-ci.yml
@@ -21,6 +21,7 @@ variables:
   PLANC_PATHS: ''             # plans or folders of plans; empty means the project's
   PLANC_ON: ''                # the backend; empty means the one of planc.yaml
   PLANC_FAIL_ON: ''           # verdicts of the comparison that fail the job, for instance weaker
+  PLANC_ARGUMENTS: ''         # further arguments of planc run; --coverage publishes the code coverage
   PLANC_UNAVAILABLE: fail     # `pass` accepts scenarios that are skipped for a missing program or capability
 
 .planc:
@@ -73,10 +74,15 @@ planc:run:
   extends: .planc
   script:
     - if [ "$PLANC_UNAVAILABLE" = pass ]; then gate=; else gate=--fail-on-unavailable; fi
-    - planc run $PLANC_PATHS ${PLANC_ON:+--on "$PLANC_ON"} --reports reports $gate
+    - planc run $PLANC_PATHS ${PLANC_ON:+--on "$PLANC_ON"} --reports reports $gate $PLANC_ARGUMENTS
+  coverage: '/_coverage.coverage.xml \((\d+(?:\.\d+)?) %/'
   artifacts:
     when: always
+    expose_as: planc report   # links the report and its table of code coverage in the merge request
     paths:
-      - reports
+      - reports/
     reports:
       junit: reports/**/junit.xml
+      coverage_report:
+        coverage_format: cobertura
+        path: reports/_coverage/coverage.xml

@@ -5,6 +5,7 @@ name: plans
 on: [pull_request]
 
 permissions:
+  checks: write
   contents: read
   pull-requests: write
   security-events: write
@@ -23,6 +24,12 @@ jobs:
         with:
           'on': sim
           fail-on: weaker
+          arguments: --coverage       # adds the table of code coverage to the comment
+
+      - if: ${{ !cancelled() && steps.planc.outputs.reports != '' }}
+        uses: mikepenz/action-junit-report@v5
+        with:
+          report_paths: ${{ steps.planc.outputs.reports }}/**/junit.xml
 
       - if: ${{ !cancelled() && steps.planc.outputs.comment != '' }}
         env:

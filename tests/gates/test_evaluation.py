@@ -12,11 +12,11 @@ from tests.runtime.report.conftest import summary
 from planc.config.schema import Gates
 from planc.gates.evaluation import evaluate, exit_status
 from planc.gates.input_collection import GateInputs, collect_inputs
-from planc.gates.threshold_checks import percent
 from planc.project.project import Compiled, CompiledPlan, CompiledScenario
 from planc_runtime.checkers.measures.baseline_comparison import compare
 from planc_runtime.results.line_coverage import read_line_coverage
 from planc_runtime.results.manifest import OmittedScenario
+from planc_runtime.results.percentages import percent
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.quality_gate_results import Gate, GateVerdict
 from planc_runtime.results.run_summary import RunSummary
@@ -233,22 +233,6 @@ def test_removed_rows_still_count(tmp_path: Path) -> None:
     ]
 
 
-def test_coverage_of_another_run_does_not_count(tmp_path: Path) -> None:
-    (tmp_path / "p").mkdir()
-    (tmp_path / "p/coverage.xml").write_text(
-        '<coverage><class filename="a.py"><line number="1" hits="1"/></class></coverage>'
-    )
-
-    assert (
-        gate_of([outcome("passed")], tmp_path, **{"code-coverage": "1%"}).verdict
-        is GateVerdict.PASSED
-    )
-    assert (
-        gate_of([outcome("skipped")], tmp_path, **{"code-coverage": "1%"}).verdict
-        is GateVerdict.INCONCLUSIVE
-    )
-
-
 def test_a_row_is_covered_only_if_all_its_runs_pass(tmp_path: Path) -> None:
     outcomes = [outcome("passed"), outcome("passed", "test_b"), outcome("failed", "test_b")]
     gate = gate_of(outcomes, tmp_path, **{"plan-coverage": "100%"})
@@ -270,8 +254,7 @@ def test_lines_count_once_over_all_plans(tmp_path: Path) -> None:
     covered = read_line_coverage(
         [file("1.xml", [1, 0, 0, 0]), file("2.xml", [1, 1, 0, 0]), tmp_path / "none.xml"]
     )
-    assert (covered.hit, covered.lines) == (2, 4)
-    assert covered.worst == [("/src/a.py", 2, 4)]
+    assert covered == {"/src/a.py": {1: True, 2: True, 3: False, 4: False}}
 
 
 def test_an_inconclusive_gate_never_hides_a_failure() -> None:

@@ -13,7 +13,6 @@ import pytest
 from coverage import CoverageData
 
 from planc.impact.gaps.function_ranges import find_functions
-from planc.impact.gaps.go_coverage import parse_profile
 from planc_vocabulary.git_blob_hashes import file_blob_hash
 
 Planc = Callable[..., Any]
@@ -57,14 +56,6 @@ def test_functions_of_go() -> None:
     assert found == [("main", 4), ("Store.Write", 7), ("Store.Read", 10)]
     assert find_functions("a.go", GO)[-1].last == 12
     assert [each.name for each in find_functions("a.go", "func a() {} // b\n")] == ["a"]
-
-
-def test_a_profile_of_go(tmp_path: Path) -> None:
-    profile = (
-        "mode: atomic\nx.com/a/b.go:3.2,4.9 2 1\nx.com/a/b.go:4.9,5.2 1 0\ny.com/c.go:1.1,1.2 1 1"
-    )
-    found = parse_profile(profile, {"x.com": Path("/other"), "x.com/a": tmp_path})
-    assert found == {str(tmp_path / "b.go"): {3: True, 4: True, 5: False}}
 
 
 @pytest.mark.process

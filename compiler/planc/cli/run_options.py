@@ -27,7 +27,6 @@ _LOCAL_ONLY = (
     "pdb",
     "check_determinism",
     "phases",
-    "coverage",
     "new_baseline",
     "allow_hosts",
 )

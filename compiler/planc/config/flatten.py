@@ -44,7 +44,8 @@ def flatten_config(root: str | os.PathLike[str]) -> FlatConfig:
 
 
 def _flatten(prefix: str, value: Any) -> Iterator[tuple[str, Any]]:
-    if isinstance(value, dict) and value:
+    # The components of a gate depend on each other, so they are one setting.
+    if isinstance(value, dict) and value and not prefix.endswith("gates.code-coverage"):
         for name, inner in value.items():
             yield from _flatten(f"{prefix}.{name}" if prefix else str(name), inner)
     elif prefix:

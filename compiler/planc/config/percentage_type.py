@@ -10,7 +10,7 @@ from pydantic import BeforeValidator
 _PERCENT = re.compile(r"(\d+(?:\.\d+)?)\s*%")
 
 
-def _share(value: Any) -> float:
+def parse_share(value: Any) -> float:
     if isinstance(value, str) and (found := _PERCENT.fullmatch(value.strip())):
         share = float(found.group(1)) / 100
         if share <= 1:
@@ -21,4 +21,4 @@ def _share(value: Any) -> float:
     raise ValueError(f"`{value}` is not a percentage; write one such as 98%")
 
 
-Share = Annotated[float, BeforeValidator(_share)]
+Share = Annotated[float, BeforeValidator(parse_share)]

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import posixpath
 from typing import Annotated, Any, Literal
 
-from pydantic import AfterValidator, BaseModel, ConfigDict, Field
+from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field
 
-from planc.config.percentage_type import Share
+from planc.config.percentage_type import Share, parse_share
 from planc_vocabulary import limits, run_budget
 from planc_vocabulary.severities import SEVERITIES
 
@@ -59,6 +60,25 @@ def _host_access(text: str) -> str:
     return text
 
 
+def _share_by_component(value: Any) -> float | dict[str, float] | None:
+    if not isinstance(value, dict):
+        return None if value is None else parse_share(value)
+    if not value:
+        raise ValueError("is empty; write a percentage, or one for each folder: `src/core: 90%`")
+    shares: dict[str, float] = {}
+    for name, share in value.items():
+        folder = posixpath.normpath(str(name).replace("\\", "/"))
+        if folder.startswith("/") or "*" in folder:
+            raise ValueError(f"`{name}` is not a relative folder; write `.` for all other files")
+        if folder in shares:
+            raise ValueError(f"`{folder}` appears twice; keep only one")
+        try:
+            shares[folder] = parse_share(share)
+        except ValueError as error:
+            raise ValueError(f"for `{name}`, {error}") from None
+    return shares
+
+
 Severity = Annotated[str, AfterValidator(_severity)]
 Folder = Annotated[str, AfterValidator(_validate_project_folder)]
 NonEmptyString = Annotated[str, AfterValidator(_word)]
@@ -77,8 +97,8 @@ class Gates(Section):
     total_inconclusive_rate: Share | None = None
     unavailable_rate: Share | None = None
     """Maximum fraction skipped for a missing program or capability, excluding skips by the plan."""
-    code_coverage: Share | None = None
-    """Minimum line coverage of the nodes' code."""
+    code_coverage: Annotated[Any, BeforeValidator(_share_by_component)] = None
+    """Minimum line coverage of the source tree, or a mapping with that of each component."""
     plan_coverage: Share | None = None
     """Minimum fraction of catalogue rows whose scenarios all passed."""
     critical: Share | None = None

@@ -174,9 +174,27 @@ def _verdict(name: str, old: Any, new: Any) -> Verdict:
     if old is None or new is None:
         is_requirement = setting in _STRICTER_WHEN_SET or name.startswith("profiles.")
         return DIFFERENT if not is_requirement else STRONGER if old is None else WEAKER
+    if isinstance(old, dict) or isinstance(new, dict):
+        return _compare_components(old, new) if setting == "code-coverage" else DIFFERENT
     if setting in _NUMBERS:
         return by_size(old, new, _NUMBERS[setting]) or NEUTRAL
     return DIFFERENT
+
+
+def _compare_components(old: Any, new: Any) -> Verdict:
+    """Compare the shares that two coverage gates require of each folder that either names."""
+    before, after = (each if isinstance(each, dict) else {".": each} for each in (old, new))
+
+    def required(shares: Mapping[str, float], folder: str) -> float:
+        containing = (each for each in shares if f"{folder}/".startswith(f"{each}/"))
+        return shares.get(max(containing, key=len, default="."), 0.0)
+
+    changes = {each: required(after, each) - required(before, each) for each in before | after}
+    # Without its own gate, a folder can fall short as long as the folder around it makes up for it.
+    is_merged = any(changes[e] == 0 and before[e] > 0 for e in before.keys() - after.keys())
+    if is_merged or min(changes.values()) < 0:
+        return WEAKER
+    return STRONGER if max(changes.values()) > 0 or after.keys() - before.keys() else NEUTRAL
 
 
 def _budget(setting: str, value: Any) -> float:
@@ -195,6 +213,8 @@ def _format_value(name: str, value: Any) -> str:
         return ""
     if isinstance(value, list):
         return ", ".join(map(str, value)) or "none"
+    if isinstance(value, dict) and value:
+        return ", ".join(f"{key}: {_format_value(name, each)}" for key, each in value.items())
     if isinstance(value, bool):
         return str(value).lower()
     if name.rpartition(".")[2] in (*_MINIMUM_GATES, *_MAXIMUM_GATES):

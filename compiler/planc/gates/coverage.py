@@ -1,30 +1,15 @@
-"""Quality gates that require a minimum line coverage (`code-coverage`) and a minimum coverage of
-the requirements catalogue (`plan-coverage`).
-"""
+"""The quality gate `plan-coverage`, which requires a minimum coverage of the catalogue."""
 
 from __future__ import annotations
 
-import os
 from collections.abc import Callable, Iterable
 
 from planc.config.coverage_catalogue_reader import coverable
 from planc.gates.input_collection import GateInputs
-from planc.gates.threshold_checks import at_least, gate, percent
-from planc_runtime.results.line_coverage import LineCoverage
+from planc.gates.threshold_checks import at_least, gate
+from planc_runtime.results.percentages import percent
 from planc_runtime.results.progress_messages import OK_VERDICTS
 from planc_runtime.results.quality_gate_results import Gate, GateVerdict
-
-
-def code_coverage(coverage: LineCoverage, share: float) -> Gate:
-    required = f"at least {percent(share)} of lines"
-    if not coverage.lines:
-        return gate("code coverage", GateVerdict.INCONCLUSIVE, "no line was measured", required)
-    measured = f"{percent(coverage.hit / coverage.lines)} of {coverage.lines:,} lines"
-    verdict = at_least(coverage.hit, coverage.lines, share)
-    worst = [
-        f"{os.path.relpath(name)}: {hit} of {lines} lines" for name, hit, lines in coverage.worst
-    ]
-    return gate("code coverage", verdict, measured, required, _if_failed(verdict, worst))
 
 
 def plan_coverage(inputs: GateInputs, share: float) -> Gate:

@@ -7,9 +7,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from planc.gates.threshold_checks import at_least, gate, percent
+from planc.gates.threshold_checks import at_least, gate
 from planc_runtime.results.confidence_intervals import wilson
 from planc_runtime.results.detection_power import power_of
+from planc_runtime.results.percentages import percent
 from planc_runtime.results.quality_gate_results import Gate, GateVerdict
 from planc_runtime.results.summary import ScenarioSummary
 

@@ -11,14 +11,16 @@ from typing import TYPE_CHECKING
 
 from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE, SKIPPED
 from planc.gates import verdict_rate_gates
-from planc.gates.coverage import code_coverage, plan_coverage
+from planc.gates.code_coverage_gate import code_coverage
+from planc.gates.coverage import plan_coverage
 from planc.gates.detection_power_gate import power
 from planc.gates.input_collection import GateInputs
 from planc.gates.performance_trend_gate import trend
 from planc.gates.plan_weakening_detection import Weakening
-from planc.gates.threshold_checks import gate, percent
+from planc.gates.threshold_checks import gate
 from planc.project.project import Compiled
 from planc_runtime.results.manifest import OmittedScenario
+from planc_runtime.results.percentages import percent
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.quality_gate_results import Gate, GateVerdict
 from planc_vocabulary.severities import SEVERITIES
@@ -87,7 +89,7 @@ def _measurements(config: Gates, inputs: GateInputs) -> list[Gate]:
     """Evaluate the gates on measurements other than verdicts."""
     gates = []
     if config.code_coverage is not None:
-        gates.append(code_coverage(inputs.coverage, config.code_coverage))
+        gates += code_coverage(inputs.coverage, config.code_coverage)
     if config.plan_coverage is not None:
         gates.append(plan_coverage(inputs, config.plan_coverage))
     if config.power is not None:
@@ -104,7 +106,7 @@ def _no_pass_if_incomplete(result: Gate, not_reached: Sequence[OmittedScenario])
     reasons = dict.fromkeys(row.because for row in not_reached)
     measured = f"{result.measured}; {len(not_reached)} did not run: {', '.join(reasons)}"
     verdict = GateVerdict.INCONCLUSIVE if result.verdict is GateVerdict.PASSED else result.verdict
-    return gate(result.name, verdict, measured, result.wanted, result.details)
+    return result.model_copy(update={"verdict": verdict, "measured": measured})
 
 
 def _is_gated(config: Gates, outcome: ScenarioResult, severity: str | None) -> bool:

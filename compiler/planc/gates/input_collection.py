@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from planc.gates.plan_weakening_detection import Weakening, gone_rows, weakened
 from planc.project.project import Compiled
-from planc_runtime.results.line_coverage import LineCoverage, read_line_coverage
+from planc_runtime.results.coverage_totals import Coverage
 from planc_runtime.results.manifest import OmittedScenario
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.run_summary import RunSummary
@@ -28,7 +28,7 @@ class GateInputs:
     """The selected scenarios that did not start before the run ended."""
     summaries: Sequence[ScenarioSummary] = ()
     """The summaries of the scenarios that were not skipped."""
-    coverage: LineCoverage = field(default_factory=LineCoverage)
+    coverage: Coverage = field(default_factory=Coverage)
     trends: Sequence[MeasureTrend] = ()
     trends_error: str = ""
     catalogue: Collection[str] | None = None
@@ -47,19 +47,18 @@ def collect_inputs(
     reports: Path,
     root: Path,
     catalogue: Collection[str] | None = None,
+    coverage: Coverage | None = None,
 ) -> GateInputs:
     """Read the files and commits that the configured gates need, and no others."""
     ran = [each for each in outcomes if each.verdict != "skipped"]
     folders = [reports / each.folder for each in ran if config.power is not None]
-    # The coverage file of a plan that did not run belongs to an earlier run.
-    plans = {each.plan for each in ran if config.code_coverage is not None}
     needs_rows = config.plan_coverage is not None and catalogue is not None
     return GateInputs(
         outcomes,
         compiled,
         not_reached=[row for row in summary.did_not_run if row.because] if summary else (),
         summaries=list(filter(None, map(ScenarioSummary.find, folders))),
-        coverage=read_line_coverage(reports / plan / "coverage.xml" for plan in plans),
+        coverage=coverage or Coverage(),
         trends=summary.trends if summary else (),
         trends_error=summary.trends_error if summary else "this run has no summary",
         catalogue=catalogue,

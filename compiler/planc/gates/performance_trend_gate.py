@@ -7,7 +7,8 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Iterator, Sequence
 
-from planc.gates.threshold_checks import gate, percent
+from planc.gates.threshold_checks import gate
+from planc_runtime.results.percentages import percent
 from planc_runtime.results.quality_gate_results import Gate, GateVerdict
 from planc_runtime.results.trends import MeasureTrend
 

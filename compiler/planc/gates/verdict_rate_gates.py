@@ -11,9 +11,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 
-from planc.gates.threshold_checks import at_least, gate, percent
+from planc.gates.threshold_checks import at_least, gate
 from planc.runner.flake_rates import by_scenario
 from planc_runtime.results.confidence_intervals import wilson
+from planc_runtime.results.percentages import percent
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.quality_gate_results import Gate, GateVerdict
 from planc_vocabulary.text_sanitizer import sanitize

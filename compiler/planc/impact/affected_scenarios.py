@@ -26,6 +26,7 @@ from planc.impact.work_tree import WorkTree
 from planc.pipeline.diff_snapshots import snapshots
 from planc.project.project import CompiledPlan, Project
 from planc_runtime.results.line_coverage import read_line_coverage
+from planc_runtime.results.scenario_coverage import read_executed_lines
 
 _NO_CHANGED_DEPENDENCY = "none of its dependencies has changed"
 _NO_CHANGED_LINE_RAN = "its nodes ran none of the changed lines"
@@ -161,8 +162,9 @@ def _add_file_changes(
     measurements = load_measurements(run.reports)
     reached: set[str] = set()
     for plan in plans:
-        covered = read_line_coverage([run.reports / plan.key / "coverage.xml"]).files
+        covered = read_line_coverage([run.reports / plan.key / "coverage.xml"])
         seen = {tree.name(name) for name, lines in covered.items() if any(lines.values())}
+        seen.update(read_executed_lines(run.reports / plan.key))
         for scenario in plan.scenarios:
             key = (plan.source, scenario.title)
             if (dependencies := by_scenario.get(key)) is None:

@@ -12,7 +12,7 @@ from planc.errors import UsageError
 from planc.runner.report_dir import as_usage_error
 from planc.runner.result import NO_TESTS, RunResult, record_errors
 from planc.runner.selection import UnaffectedScenario
-from planc_runtime.report import Analysis, analyze, render
+from planc_runtime.report import Analysis, RunCoverage, analyze, render
 from planc_runtime.results import manifest
 from planc_runtime.results.merge import merge_concurrent_runs
 from planc_runtime.results.progress_messages import ScenarioResult
@@ -40,10 +40,9 @@ class RunReports:
         return None if self._analysis is None else self._analysis.summary
 
     @property
-    def coverage_files(self) -> list[Path]:
-        """The coverage.xml of each plan of this run that measured coverage."""
-        measured = self._analysis.coverage.values() if self._analysis else ()
-        return [each.xml for each in measured if each is not None]
+    def coverage(self) -> RunCoverage | None:
+        """The code coverage of this run, if it was measured."""
+        return None if self._analysis is None else self._analysis.coverage
 
     def analyze(
         self, result: RunResult, plans: Sequence[str], unaffected: Sequence[UnaffectedScenario] = ()
@@ -105,7 +104,7 @@ class RunReports:
 
     @contextmanager
     def _in_project(self) -> Iterator[None]:
-        # Coverage reports name files relative to the working directory, as the session does.
+        # A report directory outside the project finds the measured source from here.
         with as_usage_error(), chdir(self._root):
             yield
 

@@ -5,10 +5,11 @@ from __future__ import annotations
 import os
 import time
 from collections.abc import Mapping
+from contextlib import nullcontext
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.nodes import certificates
 from planc_runtime.engine.options import Options, Test
@@ -22,7 +23,6 @@ from planc_runtime.engine.scenario_folder import (
     scenario_folder,
     writing,
 )
-from planc_runtime.engine.sim_coverage import measure_coverage
 from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.engine.verdicts import scenario_verdict
 from planc_runtime.engine.verdicts.failure_message import ScenarioFailed
@@ -41,6 +41,9 @@ from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary import run_budget
 from planc_vocabulary.simulator_versions import CURRENT
 
+if TYPE_CHECKING:
+    from planc_runtime.engine.coverage_measurement import CoverageMeasurement
+
 
 def run_scenario(
     declaration: ScenarioDeclaration, parameters: Mapping[str, Any], options: Options, test: Test
@@ -56,7 +59,7 @@ def run_scenario(
     with writing(folder):
         summary.write(folder)
         copy_plan(declaration.plan, folder)
-    redactor = Redactor()
+    redactor, coverage = Redactor(), _coverage_of(declaration, options, folder)
     began = time.perf_counter()
     try:
         check_backend_allowed(declaration, options.backend)
@@ -72,7 +75,8 @@ def run_scenario(
             from planc_runtime.engine.startup.compose_stacks import with_stacks
 
             config, redactor = with_stacks(config, summary)
-        with measure_coverage(declaration, options, folder), exposing_files_folder(folder):
+        measured = coverage and coverage.running(summary, in_process=options.backend == "sim")
+        with measured or nullcontext(), exposing_files_folder(folder):
             backend.execute(settings, partial(_run_in_world, config, parameters, summary))
     except BaseException as error:
         scenario_verdict.record_error(summary, error, declaration)
@@ -86,7 +90,22 @@ def run_scenario(
         if summary.verdict is ScenarioVerdict.PASSED:
             remove_data(folder, alias)
         redactor.folder(folder)
+        if coverage is not None:
+            # The record has no secrets, and a redacted path would no longer name its file.
+            with writing(folder):
+                coverage.store()
     return (ScenarioSummary.read(folder) if redactor else summary), folder
+
+
+def _coverage_of(
+    declaration: ScenarioDeclaration, options: Options, folder: Path
+) -> CoverageMeasurement | None:
+    if not options.coverage:
+        return None
+    # Imported late, because coverage.py would slow down every other scenario.
+    from planc_runtime.engine.coverage_measurement import CoverageMeasurement
+
+    return CoverageMeasurement(declaration, folder)
 
 
 def _budget() -> run_budget.RunBudget:

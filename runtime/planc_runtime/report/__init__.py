@@ -8,5 +8,14 @@ the run was killed.
 from __future__ import annotations
 
 from planc_runtime.report.assemble import Analysis, Assembled, analyze, assemble, render
+from planc_runtime.report.code_coverage import RunCoverage, read_unconverted
 
-__all__ = ["Analysis", "Assembled", "analyze", "assemble", "render"]
+__all__ = [
+    "Analysis",
+    "Assembled",
+    "RunCoverage",
+    "analyze",
+    "assemble",
+    "read_unconverted",
+    "render",
+]

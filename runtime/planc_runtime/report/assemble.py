@@ -11,12 +11,16 @@ from pathlib import Path
 
 from planc_runtime.atomic_files import write_whole
 from planc_runtime.report import html, junit, markdown, summary_json, trend_store
-from planc_runtime.report.code_coverage import CodeCoverage, combine_coverage
+from planc_runtime.report.code_coverage import RunCoverage, collect_coverage
+from planc_runtime.report.coverage_files import write_coverage
+from planc_runtime.report.coverage_table import coverage_table
 from planc_runtime.report.join_jsonl import join_lines
 from planc_runtime.report.model import PlanReport, RunReport
 from planc_runtime.report.regressions import measure_trends
 from planc_runtime.report.results_reader import SCENARIOS, read_run
+from planc_runtime.results.coverage_totals import Coverage
 from planc_runtime.results.json_record import write_record
+from planc_runtime.results.manifest import RUN_COVERAGE
 from planc_runtime.results.quality_gate_results import GateResults, read_gates
 from planc_runtime.results.run_summary import RunSummary
 from planc_runtime.results.write_errors import explain_write_errors
@@ -31,8 +35,7 @@ class Analysis:
 
     run: RunReport
     summary: RunSummary
-    coverage: Mapping[str, CodeCoverage | None]
-    """The combined code coverage, by plan key."""
+    coverage: RunCoverage | None
     history: Mapping[str, trend_store.Trend]
     """The earlier runs, by plan key."""
 
@@ -52,7 +55,7 @@ def analyze(reports: Path) -> Analysis:
     """Read a run, combine its coverage data and add it to the trend store. Raises CannotRun."""
     with explain_write_errors(reports):
         run = read_run(reports)
-        coverage = {plan.key: combine_coverage(plan) for plan in run.current}
+        coverage = collect_coverage(run)
         new_baseline = bool(run.extent and run.extent.new_baseline)
         history = trend_store.record_runs(reports, run.plans, new_baseline=new_baseline)
         summary = summary_json.run_summary(
@@ -66,9 +69,14 @@ def render(analysis: Analysis, gates: GateResults | None = None) -> Assembled:
 
     Raises CannotRun if a file cannot be written. Files that were already written stay complete.
     """
-    run, reports = analysis.run, analysis.run.folder
+    run, reports, coverage = analysis.run, analysis.run.folder, analysis.coverage
+    code = coverage_table(coverage, gates) if coverage else None
     with explain_write_errors(reports):
-        views = [_render_plan(plan, analysis.coverage[plan.key], gates) for plan in run.current]
+        if coverage is not None and code is not None:
+            write_coverage(run, coverage)
+            write_whole(reports / RUN_COVERAGE / "table.md", markdown.render_coverage(code))
+        measured = coverage.plans if coverage else {}
+        views = [_render_plan(plan, measured.get(plan.key), gates) for plan in run.current]
         for plan in run.not_begun:
             # This folder marks the results of a plan, so that they are found after it is deleted.
             (plan.folder / SCENARIOS).mkdir(parents=True, exist_ok=True)
@@ -76,14 +84,14 @@ def render(analysis: Analysis, gates: GateResults | None = None) -> Assembled:
         views += [html.view(plan, None) for plan in run.earlier]
         junit.write_gates(reports, gates)
         summary_json.write_run_summary(reports / "summary.json", analysis.summary, gates)
-        write_whole(reports / "summary.md", markdown.render(run, gates))
+        write_whole(reports / "summary.md", markdown.render(run, gates, code))
         write_whole(reports / TRENDS, html.render_trends(run, analysis.history, gates))
-        write_whole(reports / INDEX, html.render_index(run, views, analysis.history, gates))
+        write_whole(reports / INDEX, html.render_index(run, views, analysis.history, gates, code))
     return Assembled(run, reports / INDEX)
 
 
 def _render_plan(
-    plan: PlanReport, coverage: CodeCoverage | None, gates: GateResults | None
+    plan: PlanReport, coverage: Coverage | None, gates: GateResults | None
 ) -> html.PlanView:
     join_lines(plan)
     _write_summaries(plan)

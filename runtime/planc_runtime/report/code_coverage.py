@@ -1,56 +1,78 @@
-"""Collection of the code coverage files of a plan's scenarios into one coverage report.
-
-Each scenario leaves data files in its `coverage/` folder. They come from processes that exited and
-from snapshots of running ones, because a killed node cannot save its data. A file that a kill
-truncated is skipped and listed, and the rest still counts. Coverage contexts record which scenario
-covered each line.
-"""
+"""Collection of the code coverage of a run's scenarios, for its reports and its gates."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from dataclasses import dataclass, field
+from collections.abc import Mapping
+from dataclasses import dataclass
 from pathlib import Path
 
-from planc_runtime.report.model import PlanReport, ScenarioReport
-
-FOLDER = "coverage"
-
-
-@dataclass
-class CodeCoverage:
-    percent: float
-    xml: Path
-    html: Path
-    unreadable: list[Path] = field(default_factory=list)
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
+from planc_runtime.results.coverage_totals import Coverage
+from planc_runtime.results.scenario_coverage import FOLDER, FileCoverage, ScenarioCoverage
 
 
-def combine_coverage(plan: PlanReport) -> CodeCoverage | None:
-    """Write coverage.xml and coverage/index.html. Return None if there is no coverage data."""
-    files = [(each, path) for each in plan.scenarios for path in _data_files(each)]
-    if not files:
+@dataclass(frozen=True)
+class RunCoverage:
+    total: Coverage
+    plans: Mapping[str, Coverage]
+    """The coverage of each measured plan, by its key."""
+    scenarios: Mapping[str, Mapping[str, Mapping[str, FileCoverage]]]
+    """The files that each scenario ran, by plan key and scenario name."""
+
+
+def collect_coverage(run: RunReport) -> RunCoverage | None:
+    """Merge the coverage of the last run. Return None if it measured none."""
+    found = [
+        (plan, each, ScenarioCoverage.find(each.folder))
+        for plan in run.current
+        for each in plan.scenarios
+        if (each.folder / FOLDER).is_dir()
+    ]
+    if not found:
         return None
     # Most runs have no coverage data and should not pay for importing `coverage`.
-    from planc_runtime.report.coverage_merge import combine, read
+    from planc_runtime.code_coverage.conversion import convert
+    from planc_runtime.code_coverage.run_coverage import MeasuredScenario, merge
+    from planc_runtime.code_coverage.source_tree import SourceTree
 
-    found = [(each.name, path, read(path)) for each, path in files]
-    folder = plan.folder / FOLDER
-    percent = combine(plan, folder, [(name, part) for name, _, part in found if part is not None])
-    if percent is None:
-        return None
-    unreadable = [path for _, path, part in found if part is None]
-    return CodeCoverage(percent, plan.folder / "coverage.xml", folder / "index.html", unreadable)
+    tree = SourceTree(_project_root(found[0][0], found[0][2], run.folder))
+    # An earlier release, and a scenario that was killed, leave only the languages' own data.
+    scenarios = [
+        MeasuredScenario(
+            plan.key,
+            plan.source,
+            each.name,
+            _has_faults(each),
+            record or convert(each.folder, tree, ()),
+        )
+        for plan, each, record in found
+    ]
+    total, plans = merge(tree, scenarios)
+    ran: dict[str, dict[str, Mapping[str, FileCoverage]]] = {}
+    for scenario in scenarios:
+        ran.setdefault(scenario.plan, {})[scenario.name] = scenario.record.files
+    return RunCoverage(total, plans, ran)
 
 
-def _data_files(scenario: ScenarioReport) -> Iterator[Path]:
-    folder = scenario.folder / FOLDER
-    if folder.is_dir():
-        yield from sorted(path for path in folder.rglob("*") if _is_data(path))
+def read_unconverted(plan: Path, root: Path) -> list[ScenarioCoverage]:
+    """Return the coverage of those scenarios of a plan that an earlier release has stored."""
+    from planc_runtime.code_coverage.conversion import convert
+    from planc_runtime.code_coverage.source_tree import SourceTree
+
+    tree, folders = SourceTree(root), (each.parent for each in plan.glob(f"scenarios/*/{FOLDER}"))
+    return [convert(each, tree, ()) for each in folders if ScenarioCoverage.find(each) is None]
 
 
-def _is_data(path: Path) -> bool:
-    try:
-        with path.open("rb") as file:
-            return file.read(15) == b"SQLite format 3"
-    except OSError:
-        return False
+def _project_root(plan: PlanReport, record: ScenarioCoverage | None, reports: Path) -> Path:
+    """Find the project on this host. The scenario may have run on another one."""
+    reports = reports.resolve()
+    recorded = [Path(record.root)] if record else []
+    around = [each for each in recorded if reports.is_relative_to(each)]
+    places = (*around, *reports.parents, Path.cwd(), *recorded)
+    fallback = next(filter(Path.is_dir, recorded), reports.parent)
+    return next((each for each in places if (each / plan.source).is_file()), fallback)
+
+
+def _has_faults(scenario: ScenarioReport) -> bool:
+    return any(each.hold is InjectionStatus.INSTALLED for each in scenario.summary.faults)

@@ -16,6 +16,7 @@ from jinja2 import Environment, PackageLoader, StrictUndefined
 from markupsafe import Markup, escape
 
 from planc_runtime.report import inline_assets
+from planc_runtime.report.coverage_table import CoverageTable
 from planc_runtime.report.failure_groups import FailureGroup, group_failures
 from planc_runtime.report.fault_coverage import fault_coverage
 from planc_runtime.report.model import WORST_FIRST, RunReport
@@ -27,6 +28,8 @@ from planc_runtime.report.timeline_data import MAX_TIMELINES
 from planc_runtime.report.trend_charts import curves
 from planc_runtime.report.trend_store import Trend, store_error
 from planc_runtime.report.view_models import Link, PlanView, view
+from planc_runtime.results.coverage_totals import Coverage
+from planc_runtime.results.manifest import RUN_COVERAGE
 from planc_runtime.results.quality_gate_results import GateResults
 
 __all__ = ["PlanView", "render_index", "render_plan", "view"]
@@ -42,6 +45,7 @@ def render_index(
     views: Sequence[PlanView],
     trends: Mapping[str, Trend] | None = None,
     gates: GateResults | None = None,
+    code: CoverageTable | None = None,
 ) -> str:
     tiles = [(verdict, run.counts[verdict]) for verdict in WORST_FIRST if run.counts[verdict]]
     of = {each.plan.key: each for each in views}
@@ -67,6 +71,7 @@ def render_index(
             severities=by_severity(run),
             sparks=sparks,
             exposure=over_all,
+            code=code,
             totals=totals(run),
             gates=_gates_module().card(gates) if gates else "",
         )
@@ -98,6 +103,18 @@ def render_trends(
 def render_controls(matrix: Mapping[str, Any]) -> str:
     """Return the page for the matrix.json of `planc mutate --controls`."""
     return _environment().get_template("controls.html.j2").render(matrix=matrix)
+
+
+def render_coverage_index(title: str, coverage: Coverage, rows: Sequence[object]) -> str:
+    template = _environment().get_template("coverage_index.html.j2")
+    return template.render(title=title, coverage=coverage, rows=rows)
+
+
+def render_coverage_file(
+    title: str, row: object, lines: Sequence[object], *, is_current: bool
+) -> str:
+    template = _environment().get_template("coverage_file.html.j2")
+    return template.render(title=title, row=row, lines=lines, is_current=is_current)
 
 
 def _causes(run: RunReport, views: Sequence[PlanView]) -> list[tuple[FailureGroup, list[Link]]]:
@@ -158,6 +175,8 @@ def _environment() -> Environment:
     environment.filters["number"] = lambda value: f"{value:,}"
     environment.filters["at"] = lambda value: "–" if value is None else f"{value:.3f} s"
     environment.globals["style"] = Markup(inline_assets.style())
+    environment.globals["coverage_style"] = Markup(inline_assets.coverage_style())
+    environment.globals["coverage_pages"] = RUN_COVERAGE
     environment.globals["script"] = Markup(inline_assets.script())
     environment.globals["usual"] = DEFAULT_SEVERITY
     environment.globals["drawn"] = MAX_TIMELINES

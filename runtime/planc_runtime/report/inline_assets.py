@@ -49,6 +49,11 @@ def style() -> str:
 
 
 @cache
+def coverage_style() -> str:
+    return "\n".join(_asset(name) for name in ("page.css", "coverage.css"))
+
+
+@cache
 def policy() -> str:
     """Return the page's Content-Security-Policy."""
     digest = base64.b64encode(hashlib.sha256(f"\n{script()}\n".encode()).digest()).decode()

@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from html import escape as as_markup
 
 from planc_runtime.report.case_comparison_tables import Line, Table, tables
+from planc_runtime.report.coverage_table import CoverageTable
 from planc_runtime.report.failure_groups import FailureGroup, group_failures
 from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
 from planc_runtime.report.plain_text import describe, in_short, seconds, totals
@@ -26,6 +27,8 @@ MAX_LENGTH = 56_000
 """The maximum number of characters, which leaves room for the gates above."""
 GATE_DETAILS = 20
 """The maximum number of detail lines per gate. The index page has all of them."""
+COVERAGE_ROWS, COVERAGE_COLUMNS = 40, 12
+"""The maximum numbers of components and of plans in the table of code coverage."""
 SIGN = {
     ScenarioVerdict.PASSED: "✅",
     ScenarioVerdict.FAILED: "❌",
@@ -68,9 +71,12 @@ DETAIL_LEVELS = (
 )
 
 
-def render(run: RunReport, gates: GateResults | None = None) -> str:
-    """Render summary.md: the totals, the gates if there are any, and the verdicts."""
-    parts = [f"## planc: {totals(run)}", _gates(gates) if gates else "", _body(run)]
+def render(
+    run: RunReport, gates: GateResults | None = None, code: CoverageTable | None = None
+) -> str:
+    """Render summary.md: the totals, any gates and code coverage, and the verdicts."""
+    above = [_gates(gates) if gates else "", render_coverage(code) if code else ""]
+    parts = [f"## planc: {totals(run)}", *above, _body(run, len(above[1]))]
     return "\n\n".join(filter(None, (part.rstrip() for part in parts))) + "\n"
 
 
@@ -89,13 +95,36 @@ def _gates(results: GateResults) -> str:
     return "\n".join(lines)
 
 
-def _body(run: RunReport) -> str:
+def render_coverage(table: CoverageTable) -> str:
+    return "\n".join(_code_coverage(table)).rstrip() + "\n"
+
+
+def _code_coverage(table: CoverageTable) -> Iterator[str]:
+    total = table.total
+    yield from (f"### Code coverage: {total.lines if total.files else 'no line was measured'}", "")
+    if total.files:
+        with_faults = total.only_with_faults is not None
+        heads = ["lines", "covered", *map(escape, table.plans[:COVERAGE_COLUMNS])]
+        heads += ["only with faults"] * with_faults
+        yield from (f"| component | {' | '.join(heads)} |", "| --- |" + " ---: |" * len(heads))
+        for row in (*table.rows[:-1][:COVERAGE_ROWS], table.rows[-1]):
+            cells = [escape(row.name), f"{row.total.lines.total:,}", row.total.lines.percent]
+            cells += [each.percent for each in row.plans[:COVERAGE_COLUMNS]]
+            cells += [f"{row.total.fault_only_lines:,}"] * with_faults
+            yield f"| {' | '.join(cells)} |"
+        yield ""
+        if len(table.plans) > COVERAGE_COLUMNS or len(table.rows) > COVERAGE_ROWS + 1:
+            yield from ("The whole table is in index\\.html", "")
+    yield from (f"- {escape(note)}" for note in total.notes[:GATE_DETAILS])
+
+
+def _body(run: RunReport, used: int) -> str:
     """Render all verdicts and the details of scenarios that did not pass, as far as they fit."""
     for level in DETAIL_LEVELS:
         text = _render(run, level)
-        if len(text) <= MAX_LENGTH:
+        if len(text) <= MAX_LENGTH - used:
             return text
-    whole_lines = text[:MAX_LENGTH].rpartition("\n")[0]
+    whole_lines = text[: MAX_LENGTH - used].rpartition("\n")[0]
     return f"{whole_lines}\n\nThere is more: see index\\.html\n"
 
 

@@ -18,7 +18,6 @@ from functools import cached_property
 from itertools import islice
 from pathlib import Path
 
-from planc_runtime.report.code_coverage import FOLDER as COVERAGE
 from planc_runtime.report.model import PlanReport
 from planc_runtime.report.run_measurements import (
     Key,
@@ -27,6 +26,7 @@ from planc_runtime.report.run_measurements import (
     measured_values,
     name_of,
 )
+from planc_runtime.results.scenario_coverage import FOLDER as COVERAGE
 from planc_runtime.results.summary import FILE_NAME
 from planc_vocabulary.format_versions import TRENDS, UnsupportedVersion
 

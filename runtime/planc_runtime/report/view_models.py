@@ -15,7 +15,6 @@ from planc_runtime.report import (
     metric_chart,
 )
 from planc_runtime.report.case_comparison_tables import Table, tables
-from planc_runtime.report.code_coverage import CodeCoverage
 from planc_runtime.report.fault_coverage import FaultCoverage, Hit, fault_coverage, hits
 from planc_runtime.report.inline_assets import PICTURES, embedded
 from planc_runtime.report.model import WORST_FIRST, PlanReport, ScenarioReport
@@ -23,6 +22,7 @@ from planc_runtime.report.node_role_timeline import UNKNOWN, ScenarioEvents, cla
 from planc_runtime.report.plain_text import seconds
 from planc_runtime.report.timeline_data import PageShares, shares_of, timeline_data
 from planc_runtime.report.verdict_explanation import Explanation, explain_verdict
+from planc_runtime.results.coverage_totals import Coverage
 from planc_runtime.results.summary import ExpectationSummary, FaultSummary, ScenarioSummary
 
 MAX_PICTURES = 12
@@ -94,7 +94,7 @@ class PlanView:
     coverage: str
 
 
-def view(plan: PlanReport, measured: CodeCoverage | None) -> PlanView:
+def view(plan: PlanReport, measured: Coverage | None) -> PlanView:
     """Build the view model of a plan's page."""
     shares = shares_of(plan)
     scenarios = [
@@ -112,7 +112,7 @@ def view(plan: PlanReport, measured: CodeCoverage | None) -> PlanView:
         source=_whole(plan, scenarios),
         exposure=fault_coverage(found, [each.summary for each in plan.scenarios]),
         links=_existing_file_links(plan.folder, plan.folder, _PLAN_FILES),
-        coverage="" if measured is None else f"{measured.percent:.0f} %",
+        coverage=measured.lines.percent if measured and measured.files else "",
     )
 
 

@@ -10,6 +10,7 @@
 | `quality_gate_results` | `gates.json` |
 | `junit_xml_serializer` | `junit.xml` |
 | `line_coverage` | `coverage.xml` |
+| `scenario_coverage` | `coverage/lines.json` of a scenario |
 | `progress_messages` | the progress lines of a pytest session |
 
 `json_record.read_record` reads every JSON document and checks its version. This file imports

@@ -24,10 +24,13 @@ FILE_NAME = "run.json"
 DID_NOT_RUN = "did not run"
 GATES_JUNIT = "_gates/junit.xml"
 """The gates as test cases. The top of the folder is left to a project's own `--junitxml`."""
+RUN_COVERAGE = "_coverage"
+"""The folder of the run's merged coverage. The top is left to a project's own coverage.xml."""
+COBERTURA, LCOV = "coverage.xml", "lcov.info"
 PLAN_OUTPUTS = (
     "scenarios",
     "coverage",
-    "coverage.xml",
+    COBERTURA,
     "events.jsonl",
     "history.jsonl",
     "index.html",
@@ -111,6 +114,7 @@ def begin_run(reports: Path, plans: Iterable[str], *, new_baseline: bool = False
         check_writable(reports)
         remove_tree(reports / quality_gate_results.FILE_NAME)
         remove_tree(reports / GATES_JUNIT)
+        remove_tree(reports / RUN_COVERAGE)
         write_manifest(reports, RunManifest(plans=keys, new_baseline=new_baseline))
         for key in keys:
             clear_plan(reports, key)

@@ -33,6 +33,8 @@ class Gate(Record):
     wanted: str
     details: list[str] = Field(default_factory=list)
     """One line for each cause of a failure, or for each remedy if the gate is inconclusive."""
+    component: str | None = None
+    """The folder to which a gate on code coverage applies."""
 
 
 class GateResults(Record):

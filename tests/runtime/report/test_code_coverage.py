@@ -12,8 +12,8 @@ from coverage import CoverageData
 from lxml import etree, html
 
 from planc_runtime.report import assemble
-from planc_runtime.report.code_coverage import combine_coverage
-from planc_runtime.report.results_reader import read_plan
+from planc_runtime.report.code_coverage import collect_coverage
+from planc_runtime.report.results_reader import read_run
 
 pytestmark = pytest.mark.process
 
@@ -78,10 +78,10 @@ def test_a_data_file_cut_short_is_named_and_the_rest_counts(
     whole = folder / "coverage" / ".coverage.greet"
     cut = folder / "coverage" / ".coverage.cut"
     cut.write_bytes(whole.read_bytes()[:5000])
-    measured = combine_coverage(read_plan(reports, reports / "consensus/first"))
+    measured = collect_coverage(read_run(reports))
     assert measured is not None
-    assert measured.unreadable == [cut]
-    assert 50 < measured.percent < 100
+    assert measured.total.notes == ["partly lost: the data file .coverage.cut is damaged"]
+    assert str(measured.total.lines) == "83.3 % of 6 lines"
 
 
 def test_code_that_has_gone_since_is_left_out(leave: Leave, reports: Path, tmp_path: Path) -> None:
@@ -98,10 +98,10 @@ def test_data_of_lines_joins_data_of_branches(leave: Leave, reports: Path, tmp_p
     node.write_text(NODE)
     run_measured(leave(test="test_a"), node, "greet", branch=True)
     run_measured(leave(test="test_b"), node, "part", branch=False)
-    measured = combine_coverage(read_plan(reports, reports / "consensus/first"))
+    measured = collect_coverage(read_run(reports))
     assert measured is not None
-    assert measured.unreadable == []
-    assert measured.percent == 100
+    assert measured.total.notes == []
+    assert measured.total.lines.percent == "100 %"
 
 
 def test_the_data_of_the_nodes_stays_as_it_was(leave: Leave, reports: Path, tmp_path: Path) -> None:

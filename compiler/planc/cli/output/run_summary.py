@@ -4,20 +4,21 @@ from __future__ import annotations
 
 import signal
 import sys
+from collections.abc import Iterator
 from pathlib import Path
 
 from planc.cli.console import rich_console, text_width
 from planc.cli.output import verdicts
 from planc.errors import UsageError
 from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE
-from planc.gates.threshold_checks import percent
 from planc.project.project import Compiled
 from planc.runner.report_dir import LOG, display_path, log_tail
 from planc.runner.report_pipeline import RunReports
 from planc.runner.request import RunRequest
 from planc.runner.result import INTERRUPTED, NO_TESTS, RunResult, totals
-from planc_runtime.results.line_coverage import read_line_coverage
-from planc_runtime.results.manifest import line_number, omission_totals
+from planc_runtime.report import RunCoverage
+from planc_runtime.results.manifest import COBERTURA, RUN_COVERAGE, line_number, omission_totals
+from planc_vocabulary.text_sanitizer import sanitize
 
 MAX_LISTED_FILES = 5
 LOG_TAIL_LINES = 40
@@ -48,11 +49,21 @@ def show_run(result: RunResult, request: RunRequest, compiled: Compiled, run: Ru
     else:
         for path in files:
             print(f"junit:  {display_path(path)}")
-    for path in run.coverage_files:
-        # Lines only, as in the gate `code-coverage`. The HTML report also counts branches.
-        if (coverage := read_line_coverage([path])).lines:
-            share = percent(coverage.hit / coverage.lines)
-            print(f"coverage: {display_path(path)} ({share} of {coverage.lines:,} lines)")
+    if run.coverage is not None:
+        for line in _coverage_lines(run.coverage, reports):
+            print(sanitize(line))
+
+
+def _coverage_lines(coverage: RunCoverage, reports: Path) -> Iterator[str]:
+    total, plans = coverage.total, coverage.plans
+    if total.files:
+        shown = {key: plans[key] for key in plans if len(plans) <= MAX_LISTED_FILES}
+        for key, measured in (shown | {RUN_COVERAGE: total}).items():
+            yield f"coverage: {display_path(reports / key / COBERTURA)} ({measured.lines})"
+    if count := total.fault_only_lines:
+        page = display_path(reports / RUN_COVERAGE / "index.html")
+        yield f"coverage: {page} ({count:,} line{'s' * (count > 1)} ran only with faults)"
+    yield from (f"coverage: {note}" for note in total.notes)
 
 
 def status_of(result: RunResult, reports: Path) -> int:

@@ -12,13 +12,13 @@ from planc.cli.arguments import Parser, one_of, whole_number
 from planc.cli.console import rich_console
 from planc.errors import UsageError
 from planc.exit_status import CLEAN
-from planc.gates.threshold_checks import percent
 from planc.impact.gaps.analysis import MEASURE_COMMAND, analyze_gaps
 from planc.impact.gaps.coverage_reader import ProjectCoverage
 from planc.impact.gaps.uncovered_code import Gap
 from planc.project.project import Project, compiled_plans
 from planc.project.requirements_catalogue import CatalogueRow, read_catalogue, rows_with_scenarios
 from planc.runner.report_dir import display_path
+from planc_runtime.results.percentages import percent
 from planc_vocabulary import limits
 
 FORMATS = ("text", "json")

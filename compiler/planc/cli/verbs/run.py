@@ -294,6 +294,7 @@ class _Run:
             reports=self.reports.folder,
             root=self.project.root,
             catalogue=catalogue,
+            coverage=self.reports.coverage.total if self.reports.coverage else None,
         )
         return GateResults(profile=self.options.profile, gates=evaluate(config, inputs)), inputs
 

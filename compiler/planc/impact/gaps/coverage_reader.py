@@ -9,13 +9,17 @@ from dataclasses import dataclass, field
 from functools import cache, partial
 from pathlib import Path
 
-from planc.impact.gaps import go_coverage
 from planc.impact.line_coverage_store import read_coverage_data
 from planc.impact.work_tree import WorkTree
 from planc.project.project import CompiledPlan, CompiledScenario
+from planc_runtime.report import read_unconverted
 from planc_runtime.results.line_coverage import read_line_coverage, read_source_versions
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.git_blob_hashes import blob_hash
+
+_ANALYZED = (".py", ".go")
+"""The languages whose functions planc can find."""
+_DATA = (".coverage.*", "nodes/*/.coverage.*", "go/*")
 
 
 @dataclass(frozen=True)
@@ -52,9 +56,9 @@ def read_coverage(tree: WorkTree, reports: Path, keys: Iterable[str]) -> Project
     for folder in folders:
         blobs = read_source_versions(folder)
         called = cache(partial(_called_functions, folder))
-        for name, lines in read_line_coverage([folder / "coverage.xml"]).files.items():
+        for name, lines in read_line_coverage([folder / "coverage.xml"]).items():
             path = _project_path(tree, existing, name, blobs.get(name))
-            if path is None:
+            if path is None or not path.endswith(_ANALYZED):
                 continue
             current = tree.data(path) or b""
             source = version(path, blobs[name]) if name in blobs else current
@@ -62,15 +66,20 @@ def read_coverage(tree: WorkTree, reports: Path, keys: Iterable[str]) -> Project
                 result.stale.add(path)
             coverage = FileCoverage(lines, source, partial(_was_called, called, name))
             result.files.setdefault(path, []).append(coverage)
-    measured = [each for folder in folders for each in go_coverage.folders_in(folder)]
-    written = min((each.stat().st_mtime for each in measured), default=0.0)
-    for name, lines in go_coverage.lines_of_go(tree, measured).items():
-        if (path := tree.name(name)) in existing:
-            result.files[path] = [FileCoverage(lines, tree.data(path))]
-            # Go does not record the source version from which a program was built.
-            if Path(name).stat().st_mtime > written:
-                result.stale.add(path)
+        _add_unconverted_go(result, tree, folder)
     return result
+
+
+def _add_unconverted_go(result: ProjectCoverage, tree: WorkTree, plan: Path) -> None:
+    """Add the Go counters of releases up to 0.5, whose coverage.xml has only Python."""
+    counters = list(plan.glob("scenarios/*/coverage/go/covcounters.*"))
+    for record in read_unconverted(plan, tree.root) if counters else ():
+        for path in (each for each in record.files if each.endswith(".go")):
+            lines = {line: line in record.files[path].hit for line in record.files[path].lines}
+            result.files.setdefault(path, []).append(FileCoverage(lines, tree.data(path)))
+            # Those releases did not record the version of the source.
+            if (tree.root / path).stat().st_mtime > counters[0].stat().st_mtime:
+                result.stale.add(path)
 
 
 def unmeasured_scenarios(
@@ -80,7 +89,7 @@ def unmeasured_scenarios(
     for plan in plans:
         cases: dict[str, set[str]] = {}
         for folder in (reports / plan.key).glob("scenarios/*"):
-            measured = any(folder.glob("coverage/.coverage.*")) or any(folder.glob("coverage/go/*"))
+            measured = any(any(folder.glob(f"coverage/{each}")) for each in _DATA)
             if measured and (summary := ScenarioSummary.find(folder)) is not None:
                 cases.setdefault(summary.test.partition("[")[0], set()).add(str(summary.params))
         for each in plan.scenarios:

@@ -14,7 +14,7 @@ from planc.pipeline.diff_snapshots import snapshot
 from planc.pipeline.generated_module_writer import generated_from
 from planc.project.project import Compiled
 from planc.runner.request import RunRequest
-from planc_runtime.results.line_coverage import read_line_coverage
+from planc_runtime.results.scenario_coverage import read_executed_lines
 
 CoveredLines = Mapping[str, Mapping[str, set[int]]]
 """The executed lines by plan key and file path."""
@@ -26,11 +26,9 @@ def read_covered_lines(compiled: Compiled, request: RunRequest) -> CoveredLines:
     root = request.root.resolve()
     for plan in compiled.plans:
         covered[plan.key] = {}
-        for name, lines in read_line_coverage(
-            [request.reports / plan.key / "coverage.xml"]
-        ).files.items():
-            path, hit = (root / name).resolve(), {line for line in lines if lines[line]}
-            if hit and path.is_relative_to(root) and not _is_test_code(path):
+        for name, hit in read_executed_lines(request.reports / plan.key).items():
+            path = (root / name).resolve()
+            if path.is_relative_to(root) and not _is_test_code(path):
                 covered[plan.key][str(path.relative_to(root))] = hit
     return covered
 

@@ -92,10 +92,10 @@ DIFFERENCES = {
     ),
     "coverage": Difference(
         "the lines that `--coverage` counts",
-        "are saved before a `crash`",
-        "are saved every second, so a `crash` can lose those of the last second; in an image, "
-        "they include only files that are identical to a file of the project",
-        "use `stop`",
+        "are those of the files that a node runs",
+        "are, for Python and JavaScript in an image, only those of files that are identical to a "
+        "file of the project",
+        "build the image from the current source",
         "",
     ),
 }

@@ -50,7 +50,7 @@ def environment(launch: Launch, directory: Path) -> dict[str, str]:
         env["PLANC_NODE"] = launch.info.to_json()
         path.append(str(_ROOT))
     if launch.coverage:
-        node_coverage.measure(env, directory, launch.info.name)
+        node_coverage.measure(env, launch, directory)
         path.insert(0, str(node_coverage.STARTUP))
     if path:
         inherited = [env["PYTHONPATH"]] if env.get("PYTHONPATH") else []

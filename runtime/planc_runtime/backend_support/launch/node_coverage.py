@@ -1,73 +1,171 @@
-"""Setup of code coverage measurement for Python and Go node processes.
+"""The environment variables and hooks with which the processes of a node measure their coverage.
 
-A `sitecustomize` directory at the front of PYTHONPATH makes every Python interpreter of the node
-measure itself. It saves its data at exit, on SIGTERM, on request before a SIGKILL, and every second
-in case another process kills it.
-
-A Go program built with `go build -cover` writes to GOCOVERDIR when its main function returns. A
-killed Go program leaves no data.
+planc cannot know the language of every program that a node's command starts, so a node gets the
+variables of all languages. They name subfolders of the node's folder.
 """
 
 from __future__ import annotations
 
-from pathlib import Path
+import importlib.util
+import json
+import os
+import shutil
+from collections.abc import Mapping
+from contextlib import suppress
+from pathlib import Path, PurePath
 
-import planc_vocabulary
+from planc_runtime.code_coverage import node_folder
+from planc_runtime.code_coverage.measurement_settings import MeasurementSettings
+from planc_runtime.code_coverage.node_folder import GO, NODES, SAVERS, Journal
+from planc_runtime.code_coverage.source_tree import own_folders
 from planc_runtime.errors import CannotRun
+from planc_runtime.interfaces.node import Launch
+from planc_runtime.results.scenario_coverage import FOLDER
 
 STARTUP = Path(__file__).with_name("coverage_startup")
+"""The folder of the hooks. At the front of PYTHONPATH, it makes every Python measure itself."""
+PACKAGES = "packages"
+"""The subfolder that offers this host's `coverage` to an interpreter that lacks it."""
+HOOK_VARIABLES = ("PLANC_COVERAGE", "PLANC_COVERAGE_SAVERS")
+"""The variables without which planc's hooks do nothing."""
 
-GO = "go"
-"""The subdirectory of the coverage directory to which Go programs write."""
-
-_OWN_CODE = (Path(__file__).resolve().parents[2], Path(planc_vocabulary.__file__).resolve().parent)
-
-_SETTINGS = """\
-# Written by planc for the processes of one node.
-[run]
-branch = true
-omit = {omit}
-context = {context}
-disable_warnings = no-data-collected
-"""
-
-_CONFLICTING_VARIABLES = ("COVERAGE_PROCESS_START", "COVERAGE_PROCESS_CONFIG")
-"""Variables that would make nodes join the test process' own measurement, which conflicts."""
+_DATA_VARIABLES = {
+    GO: ("GOCOVERDIR", ""),
+    node_folder.V8: ("NODE_V8_COVERAGE", ""),
+    node_folder.LLVM: ("LLVM_PROFILE_FILE", "%p-%m.profraw"),
+    node_folder.GCOV: ("GCOV_PREFIX", ""),
+}
+"""The variable for each subfolder, and the file name that it needs."""
+_NODE_HOOK = "save_on_signal.cjs"
+_CONFLICTING_VARIABLES = ("COVERAGE_PROCESS_START", "COVERAGE_PROCESS_CONFIG", "GCOV_PREFIX_STRIP")
+"""Variables of the test process that would redirect or disturb the nodes' measurement."""
 
 
-def measure(env: dict[str, str], directory: Path, node: str) -> None:
-    """Prepare the coverage measurement of a node and add the necessary variables to `env`.
+def folder_of(directory: Path, name: str) -> Path:
+    """Return the folder of a node, given the directory of its scenario."""
+    return directory.absolute() / FOLDER / NODES / name
 
-    Each process writes one data file to `directory`/coverage/, with the static context `<name of
-    the directory>|<node>`. Go programs write to coverage/go/ unless the service sets GOCOVERDIR.
+
+def new_journal(launch: Launch, own: Mapping[str, str]) -> Journal:
+    """Describe a node. `own` are the variables that its service or its image sets."""
+    container = launch.container
+    build = container.build if container else None
+    binds = [each.source for each in container.mounts if each.kind == "bind"] if container else []
+    hints = (build and build.context, *binds, launch.cwd, *launch.programs, *launch.path)
+    return Journal(
+        launch.info.name,
+        [os.path.realpath(each) for each in hints if each and os.path.isabs(each)],
+        is_built=build is not None,
+        redirected={part: name for part, (name, _) in _DATA_VARIABLES.items() if name in own},
+    )
+
+
+def measure(env: dict[str, str], launch: Launch, directory: Path) -> None:
+    """Prepare the measurement of a node that sees this host's files, and add to its variables.
+
     Raises CannotRun if the directory is not writable.
     """
-    folder = directory.absolute() / "coverage"
-    settings = folder / f"{node}.ini"
-    omit = "\n    ".join(str(package / "*") for package in _OWN_CODE)
-    context = f"{directory.name}|{node}"
-    # Coverage expands environment variables in its settings, so dollar signs must be escaped.
-    text = _SETTINGS.format(omit=omit, context=context).replace("$", "$$")
-    try:
-        (folder / GO).mkdir(parents=True, exist_ok=True)
-        settings.write_text(text, encoding="utf-8")
-    except OSError as error:
-        raise CannotRun(f"cannot write {settings}: {error.strerror}") from None
+    folder = folder_of(directory, launch.info.name)
     for name in _CONFLICTING_VARIABLES:
         env.pop(name, None)
-    env["PLANC_COVERAGE"] = str(settings)
-    env.setdefault("GOCOVERDIR", str(folder / GO))
+    python_data = folder.parents[1] / f".coverage.{folder.name}"
+    env |= prepare(folder, folder, python_data, env, launch.env)
+    with suppress(FileExistsError):
+        (folder / PACKAGES / "coverage").symlink_to(coverage_package())
 
 
-def remove_partial_data(directory: Path) -> None:
-    """Remove the partial files of nodes that died while saving. Published files are complete.
+def prepare(
+    folder: Path,
+    seen_as: PurePath,
+    python_data: PurePath,
+    env: Mapping[str, str],
+    own: Mapping[str, str],
+) -> dict[str, str]:
+    """Create a node's folder, and return the variables for a node that sees it under `seen_as`.
+
+    `env` is the node's whole environment. A variable that is also in `own` keeps its value, unless
+    it is a list of options. Raises CannotRun if the folder is not writable.
+    """
+    settings = MeasurementSettings.of(folder.parents[1])
+    try:
+        for part in (*_DATA_VARIABLES, node_folder.JACOCO, SAVERS, PACKAGES, ""):
+            (folder / part).mkdir(parents=True, exist_ok=True)
+            # The node may run as any user.
+            (folder / part).chmod(0o777)
+        python = _python_settings(folder, seen_as, python_data, settings)
+        (folder / "python.json").write_text(json.dumps(python), encoding="utf-8")
+        for hook in (STARTUP / _NODE_HOOK, *map(Path, settings.jvm_agents)):
+            if not (folder / hook.name).exists():
+                shutil.copyfile(hook, folder / hook.name)
+        for file in filter(Path.is_file, folder.glob("[!.]*")):
+            file.chmod(0o644)
+    except OSError as error:
+        raise CannotRun(f"cannot write {folder}: {error.strerror}") from None
+    added = dict(
+        zip(HOOK_VARIABLES, (f"{seen_as}/python.json", f"{seen_as}/{SAVERS}"), strict=True)
+    )
+    for part, (name, file_name) in _DATA_VARIABLES.items():
+        if name not in own:
+            added[name] = str(seen_as / part / file_name)
+    hook_path = json.dumps(str(seen_as / _NODE_HOOK), ensure_ascii=False)
+    options = {
+        "NODE_OPTIONS": f"--require {hook_path}",
+        "JAVA_TOOL_OPTIONS": _jvm_options(seen_as, settings, env),
+    }
+    return added | {e: f"{text} {env.get(e, '')}".strip() for e, text in options.items() if text}
+
+
+def coverage_package() -> Path:
+    spec = importlib.util.find_spec("coverage")
+    assert spec is not None, "planc depends on coverage"
+    return Path(spec.origin or "").parent
+
+
+def _python_settings(
+    folder: Path, seen_as: PurePath, data: PurePath, settings: MeasurementSettings
+) -> dict[str, object]:
+    """Return the settings that coverage_startup/sitecustomize.py reads."""
+    return {
+        "data": str(data),
+        "context": f"{folder.parents[2].name}|{folder.name}",
+        "omit": [f"{each}/*" for each in own_folders()],
+        "fallback": str(seen_as / PACKAGES),
+        "packages": settings.python_packages,
+        "include": settings.python_patterns,
+        "concurrency": settings.python_concurrency,
+    }
+
+
+def _jvm_options(seen_as: PurePath, settings: MeasurementSettings, env: Mapping[str, str]) -> str:
+    # A JVM does not start with two JaCoCo agents, or with `=` in the path of an agent.
+    has_agent = any("-javaagent:" in each and "jacoco" in each for each in env.values())
+    if not settings.jvm_agents or has_agent or not {"=", '"'}.isdisjoint(str(seen_as)):
+        return ""
+    jacoco, *hooks = (f"-javaagent:{seen_as / Path(each).name}" for each in settings.jvm_agents)
+    data = seen_as / node_folder.JACOCO
+    jacoco += f"=destfile={data}/jacoco.exec,classdumpdir={data}/classes"
+    jacoco += f",includes={':'.join(settings.jvm_classes)}"
+    return " ".join(f'"{each}"' for each in (jacoco, *hooks))
+
+
+def tidy(directory: Path) -> None:
+    """Remove what nodes were writing when they died, and gather Go's data in `coverage/go`.
 
     A Go program that never wrote its counters leaves only its metadata, which Go's tools would
     report as 0.0 % coverage.
     """
-    folder = directory / "coverage"
-    for partial in folder.glob(".partial.*"):
+    folder = directory / FOLDER
+    for partial in (*folder.glob(".partial.*"), *folder.glob(f"{NODES}/*/.partial.*")):
         partial.unlink(missing_ok=True)
-    for metadata_file in (folder / GO).glob("covmeta.*"):
-        if not any((folder / GO).glob(f"covcounters.{metadata_file.suffix[1:]}.*")):
-            metadata_file.unlink(missing_ok=True)
+    for node in folder.glob(f"{NODES}/*"):
+        for part in (SAVERS, PACKAGES):
+            shutil.rmtree(node / part, ignore_errors=True)
+        for jar in node.glob("*.jar"):
+            jar.unlink(missing_ok=True)
+        for metadata in (node / GO).glob("covmeta.*"):
+            if not any((node / GO).glob(f"covcounters.{metadata.suffix[1:]}.*")):
+                metadata.unlink(missing_ok=True)
+        (folder / GO).mkdir(exist_ok=True)
+        for file in (node / GO).glob("cov*"):
+            with suppress(OSError):
+                shutil.copyfile(file, folder / GO / file.name)

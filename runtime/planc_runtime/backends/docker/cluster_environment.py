@@ -66,7 +66,7 @@ from planc_runtime.linux.host_faults.fault_rule_merging import State
 _FIRST_PORT = 20000
 """The first port to assign if a plan requests any port. Each node has its own port space."""
 _STOP_TIMEOUT = 3.0
-"""Seconds that nodes under coverage get to exit gracefully and save their data."""
+"""Seconds allowed for killing the nodes."""
 
 
 class DockerWorld:
@@ -371,26 +371,23 @@ class DockerWorld:
                 self._network.close()
             self._engine.close()
             (self._settings.directory / host_command_server.SOCKET).unlink(missing_ok=True)
-            node_coverage.remove_partial_data(self._settings.directory)
+            node_coverage.tidy(self._settings.directory)
 
     async def _collect_coverage(self) -> None:
-        if self._settings.coverage and self._nodes:
-            containers = filter(None, (node.container for node in self._nodes.values()))
-            ids = {(each.spec.name, each.spec.image): each.id for each in containers}
-            await self._engine.request(self._instrumentation.coverage.collect, ids)
+        for node in self._nodes.values():
+            if node.container is not None:
+                await node.coverage.collect(node.container)
 
     def _remove_journals(self) -> None:
         with contextlib.suppress(CannotRun, OSError):
             FileAccess(self.network.rpc)(remove_journals, self._settings.directory.absolute())
 
     async def _end_nodes(self) -> None:
-        """Kill the nodes, or stop them gracefully if they must save coverage data."""
         running = [node for node in self._nodes.values() if node.incarnation is not None]
-        shutdowns = [node.stop() if self._settings.coverage else node.kill() for node in running]
-        if shutdowns:
-            _, unfinished = await asyncio.wait(
-                map(asyncio.ensure_future, shutdowns), timeout=_STOP_TIMEOUT
-            )
+        if running:
+            seconds = _STOP_TIMEOUT + max(node.shutdown_seconds for node in running)
+            shutdowns = [asyncio.ensure_future(node.shut_down()) for node in running]
+            _, unfinished = await asyncio.wait(shutdowns, timeout=seconds)
             for task in unfinished:
                 task.cancel()
         with contextlib.suppress(asyncio.TimeoutError):

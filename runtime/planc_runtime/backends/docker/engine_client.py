@@ -10,11 +10,12 @@ from __future__ import annotations
 import asyncio
 import io
 import os
+import posixpath
 import tarfile
 from collections import defaultdict
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any, TypeVar
+from typing import IO, Any, TypeVar
 
 from planc_runtime.errors import CannotRun
 
@@ -77,16 +78,21 @@ class EngineClient:
 
     def read_file(self, container: str, path: str) -> bytes | None:
         """Return the content of a regular file of a container, which need not be running."""
+        found = (file.read() for name, file in self.read_files(container, path) if name == path)
+        return next(found, None)
+
+    def read_files(self, container: str, path: str) -> Iterator[tuple[str, IO[bytes]]]:
+        """Yield a regular file of a container, or those below a folder, with their paths."""
         from docker.errors import APIError
 
         try:
             chunks, _ = self.client.api.get_archive(container, path)
         except APIError:
-            return None
+            return
         with tarfile.open(fileobj=io.BytesIO(b"".join(chunks))) as archive:
-            member = archive.next()
-            file = archive.extractfile(member) if member and member.isfile() else None
-            return file.read() if file else None
+            for member in archive:
+                if member.isfile() and (file := archive.extractfile(member)):
+                    yield posixpath.join(posixpath.dirname(path), member.name), file
 
     def close(self) -> None:
         self._threads.shutdown(wait=False, cancel_futures=True)

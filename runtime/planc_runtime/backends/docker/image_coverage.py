@@ -1,124 +1,115 @@
-"""Measurement of the code coverage of Python and Go programs in images.
+"""Measurement of the code coverage of one node's containers.
 
-An image gets this host's `coverage` package through a mount. The data names files by their paths in
-the container, so each is matched with the identical file of the project when the scenario ends.
+An image gets its node's folder and this host's `coverage` package through mounts. Its data names
+files by their paths in the container, so the files that are needed to read it are copied out before
+the container is removed.
 """
 
 from __future__ import annotations
 
-import contextlib
-import importlib.util
 import os
 import shutil
-import sqlite3
-from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
+import signal
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path, PurePosixPath
 
 from planc_runtime.backend_support.launch import node_coverage
-from planc_runtime.backends.docker.container import ContainerSpec
+from planc_runtime.backends.docker.container import Container, ContainerSpec
 from planc_runtime.backends.docker.engine_client import EngineClient
 from planc_runtime.backends.docker.host_image_builder import bind_mount
+from planc_runtime.backends.docker.launcher_server import tree_root
+from planc_runtime.backends.docker.node_disk import FileAccess, give_files
+from planc_runtime.code_coverage.node_folder import NodeFolder, image_copy
+from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.node import Launch
+from planc_runtime.linux.coverage_snapshot.node_recorder import NodeRecorder
+from planc_runtime.linux.coverage_snapshot.snapshot import save_processes
 
-_MOUNT = "/.planc-coverage"
-_CODE = f"{_MOUNT}/startup:{_MOUNT}/packages"
-
-
-@dataclass(frozen=True, slots=True)
-class _Measured:
-    folder: Path
-    """The directory that one image of one node writes its data to."""
-    roots: tuple[Path, ...]
-    """The directories of this host from which the image's code may come."""
+_MOUNT = PurePosixPath("/.planc-coverage")
+_DATA, _STARTUP = _MOUNT / "data", _MOUNT / "startup"
 
 
-class ImageCoverage:
-    """The coverage of the nodes of one world that have an image."""
+class ContainerCoverage:
+    """The coverage of one node. Its methods do nothing unless its launch asks for coverage."""
 
-    def __init__(self, engine: EngineClient, directory: Path) -> None:
+    def __init__(self, engine: EngineClient, access: FileAccess, directory: Path) -> None:
         self._engine = engine
-        self._directory = directory.absolute()
-        self._folder = self._directory / "coverage"
-        self._measured: dict[tuple[str, str], _Measured] = {}
+        self._access = access
+        self._directory = directory
+        self._recorders: dict[str, NodeRecorder] = {}
+        """An upgrade changes the image, and each image has a folder of its own."""
+        self._current: NodeRecorder | None = None
 
-    def prepare(self, spec: ContainerSpec, launch: Launch, env: Mapping[str, str]) -> ContainerSpec:
+    @property
+    def is_measured(self) -> bool:
+        return self._current is not None
+
+    def on_host_files(self, spec: ContainerSpec, launch: Launch) -> None:
+        """Prepare the start of a container that sees this host's files, as a process would."""
+        self._use(spec, launch, launch.env).starting(spec.argv[0])
+
+    def on_image(
+        self, spec: ContainerSpec, launch: Launch, env: Mapping[str, str]
+    ) -> ContainerSpec:
         """Return the settings of a container that is measured. `env` is its whole environment."""
-        package = importlib.util.find_spec("coverage")
-        if package is None or package.origin is None:
-            return spec
-        measured = self._measured.get((spec.name, spec.image)) or self._add(spec, launch)
-        added = {
-            "PLANC_COVERAGE": f"{_MOUNT}/data/{spec.name}.ini",
-            "GOCOVERDIR": env.get("GOCOVERDIR", f"{_MOUNT}/go"),
-            "PYTHONPATH": ":".join(filter(None, (_CODE, env.get("PYTHONPATH")))),
-        }
+        recorder = self._use(spec, launch, env)
+        recorder.journal.has_image = True
+        added = node_coverage.prepare(recorder.folder, _DATA, _DATA / ".coverage", env, env)
+        added["PYTHONPATH"] = ":".join(filter(None, (str(_STARTUP), env.get("PYTHONPATH"))))
+        (recorder.folder / node_coverage.PACKAGES / "coverage").mkdir(exist_ok=True)
+        package = _DATA / node_coverage.PACKAGES / "coverage"
         mounts = (
-            bind_mount(node_coverage.STARTUP, target=f"{_MOUNT}/startup"),
-            bind_mount(Path(package.origin).parent, target=f"{_MOUNT}/packages/coverage"),
-            bind_mount(measured.folder, writable=True, target=f"{_MOUNT}/data"),
-            bind_mount(self._folder / node_coverage.GO, writable=True, target=f"{_MOUNT}/go"),
+            bind_mount(node_coverage.STARTUP, target=str(_STARTUP)),
+            bind_mount(recorder.folder, writable=True, target=str(_DATA)),
+            bind_mount(node_coverage.coverage_package(), target=str(package)),
         )
+        recorder.starting(spec.argv[0])
         return replace(spec, env={**spec.env, **added}, mounts=(*spec.mounts, *mounts))
 
-    def _add(self, spec: ContainerSpec, launch: Launch) -> _Measured:
-        node_coverage.measure({}, self._directory, spec.name)
-        folder = self._folder / f".image-{len(self._measured)}"
-        folder.mkdir(exist_ok=True)
-        Path(shutil.copy(self._folder / f"{spec.name}.ini", folder)).chmod(0o644)
-        for writable in (folder, self._folder / node_coverage.GO):
-            writable.chmod(0o777)
-        container = launch.container
-        build = container.build if container else None
-        binds = [m.source for m in container.mounts if m.kind == "bind"] if container else []
-        sources = (build and build.context, *binds, *launch.path, launch.info.data)
-        roots = tuple(Path(source) for source in sources if source and os.path.isabs(source))
-        measured = self._measured[spec.name, spec.image] = _Measured(folder, roots)
-        return measured
+    def _use(self, spec: ContainerSpec, launch: Launch, own: Mapping[str, str]) -> NodeRecorder:
+        if spec.image not in self._recorders:
+            name = f"{spec.name}@{len(self._recorders) + 1}" if self._recorders else spec.name
+            folder = node_coverage.folder_of(self._directory, name)
+            self._recorders[spec.image] = NodeRecorder(
+                folder, node_coverage.new_journal(launch, own)
+            )
+        self._current = self._recorders[spec.image]
+        return self._current
 
-    def collect(self, containers: Mapping[tuple[str, str], str]) -> None:
-        """Publish the data of containers that have exited, given by node and image.
+    async def save(self, pid: int, signal_name: str, *, is_paused: bool) -> None:
+        """Save the data of a running container before it gets a signal that ends it."""
+        if self._current is not None:
+            folder, number = self._current.folder.resolve(), int(signal.Signals[signal_name])
+            with suppress(CannotRun, OSError):
+                call = (save_processes, tree_root(pid), folder, number, is_paused)
+                self._current.saved(await self._access.in_thread(*call))
 
-        The files of an image that an upgrade has replaced cannot be compared, so its data is
-        dropped.
-        """
-        for key, measured in self._measured.items():
-            files = sorted(measured.folder.glob(".coverage.*")) if key in containers else []
-            sources: dict[str, str | None] = {}
-            for file in files:
-                with contextlib.suppress(OSError, sqlite3.Error):
-                    self._publish(file, containers[key], measured.roots, sources)
-            shutil.rmtree(measured.folder, ignore_errors=True)
+    def ended(self, status: int) -> None:
+        if self._current is not None:
+            self._current.ended(status)
 
-    def _publish(
-        self, file: Path, container: str, roots: tuple[Path, ...], sources: dict[str, str | None]
-    ) -> None:
-        """Copy a data file with the project's paths, and without the files that have none."""
-        partial = Path(shutil.copyfile(file, self._folder / f".partial{file.name}"))
-        with contextlib.closing(sqlite3.connect(partial)) as database, database:
-            for number, path in database.execute("select id, path from file").fetchall():
-                if path not in sources:
-                    sources[path] = self._source_of(container, path, roots)
-                renamed = database.execute(
-                    "update or ignore file set path = ?1 where id = ?2 and ?1 is not null",
-                    (sources[path], number),
-                )
-                if not renamed.rowcount:
-                    database.execute("delete from file where id = ?", (number,))
-        partial.replace(self._folder / file.name)
+    async def collect(self, container: Container) -> None:
+        """Take what is needed from a container that has exited and is about to be removed."""
+        recorder = self._recorders.get(container.spec.image)
+        if recorder is None:
+            return
+        with suppress(CannotRun, OSError):
+            folder = recorder.folder.resolve()
+            await self._access.in_thread(give_files, folder, os.getuid(), os.getgid())
+        if recorder.journal.has_image:
+            node = NodeFolder(recorder.folder, recorder.journal)
+            await self._engine.request(self._copy_needed_files, container.id, node)
 
-    def _source_of(self, container: str, path: str, roots: tuple[Path, ...]) -> str | None:
-        """Return the file of this host that has the content and the end of the path of a file."""
-        candidates = list(_candidates(PurePosixPath(path), roots))
-        content = self._engine.read_file(container, path) if candidates else None
-        return next((str(file) for file in candidates if file.read_bytes() == content), None)
+    def _copy_needed_files(self, container: str, node: NodeFolder) -> None:
+        # Imported late, because the readers import coverage.py.
+        from planc_runtime.code_coverage.conversion import needed_files
 
-
-def _candidates(path: PurePosixPath, roots: tuple[Path, ...]) -> Iterator[Path]:
-    """Yield the files below the roots that end like a path, the longest match first."""
-    for start in range(1, len(path.parts)):
-        for root in roots:
-            with contextlib.suppress(OSError):
-                if (file := root.joinpath(*path.parts[start:])).is_file():
-                    yield file.resolve()
-    yield from (root for root in roots if root.name == path.name and root.is_file())
+        with suppress(OSError, ValueError, KeyError):
+            for name in needed_files(node):
+                for path, content in self._engine.read_files(container, name):
+                    copy = image_copy(node.path, path)
+                    copy.parent.mkdir(parents=True, exist_ok=True)
+                    with copy.open("wb") as file:
+                        shutil.copyfileobj(content, file)

@@ -13,9 +13,9 @@ from pathlib import Path
 from planc_runtime.backends.docker import launcher
 from planc_runtime.backends.docker.container import ContainerSpec
 from planc_runtime.backends.docker.engine_client import EngineClient
-from planc_runtime.backends.docker.image_coverage import ImageCoverage
-from planc_runtime.backends.docker.node_disk import JOURNALS
-from planc_runtime.interfaces.node import Launch, Placement
+from planc_runtime.backends.docker.image_coverage import ContainerCoverage
+from planc_runtime.backends.docker.node_disk import JOURNALS, FileAccess
+from planc_runtime.interfaces.node import Placement
 from planc_runtime.linux.host_faults.fault_rule_merging import State
 from planc_runtime.linux.netns.rpc_client import NetnsClient
 from planc_runtime.linux.syscalls import syscall_sets
@@ -50,14 +50,10 @@ class Instrumentation:
         self._directory = directory.absolute()
         self._names = self._directory / "names"
         self._volume_root = volume_root
-        self.coverage = ImageCoverage(engine, directory)
         self._stores: dict[str, dict[Path, Path]] = {}
 
-    async def measure(self, spec: ContainerSpec, launch: Launch) -> ContainerSpec:
-        """Return the settings of a container with an image, with coverage if the run wants it."""
-        if not launch.coverage:
-            return spec
-        return self.coverage.prepare(spec, launch, await self._environment(spec))
+    def new_coverage(self) -> ContainerCoverage:
+        return ContainerCoverage(self._engine, FileAccess(self._rpc), self._directory)
 
     async def prepare(
         self, spec: ContainerSpec, placement: Placement, states: Sequence[State]
@@ -124,9 +120,9 @@ class Instrumentation:
         return {"data": str(data), "store": store, "volumes": folders, "mounts": mounts}
 
     async def _path(self, spec: ContainerSpec) -> str:
-        return (await self._environment(spec)).get("PATH", launcher.DEFAULT_PATH)
+        return (await self.environment(spec)).get("PATH", launcher.DEFAULT_PATH)
 
-    async def _environment(self, spec: ContainerSpec) -> dict[str, str]:
+    async def environment(self, spec: ContainerSpec) -> dict[str, str]:
         """Return the variables of a container, including those of its image."""
         image = await self._engine.request(self._engine.client.api.inspect_image, spec.image)
         variables = (entry.partition("=") for entry in (image["Config"] or {}).get("Env") or ())

@@ -33,6 +33,7 @@ from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
 from planc_runtime.interfaces.images import Healthcheck
 from planc_runtime.interfaces.node import Launch, NodeState, Placement, StopPolicy
+from planc_runtime.linux.coverage_snapshot.snapshot import TIMEOUT as SAVE_TIMEOUT
 from planc_runtime.linux.host_faults.fault_rule_merging import ActiveRules, State
 
 PERIOD = CPU_PERIOD
@@ -85,6 +86,7 @@ class DockerNode:
         self.log = LocalLog(placement)
         self.files = NodeDisk(placement, self.volumes, access)
         self._instrumentation = instrumentation
+        self.coverage = instrumentation.new_coverage()
         self._engine = engine
         self._specs = specs
         self._holders = holders
@@ -161,11 +163,16 @@ class DockerNode:
         holder = await self._holders.of(self._placement.name, launch.container)
         spec = await self._specs.make(launch, self._placement, holder)
         self._launch, self._image = launch, await self._specs.images.of(launch)
-        if self._image is not None:
-            spec = await self._instrumentation.measure(spec, launch)
+        if launch.coverage and self._image is None:
+            self.coverage.on_host_files(spec, launch)
+        elif launch.coverage:
+            spec = self.coverage.on_image(
+                spec, launch, await self._instrumentation.environment(spec)
+            )
         spec = await self._instrumentation.prepare(spec, self._placement, self.host_rules.states())
         if self.container is None or self.container.spec != spec:
             if self.container is not None:
+                await self.coverage.collect(self.container)
                 await self.container.remove()
                 self.container = None
             self.container = await Container.make(self._engine, spec)
@@ -254,6 +261,15 @@ class DockerNode:
         """Send SIGKILL to the container's init process, which terminates all other processes."""
         return await self._end(NodeState.CRASHED, "SIGKILL", _EXIT_TIMEOUT)
 
+    @property
+    def shutdown_seconds(self) -> float:
+        """The time that `shut_down` may take, in addition to that of a kill."""
+        return self._policy.kill_after + 2 * SAVE_TIMEOUT if self.coverage.is_measured else 0.0
+
+    async def shut_down(self) -> None:
+        """End the node after its scenario. Many programs save their coverage only at an exit."""
+        await (self.stop() if self.coverage.is_measured and not self.pauses else self.kill())
+
     async def signal(self, name: str) -> Evidence:
         """Send a signal to the init process, which forwards it to the node's program."""
         incarnation, container = self.incarnation, self.container
@@ -275,6 +291,7 @@ class DockerNode:
             await self.container.wait_for_output()
             self.final_counters[incarnation] = await self._fault_calls.forget(incarnation.pid)
             if not incarnation.ended.done():
+                self.coverage.ended(status_of(code))
                 incarnation.ended.set_result(status_of(code))
 
     async def _end(self, end_state: NodeState, name: str, grace: float) -> Evidence:
@@ -282,6 +299,7 @@ class DockerNode:
         if incarnation is None or container is None:
             return skipped(f"{self._placement.name} was already {self.state.value}")
         self._is_listening()  # The next incarnation is ready only when it listens too.
+        await self.coverage.save(incarnation.pid, name, is_paused=bool(self.pauses))
         started = time.monotonic()
         incarnation.asked = end_state
         if not await container.signal(name):

@@ -19,6 +19,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from planc_runtime.backend_support.launch import command_line, user_prefix
+from planc_runtime.backend_support.launch.node_coverage import HOOK_VARIABLES
 from planc_runtime.backends.docker import launcher
 from planc_runtime.backends.docker.container import Container, ContainerSpec
 from planc_runtime.backends.docker.engine_client import EngineClient
@@ -31,7 +32,7 @@ from planc_runtime.interfaces.node_commands import CommandResult, NodeCommand, N
 
 _CANNOT_EXECUTE = 126
 """The status of `docker exec` for a program that cannot be started."""
-_NO_COVERAGE = ("PLANC_COVERAGE",)
+_NO_COVERAGE = (*HOOK_VARIABLES, "NODE_V8_COVERAGE")
 """A name without a value removes the variable. A command is not part of the node."""
 _MAX_LISTED = 3
 

@@ -7,12 +7,14 @@ scenario.
 
 from __future__ import annotations
 
+import asyncio
 import os
 import pickle
 import shutil
 import socket
 from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from random import Random
 from typing import Any, TypeVar
@@ -43,22 +45,33 @@ class FileAccess:
 
     def __call__(self, function: Callable[..., T], *arguments: Any) -> T:
         """Call a function of planc's runtime. It, its arguments and its result are pickled."""
+        return self._submit(function, arguments)()
+
+    async def in_thread(self, function: Callable[..., T], *arguments: Any) -> T:
+        """Call a slow function without blocking the event loop."""
+        return await asyncio.to_thread(self._submit(function, arguments))
+
+    def _submit(self, function: Callable[..., T], arguments: tuple[Any, ...]) -> Callable[[], T]:
         if os.geteuid() == 0:
-            return function(*arguments)
+            return partial(function, *arguments)
         own, other = socket.socketpair()
-        with own, own.makefile("rwb") as stream:
-            with other:
-                self._rpc.request_with_fd("file_task", other.fileno())
-            pickle.dump((function, arguments), stream)
-            stream.flush()
-            try:
-                result, error = pickle.load(stream)
-            except EOFError:
-                raise CannotRun("the process that accesses the files of a node exited") from None
-        if error is not None:
-            raise error
-        found: T = result
-        return found
+        with other:
+            self._rpc.request_with_fd("file_task", other.fileno())
+        return partial(_exchange, own, function, arguments)
+
+
+def _exchange(server: socket.socket, function: Callable[..., T], arguments: tuple[Any, ...]) -> T:
+    with server, server.makefile("rwb") as stream:
+        pickle.dump((function, arguments), stream)
+        stream.flush()
+        try:
+            result, error = pickle.load(stream)
+        except EOFError:
+            raise CannotRun("the process that accesses the files of a node exited") from None
+    if error is not None:
+        raise error
+    found: T = result
+    return found
 
 
 def serve_file_task(descriptor: int) -> None:
@@ -71,6 +84,13 @@ def serve_file_task(descriptor: int) -> None:
         except Exception as error:
             response = None, error
         pickle.dump(response, stream)
+
+
+def give_files(folder: Path, uid: int, gid: int) -> None:
+    """Make a user the owner of everything that containers have written below a folder."""
+    for parent, folders, files in os.walk(folder):
+        for name in (*folders, *files):
+            os.lchown(os.path.join(parent, name), uid, gid)
 
 
 def remove_journals(directory: Path) -> None:

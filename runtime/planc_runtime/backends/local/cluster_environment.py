@@ -59,7 +59,7 @@ _STORES = "unsynced"
 _SUPERVISOR_LOG = "supervisor.log"
 
 _KILL_TIMEOUT = 3.0
-"""Seconds allowed for saving coverage data and killing the nodes."""
+"""Seconds allowed for killing the nodes."""
 _CLOSE_TIMEOUT = 1.5
 """Seconds that the supervisor gets to clean up before it is killed, plus any time left over."""
 _EXIT_TIMEOUT = 0.5
@@ -285,25 +285,25 @@ class LocalWorld:
         Raises CannotRun if a process survives, because that matters more than any verdict.
         """
         running = {name: self._pids(node) for name, node in self._nodes.items()}
-        until = time.monotonic() + _KILL_TIMEOUT + _CLOSE_TIMEOUT
+        grace = max((node.shutdown_seconds for node in self._nodes.values()), default=0.0)
+        start = time.monotonic()
         try:
-            await self._end_nodes()
+            await self._end_nodes(grace + _KILL_TIMEOUT)
+            until = max(start + _KILL_TIMEOUT, time.monotonic()) + _CLOSE_TIMEOUT
             await self._control.close(max(_CLOSE_TIMEOUT, until - time.monotonic()))
             await _require_ended(running, max(until, time.monotonic() + _EXIT_TIMEOUT))
         finally:
             # Without this, a second Ctrl-C would leave the nodes running until this process exits.
             self._control.drop()
             self._network.close()
-            node_coverage.remove_partial_data(self._settings.directory)
+            node_coverage.tidy(self._settings.directory)
             shutil.rmtree(self._settings.directory / _STORES, ignore_errors=True)
             _remove_empty(self._settings.directory / "logs" / _SUPERVISOR_LOG)
 
-    async def _end_nodes(self) -> None:
-        kills = [node.kill() for node in self._nodes.values() if node.incarnation is not None]
-        if kills:
-            _, pending = await asyncio.wait(
-                map(asyncio.ensure_future, kills), timeout=_KILL_TIMEOUT
-            )
+    async def _end_nodes(self, seconds: float) -> None:
+        ends = [node.shut_down() for node in self._nodes.values() if node.incarnation is not None]
+        if ends:
+            _, pending = await asyncio.wait(map(asyncio.ensure_future, ends), timeout=seconds)
             for task in pending:
                 task.cancel()
 

@@ -11,12 +11,14 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.backend_support.launch import command_line
+from planc_runtime.backend_support.launch import command_line, node_coverage
 from planc_runtime.backend_support.launch.config_files import write_files
 from planc_runtime.backend_support.local_storage import LocalFiles, LocalLog
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
 from planc_runtime.interfaces.node import Launch, NodeState, Placement, StopPolicy
+from planc_runtime.linux.coverage_snapshot.node_recorder import NodeRecorder
+from planc_runtime.linux.coverage_snapshot.snapshot import save_processes
 from planc_runtime.linux.host_faults.fault_rule_merging import ActiveRules
 from planc_runtime.linux.supervisor.client import Exit, Incarnation, SupervisorClient
 
@@ -45,6 +47,7 @@ class LocalNode:
         self.incarnations: list[Incarnation] = []
         self._incarnation: Incarnation | None = None
         self._policy = StopPolicy()
+        self._coverage: NodeRecorder | None = None
         self._requested_state: NodeState = NodeState.CRASHED
         """The state that the node enters if it exits at planc's request."""
         self._starting = asyncio.Lock()
@@ -91,6 +94,7 @@ class LocalNode:
             self._incarnation = await self._begin(launch, argv)
             took = (time.monotonic() - started_at) * 1000
         self.incarnations.append(self._incarnation)
+        self._incarnation.ended.add_done_callback(self._record_end)
         self._policy = launch.stop
         self._requested_state, self.pauses = NodeState.CRASHED, 0
         return installed(f"pid {self._pid()} runs after {took:.0f} ms", pid=self._pid(), argv=argv)
@@ -110,6 +114,12 @@ class LocalNode:
         key = f"{place.name}#{len(self.incarnations) + 1}"
         env = command_line.environment(launch, self._directory)
         folder = launch.cwd or place.data
+        if launch.coverage:
+            self._coverage = self._coverage or NodeRecorder(
+                node_coverage.folder_of(self._directory, place.name),
+                node_coverage.new_journal(launch, launch.env),
+            )
+            self._coverage.starting(argv[0])
         try:
             return await self._control.start(
                 key,
@@ -132,6 +142,7 @@ class LocalNode:
             return self._already_down()
         self._requested_state = NodeState.STOPPED
         number = signal.Signals[self._policy.signal]
+        await self._save_coverage(incarnation, number)
         await self._control.send(
             incarnation, "stop", signal=int(number), kill_after=self._policy.kill_after
         )
@@ -145,8 +156,30 @@ class LocalNode:
         if incarnation is None:
             return self._already_down()
         self._requested_state = NodeState.CRASHED
+        await self._save_coverage(incarnation, signal.SIGKILL)
         await self._control.send(incarnation, "kill", save=COVERAGE_TIMEOUT)
         return self._ended(await asyncio.shield(incarnation.ended), "SIGKILL")
+
+    @property
+    def shutdown_seconds(self) -> float:
+        """The time that `shut_down` may take, in addition to that of a kill."""
+        return 0.0 if self._coverage is None else self._policy.kill_after + 2 * COVERAGE_TIMEOUT
+
+    async def shut_down(self) -> None:
+        """End the node after its scenario. Many programs save their coverage only at an exit."""
+        await (self.kill() if self._coverage is None or self.pauses else self.stop())
+
+    async def _save_coverage(self, incarnation: Incarnation, number: int) -> None:
+        if self._coverage is not None:
+            root, folder = incarnation.started.result().node_supervisor, self._coverage.folder
+            is_paused = bool(self.pauses)
+            self._coverage.saved(
+                await asyncio.to_thread(save_processes, root, folder, number, is_paused)
+            )
+
+    def _record_end(self, ended: asyncio.Future[Exit]) -> None:
+        if self._coverage is not None and not ended.cancelled():
+            self._coverage.ended(ended.result().status)
 
     async def signal(self, name: str) -> Evidence:
         """Send a signal to the node's main process."""

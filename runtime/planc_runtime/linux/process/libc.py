@@ -56,17 +56,17 @@ def die_with_parent() -> None:
 
 def trace_me() -> None:
     """Make this process stop and notify its parent after its next exec."""
-    _ptrace(_PTRACE_TRACEME, 0)
+    ptrace(_PTRACE_TRACEME, 0)
 
 
 def trace_exec(pid: int) -> None:
     """Make another process stop and notify this one after its next exec."""
-    _ptrace(_PTRACE_SEIZE, pid, _PTRACE_O_TRACEEXEC)
+    ptrace(_PTRACE_SEIZE, pid, _PTRACE_O_TRACEEXEC)
 
 
 def end_trace(pid: int) -> None:
     """Detach from a stopped process and let it continue."""
-    _ptrace(_PTRACE_DETACH, pid)
+    ptrace(_PTRACE_DETACH, pid)
 
 
 def set_process_name(name: str) -> None:
@@ -80,7 +80,7 @@ def peer_of(connection: socket.socket) -> tuple[int, int, int]:
     return struct.unpack("iII", connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, size))
 
 
-def _ptrace(request: int, pid: int, data: int = 0) -> None:
+def ptrace(request: int, pid: int, data: int = 0) -> None:
     if _libc.ptrace(ctypes.c_long(request), ctypes.c_long(pid), None, ctypes.c_long(data)) != 0:
         code = ctypes.get_errno()
         raise OSError(code, os.strerror(code))

@@ -1,8 +1,8 @@
-"""Requests to a node's Python processes to save their coverage data before they are killed.
+"""Requests to programs that save their coverage data themselves, before they are killed.
 
 A measured process sends "hello" to its node supervisor's datagram socket. Only those processes get
-the save signal, because it would terminate any other program. A process responds with "saved". The
-other side of the protocol is coverage_startup/sitecustomize.py.
+the save signal, because it would terminate any other program. A process responds with "saved". This
+protocol is public, for programs that `linux.coverage_snapshot` cannot save.
 """
 
 from __future__ import annotations
@@ -11,14 +11,14 @@ import signal
 import socket
 import time
 
-from planc_runtime.linux.process import process_tree_signals, procfs
+from planc_runtime.linux.process import process_tree_signals
 
 ADDRESS_VARIABLE = "PLANC_SAVER"
 TIMEOUT = 2.0
 """The maximum number of seconds that a kill waits for coverage data."""
 
 SIGNAL = signal.SIGRTMIN + 13
-"""A real-time signal that few programs use. It must match sitecustomize.py."""
+"""A real-time signal that few programs use."""
 
 
 class CoverageFlusher:
@@ -42,10 +42,11 @@ class CoverageFlusher:
         seconds.
         """
         self.drain()
-        waiting = {pid for pid in alive if pid in self._measured and not procfs.is_stopped(pid)}
+        waiting = {pid for pid in alive if pid in self._measured}
         self._saved.clear()
         for pid in waiting:
             process_tree_signals.send(pid, SIGNAL)
+            process_tree_signals.send(pid, signal.SIGCONT)
         deadline = time.monotonic() + within
         while waiting - self._saved and self._read(deadline - time.monotonic()):
             pass

@@ -49,6 +49,7 @@ class NodeSupervisor:
         self._deadline: float | None = None
         self._requested_at: float | None = None
         self._forced = False
+        self._is_paused = False
         self._next_check = 0.0
 
     def run(self, start: Message) -> None:
@@ -138,17 +139,19 @@ class NodeSupervisor:
                 self._deadline = self._request_time() + message["kill_after"]
                 self._stop_signal = message["signal"]
             case "kill":
-                self._kill(save=message["save"])
+                self._kill(save=0 if self._is_paused else message["save"])
             case "signal":
                 self._send_message(reply=message["id"], pids=self._send(message["signal"]))
             case "host_fault":
                 self._send_message(reply=message["id"], **self._injector.apply(message["state"]))
             case "pause":
+                self._is_paused = True
                 self._injector.paused(True)
                 pids, stopped = process_tree_signals.pause(message["within"])
                 self._send_message(reply=message["id"], pids=pids, done=stopped)
             case "resume":
                 pids, running = process_tree_signals.resume(message["within"])
+                self._is_paused = False
                 self._injector.paused(False)
                 self._send_message(reply=message["id"], pids=pids, done=running)
 
@@ -160,7 +163,7 @@ class NodeSupervisor:
             alive = False
         elif alive and self._deadline is not None and time.monotonic() >= self._deadline:
             self._forced = True
-            self._kill(save=coverage_flush.TIMEOUT)
+            self._kill(save=0 if self._is_paused else coverage_flush.TIMEOUT)
             alive = False
         elif alive and self._stop_signal is not None:
             self._send_stop_signal(self._stop_signal)

@@ -134,13 +134,14 @@ def test_overlapping_saves_are_harmless(run: Run, tmp_path: Path, systems: Path)
     assert not list((tmp_path / "scenario" / "coverage").glob(".partial*"))
 
 
+@pytest.mark.parametrize("end", ["raise SystemExit", "os._exit(0)"])
 def test_a_forked_child_is_measured_in_a_file_of_its_own(
-    run: Run, tmp_path: Path, systems: Path
+    run: Run, tmp_path: Path, systems: Path, end: str
 ) -> None:
-    source = """import os
+    source = f"""import os
 if os.fork() == 0:
     only_in_the_child = 1
-    raise SystemExit
+    {end}
 os.wait()
 """
     (systems / "script.py").write_text(source)
@@ -152,6 +153,24 @@ os.wait()
     assert run(main) == 0
     assert _lines(tmp_path, "script.py") == {1, 2, 3, 4, 5}
     assert len(list((tmp_path / "scenario" / "coverage").glob(".coverage.*"))) == 2
+
+
+def test_a_forked_worker_is_saved_before_a_crash(run: Run, tmp_path: Path, systems: Path) -> None:
+    source = """import os, time
+if os.fork() == 0:
+    print("up", flush=True)
+time.sleep(1000)
+"""
+    (systems / "script.py").write_text(source)
+
+    async def main(stage: Stage) -> None:
+        argv = (sys.executable, str(systems / "script.py"))
+        node = await stage.program("n1", *argv, coverage=True, env=SELDOM)
+        await line_in(node.placement.log, "up")
+        await node.kill()
+
+    run(main)
+    assert 3 in _lines(tmp_path, "script.py")
 
 
 def test_a_measurement_that_cannot_be_saved_does_the_node_no_harm(
@@ -175,17 +194,76 @@ def test_what_a_dying_process_was_writing_is_removed(tmp_path: Path) -> None:
     folder.mkdir()
     for name in (".partial.coverage.n1.abc.7", ".coverage.n1.abc.7"):
         (folder / name).write_text("data")
-    node_coverage.remove_partial_data(tmp_path)
+    node_coverage.tidy(tmp_path)
     assert [path.name for path in folder.iterdir()] == [".coverage.n1.abc.7"]
 
 
 def test_a_go_program_without_counters_is_not_reported_as_uncovered(tmp_path: Path) -> None:
-    folder = tmp_path / "coverage" / "go"
+    folder = tmp_path / "coverage" / "nodes" / "n1" / "go"
     folder.mkdir(parents=True)
     for name in ("covmeta.aa", "covcounters.aa.7.1", "covmeta.bb"):
         (folder / name).write_text("data")
-    node_coverage.remove_partial_data(tmp_path)
-    assert {path.name for path in folder.iterdir()} == {"covmeta.aa", "covcounters.aa.7.1"}
+    node_coverage.tidy(tmp_path)
+    gathered = {path.name for path in (tmp_path / "coverage" / "go").iterdir()}
+    assert gathered == {"covmeta.aa", "covcounters.aa.7.1"}
+
+
+def test_a_program_can_save_its_own_data_before_a_kill(run: Run, tmp_path: Path) -> None:
+    """This is the protocol of PLANC_SAVER. `-I` keeps planc's own hook out of the process."""
+    source = f"""import os, signal, socket, time
+planc = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+planc.connect("\\0" + os.environ["PLANC_SAVER"])
+def save(*_):
+    open({str(tmp_path / "saved")!r}, "w").close()
+    planc.send(b"saved %d" % os.getpid())
+signal.signal(47, save)
+planc.send(b"hello %d" % os.getpid())
+print("up", flush=True)
+time.sleep(1000)
+"""
+
+    async def main(stage: Stage) -> None:
+        node = await stage.program("n1", sys.executable, "-I", "-c", source, coverage=True)
+        await line_in(node.placement.log, "up")
+        await node.kill()
+
+    run(main)
+    assert (tmp_path / "saved").exists()
+
+
+def test_no_thread_works_on_while_a_crashed_process_is_saved(
+    run: Run, tmp_path: Path, systems: Path
+) -> None:
+    """Otherwise a service that flushes in the background would survive its crash by being measured.
+
+    Here the save waits for the thread, so the thread would certainly run if it could.
+    """
+    source = f"""import coverage, threading, time
+saving, flushed = threading.Event(), threading.Event()
+def flush():
+    saving.wait()
+    open({str(tmp_path / "flushed")!r}, "w").close()
+    flushed.set()
+def slow_update(self, other, update=coverage.CoverageData.update):
+    saving.set()
+    flushed.wait(0.5)
+    update(self, other)
+coverage.CoverageData.update = slow_update
+threading.Thread(target=flush).start()
+print("up", flush=True)
+time.sleep(1000)
+"""
+    (systems / "script.py").write_text(source)
+
+    async def main(stage: Stage) -> None:
+        argv = (sys.executable, str(systems / "script.py"))
+        node = await stage.program("n1", *argv, coverage=True, env=SELDOM)
+        await line_in(node.placement.log, "up")
+        await node.kill()
+
+    run(main)
+    assert 12 in _lines(tmp_path, "script.py")
+    assert not (tmp_path / "flushed").exists()
 
 
 def test_contexts_identify_scenario_and_node(run: Run, tmp_path: Path, systems: Path) -> None:

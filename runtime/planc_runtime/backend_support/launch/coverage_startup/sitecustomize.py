@@ -6,25 +6,29 @@ planc.
 
 The data is kept in memory and published by an atomic rename. A process that dies at any moment
 leaves the data of the previous second and never a partial file.
+linux/coverage_snapshot/signalled_savers.py describes how planc asks for a save.
 """
+
+from __future__ import annotations
 
 import atexit
 import contextlib
 import importlib.machinery
 import importlib.util
+import json
 import os
 import signal
-import socket
+import site
 import sys
 import threading
 import time
 import types
 import uuid
 from pathlib import Path
-from typing import Any
+from typing import Any, NoReturn
 
 _SAVE_SIGNAL = signal.SIGRTMIN + 13
-"""Must match linux/supervisor/coverage_flush.py."""
+"""A real-time signal that few programs use."""
 
 _PERIOD = float(os.environ.get("PLANC_COVERAGE_EVERY", "1"))
 """Seconds between periodic saves, for processes that are killed by another process."""
@@ -34,24 +38,42 @@ _SHARE = 0.02
 
 
 class _Measurement:
-    def __init__(self, coverage: Any, settings: Path) -> None:
+    def __init__(self, coverage: Any, settings: dict[str, Any]) -> None:
         self._new_data = coverage.CoverageData
-        self._measured = coverage.Coverage(data_file=None, config_file=str(settings))
-        self._target = settings.with_name(f".coverage.{settings.stem}.{uuid.uuid4().hex}")
+        self._measured = _start_tracer(coverage, settings)
+        self._target = Path(f"{settings['data']}.{uuid.uuid4().hex}")
+        self._savers = Path(os.environ["PLANC_COVERAGE_SAVERS"])
+        self._exit = os._exit
+        self._is_snapshot = False
+        """True while a fork is made whose only job is to save."""
         self._saving = False
         self._save_requested = False
         self._took = 0.0
 
     def start(self) -> None:
-        self._measured.start()
         atexit.register(self.save)
+        # Workers of `multiprocessing` and of many servers leave without running `atexit`.
+        os._exit = self._save_and_exit
+        os.register_at_fork(after_in_child=self._on_fork)
         signal.signal(_SAVE_SIGNAL, self._on_save)
         if signal.getsignal(signal.SIGTERM) is signal.SIG_DFL:
             signal.signal(signal.SIGTERM, self._on_terminate)
-        _notify_supervisor("hello")
+        self._begin_process()
+
+    def _begin_process(self) -> None:
+        self._announce(os.getpid())
         threading.Thread(
             target=self._request_periodic_saves, name="planc coverage", daemon=True
         ).start()
+
+    def _on_fork(self) -> None:
+        self._saving = False
+        if not self._is_snapshot:
+            self._begin_process()
+
+    def _save_and_exit(self, status: int) -> NoReturn:
+        self.save()
+        self._exit(status)
 
     def save(self) -> None:
         """Publish all data so far. A signal can request another save while one is in progress."""
@@ -87,8 +109,28 @@ class _Measurement:
             signal.pthread_kill(threading.main_thread().ident or 0, _SAVE_SIGNAL)
 
     def _on_save(self, number: int, frame: types.FrameType | None) -> None:
-        self.save()
-        _notify_supervisor("saved")
+        if (self._savers / "freeze").exists():
+            self._save_and_stop()
+        else:
+            self.save()
+            self._announce(os.getpid())
+
+    def _save_and_stop(self) -> None:
+        """Leave the save to a fork, so that no thread of the node works on while it is written."""
+        pid, self._is_snapshot = os.getpid(), True
+        child = None
+        with contextlib.suppress(OSError):
+            child = os.fork()
+        if not child:
+            self.save()
+            self._announce(pid)
+        if child == 0:
+            self._exit(0)
+        os.kill(pid, signal.SIGSTOP)
+
+    def _announce(self, pid: int) -> None:
+        with contextlib.suppress(OSError):
+            (self._savers / str(pid)).write_text(f"Python {_SAVE_SIGNAL}")
 
     def _on_terminate(self, number: int, frame: types.FrameType | None) -> None:
         """Save, and then take the signal's default action as the program would have."""
@@ -97,16 +139,29 @@ class _Measurement:
         os.kill(os.getpid(), number)
 
 
-def _notify_supervisor(message: str) -> None:
-    """Send a message to the node supervisor, without ever blocking the node."""
-    node_supervisor = os.environ.get("PLANC_SAVER")
-    if node_supervisor:
-        with (
-            contextlib.suppress(OSError),
-            socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as connection,
-        ):
-            connection.setblocking(False)
-            connection.sendto(f"{message} {os.getpid()}".encode(), "\0" + node_supervisor)
+def _start_tracer(coverage: Any, settings: dict[str, Any]) -> Any:
+    options = {
+        "data_file": None,
+        "config_file": False,
+        "branch": True,
+        "omit": settings["omit"],
+        "context": settings["context"],
+    }
+    # coverage.py skips installed packages unless it is given the files to measure.
+    folders = [*site.getsitepackages(), site.getusersitepackages()]
+    if any(Path(folder, name).is_dir() for folder in folders for name in settings["packages"]):
+        options["include"] = settings["include"]
+
+    def start(concurrency: list[str] | None) -> Any:
+        measured = coverage.Coverage(concurrency=concurrency, **options)
+        measured.set_option("run:disable_warnings", ["no-data-collected"])
+        measured.start()
+        return measured
+
+    try:
+        return start(settings["concurrency"] or None)
+    except coverage.CoverageException:
+        return start(None)  # This interpreter lacks the project's coroutine library.
 
 
 def _run_shadowed_sitecustomize() -> None:
@@ -117,13 +172,16 @@ def _run_shadowed_sitecustomize() -> None:
         spec.loader.exec_module(importlib.util.module_from_spec(spec))
 
 
-def _measure(settings: str) -> None:
+def _measure(file: str) -> None:
     try:
+        settings = json.loads(Path(file).read_text(encoding="utf-8"))
+        if importlib.util.find_spec("coverage") is None:
+            sys.path.append(settings["fallback"])
         import coverage
-    except ImportError:
-        print(f"planc: {sys.executable} has no coverage; not measured", file=sys.stderr)
-        return
-    _Measurement(coverage, Path(settings)).start()
+
+        _Measurement(coverage, settings).start()
+    except Exception as error:
+        print(f"planc: {sys.executable} has no coverage; not measured ({error!r})", file=sys.stderr)
 
 
 _run_shadowed_sitecustomize()

@@ -1,0 +1,66 @@
+"""The quality gate `code-coverage`, for the whole source tree or for each of its components.
+
+Missing data can only lower the figure of a language that was measured, so such a gate can still
+pass. The source of a language that no node measured is not in the figure, so that gate cannot.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from planc.gates.threshold_checks import at_least, gate
+from planc_runtime.results.coverage_totals import REST, Coverage
+from planc_runtime.results.percentages import percent
+from planc_runtime.results.quality_gate_results import Gate, GateVerdict
+from planc_vocabulary.source_languages import language_of
+
+_NAME = "code coverage"
+_WORST = 5
+
+
+def code_coverage(coverage: Coverage, required: float | Mapping[str, float]) -> list[Gate]:
+    if not isinstance(required, Mapping):
+        return [_evaluate(_NAME, coverage, required)]
+    parts, gates = coverage.by_component(required), []
+    for name, share in required.items():
+        part = parts[name]
+        if name == REST and coverage.files and not part.files and not part.unmeasured:
+            continue
+        result = _evaluate(f"{_NAME}, {'other files' if name == REST else name}", part, share)
+        if coverage.files and not part.files and not part.unmeasured:
+            result.details = [
+                f"`{name}` has no source in a language that a node ran; name a folder or a file "
+                f"relative to planc.yaml, or `{REST}` for all other files"
+            ]
+        result.component = name
+        gates.append(result)
+    return gates
+
+
+def _evaluate(name: str, coverage: Coverage, share: float) -> Gate:
+    lines, required = coverage.lines, f"at least {percent(share)} of lines"
+    measured = str(lines) if lines.total else "no line was measured"
+    verdict = at_least(lines.hit, lines.total, share)
+    if verdict is GateVerdict.PASSED and not share and (lines.total or coverage.unmeasured):
+        return gate(name, verdict, measured, required)
+    incomplete = {each.own_language for each in coverage.omissions} - {None}
+    may_be_higher = not incomplete.isdisjoint(map(language_of, coverage.files))
+    if not lines.total or coverage.unmeasured or (verdict is GateVerdict.FAILED and may_be_higher):
+        measured += ", but a node was not measured" if lines.total else ""
+        return gate(name, GateVerdict.INCONCLUSIVE, measured, required, coverage.notes)
+    causes = _causes(coverage) if verdict is GateVerdict.FAILED else ()
+    return gate(name, verdict, measured, required, causes)
+
+
+def _causes(coverage: Coverage) -> Iterator[str]:
+    files = coverage.files
+    if unloaded := sum(len(files[path].lines) for path in coverage.unloaded):
+        yield (
+            f"{unloaded:,} lines are in files that no node loaded; they count, "
+            "which corrects the figure of planc 0.5 and earlier"
+        )
+    incomplete = [path for path, file in files.items() if file.hit != file.lines]
+    incomplete.sort(key=lambda path: len(files[path].hit) - len(files[path].lines))
+    for path in incomplete[:_WORST]:
+        yield f"{path}: {len(files[path].hit)} of {len(files[path].lines)} lines"
+    yield from coverage.notes

@@ -1,0 +1,133 @@
+"""Explanations of why a node was not measured or lost data, each with its remedy."""
+
+from __future__ import annotations
+
+import posixpath
+import signal
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from pathlib import Path
+
+from planc_runtime.code_coverage import jacoco_installation, node_folder
+from planc_runtime.code_coverage.node_folder import Loss, NodeFolder, Program
+from planc_runtime.code_coverage.readers.go import modules_of
+from planc_runtime.code_coverage.source_tree import SourceTree
+from planc_runtime.results.scenario_coverage import Omission, OmissionKind
+from planc_vocabulary.source_languages import Language, language_of
+
+_BUILD_FLAGS = {
+    Language.GO: "build it with `go build -cover`",
+    Language.RUST: 'build it with `RUSTFLAGS="-C instrument-coverage"`',
+    Language.C: (
+        "build it with `gcc --coverage` or `clang -fprofile-instr-generate -fcoverage-mapping`"
+    ),
+}
+_COMPILED = frozenset(_BUILD_FLAGS)
+_DATA_FOLDERS = {
+    Language.GO: (node_folder.GO,),
+    Language.JAVASCRIPT: (node_folder.V8,),
+    Language.JAVA: (node_folder.JACOCO,),
+    Language.RUST: (node_folder.LLVM,),
+    Language.C: (node_folder.LLVM, node_folder.GCOV),
+}
+_SYSTEM_FOLDERS = ("/bin/", "/sbin/", "/usr/bin/", "/usr/sbin/", "/lib/", "/usr/lib/")
+
+
+def of_node(
+    node: NodeFolder, tree: SourceTree, measured: Sequence[str], errors: Sequence[str]
+) -> Iterator[Omission]:
+    """Yield what is missing, given the files that have data and the errors of the readers."""
+    journal, languages = node.journal, set(map(language_of, measured))
+    lost = {each.program for each in journal.losses}
+    missing = [each for each in journal.programs if each.language not in languages]
+    own = [each for each in missing if _is_own(each, node, tree)]
+
+    def omission(kind: OmissionKind, text: str, program: Program | None = None) -> Omission:
+        language = program.language if program in own and program else None
+        return Omission(kind=kind, node=journal.node, text=text, own_language=language)
+
+    for text in errors:
+        kind = OmissionKind.LOST if measured and not own else OmissionKind.NOT_MEASURED
+        yield omission(kind, text, next(iter(own), None))
+    # Shells and other wrappers are of no interest if the node's real program is known.
+    named = own if own or measured else [each for each in missing if each.language][-1:]
+    for program in () if errors else named or ([] if measured else missing[-1:]):
+        if program not in lost:
+            yield omission(OmissionKind.NOT_MEASURED, _why_not(program, node), program)
+    for loss in dict.fromkeys(journal.losses):
+        is_whole = loss.program in own and not errors
+        kind = OmissionKind.NOT_MEASURED if is_whole else OmissionKind.LOST
+        if is_whole or loss.program not in missing:
+            yield omission(kind, _what_was_lost(loss), loss.program)
+    for text in _outdated(node, tree, measured):
+        yield omission(OmissionKind.OUTDATED, text)
+
+
+def _is_own(program: Program, node: NodeFolder, tree: SourceTree) -> bool:
+    """Return whether a program is probably built from the project's source."""
+    journal = node.journal
+    if program.language not in tree.languages:
+        return False
+    if program.go_module:
+        return program.go_module in modules_of(tree)
+    if program.language not in _COMPILED:
+        # An interpreter on this host that was measured and ran no file of the project is not ours.
+        return journal.is_built if journal.has_image else not program.is_instrumented
+    if program.is_instrumented:
+        return True
+    if journal.has_image:
+        return journal.is_built and not program.path.startswith(_SYSTEM_FOLDERS)
+    return tree.name_of(Path(program.path)) is not None
+
+
+def _why_not(program: Program, node: NodeFolder) -> str:
+    name, language = f"`{posixpath.basename(program.path)}`", program.language
+    folders = _DATA_FOLDERS.get(language, ()) if language else ()
+    if variable := next(filter(None, map(node.journal.redirected.get, folders)), None):
+        return f"the service's own {variable} sends the data elsewhere; remove that setting"
+    if language is None:
+        return f"{name} is in no language that planc measures"
+    if program.is_instrumented:
+        maps = ", and build with source maps" if language is Language.JAVASCRIPT else ""
+        return f"{name} ran no file of the project; run the current source{maps}"
+    if language in _COMPILED:
+        return f"{name} has no coverage counters; {_BUILD_FLAGS[language]}"
+    if language is Language.JAVA and jacoco_installation.find_agent() is None:
+        return f"the JaCoCo agent is missing; {jacoco_installation.INSTALL}"
+    if language is Language.PYTHON:
+        return (
+            f"{name} did not start coverage.py; install `coverage` in its environment, "
+            "keep PYTHONPATH, and do not use -I, -E or -S"
+        )
+    variable = "JAVA_TOOL_OPTIONS" if language is Language.JAVA else "NODE_OPTIONS"
+    return f"{name} wrote no data; let the service's command keep {variable}"
+
+
+def _what_was_lost(loss: Loss) -> str:
+    program = loss.program
+    how = f"exited with status {loss.status}"
+    with suppress(ValueError):
+        how = f"was ended by {signal.Signals(-loss.status).name}"
+    part = "in its last second" if program.language is Language.PYTHON else "since it started"
+    text = f"`{posixpath.basename(program.path)}` {how} without saving the lines that ran {part}"
+    if not loss.was_requested:
+        return text
+    if loss.status != -signal.SIGKILL or program.language not in _COMPILED:
+        return (
+            f"{text}; it must not be paused or blocked, and must exit normally on its stop signal"
+        )
+    return f"{text}; do not strip it, and let it exit normally on its stop signal"
+
+
+def _outdated(node: NodeFolder, tree: SourceTree, measured: Sequence[str]) -> Iterator[str]:
+    """Compilers do not record the version of the source, so only the times can be compared."""
+    for program in () if node.journal.has_image else node.journal.programs:
+        if program.language in _COMPILED and program.is_instrumented:
+            with suppress(OSError):
+                built = Path(program.path).stat().st_mtime
+                sources = (each for each in measured if language_of(each) is program.language)
+                if newer := next(
+                    (e for e in sources if (tree.root / e).stat().st_mtime > built), 0
+                ):
+                    name = posixpath.basename(program.path)
+                    yield f"`{name}` is older than {newer}, so lines may be wrong; build it again"

@@ -1,0 +1,171 @@
+"""The measurement of one scenario's code coverage, from its settings to its stored record.
+
+Real processes are measured by their backend. Simulated nodes run in this process, so one
+measurement spans the whole scenario, and a simulated crash loses no data.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager, nullcontext, suppress
+from functools import lru_cache
+from pathlib import Path
+from types import ModuleType
+
+from coverage import Coverage
+
+from planc_runtime.backend_support.launch.jvm_hook_builder import build_hook
+from planc_runtime.code_coverage import jacoco_installation
+from planc_runtime.code_coverage.conversion import convert
+from planc_runtime.code_coverage.measurement_settings import MeasurementSettings
+from planc_runtime.code_coverage.node_folder import NODES
+from planc_runtime.code_coverage.readers import python
+from planc_runtime.code_coverage.readers.tools import Unreadable
+from planc_runtime.code_coverage.source_tree import SourceTree, own_folders
+from planc_runtime.engine.import_path import project_path
+from planc_runtime.plan.entities import Service
+from planc_runtime.plan.library_loader import is_library
+from planc_runtime.plan.scenario import ScenarioDeclaration
+from planc_runtime.plan.sourcemap import project_root
+from planc_runtime.results.scenario_coverage import FOLDER, Omission, OmissionKind, ScenarioCoverage
+from planc_runtime.results.summary import ScenarioSummary
+from planc_vocabulary.source_languages import Language
+
+_DISABLED_WARNINGS = [
+    "no-data-collected",
+    "module-not-imported",
+    "module-not-measured",
+    "already-imported",
+]
+
+
+class CoverageMeasurement:
+    def __init__(self, declaration: ScenarioDeclaration, folder: Path) -> None:
+        self._declaration = declaration
+        self._folder = folder
+        self._record: ScenarioCoverage | None = None
+
+    @contextmanager
+    def running(self, summary: ScenarioSummary, *, in_process: bool) -> Iterator[None]:
+        """Measure the nodes that run in the block, and then convert their data."""
+        tree = _tree_of(_root_and_module(self._declaration)[0])
+        folders, settings = service_folders(self._declaration), _settings_of(tree)
+        if not in_process:
+            settings.write(self._folder / FOLDER)
+        # Without a folder, coverage would measure everything, including planc.
+        is_traced = in_process and folders
+        with self._traced(tree, folders, settings) if is_traced else nullcontext():
+            yield
+        relative = [os.path.relpath(each, tree.root) for each in folders]
+        self._record = convert(self._folder, tree, relative)
+        self._record.shares_process = in_process
+        if summary.nodes and not in_process and not (self._folder / FOLDER / NODES).is_dir():
+            text = f"the backend `{summary.backend}` measures no coverage; use `local` or `docker`"
+            self._record.omissions.append(Omission(kind=OmissionKind.NOT_MEASURED, text=text))
+
+    def store(self) -> None:
+        """Write the record. Raises OSError."""
+        if self._record is not None:
+            self._record.write(self._folder)
+
+    @contextmanager
+    def _traced(
+        self, tree: SourceTree, folders: list[str], settings: MeasurementSettings
+    ) -> Iterator[None]:
+        root, module = (path.resolve() for path in _root_and_module(self._declaration))
+        (self._folder / FOLDER).mkdir(exist_ok=True)
+        # `include` is used because `source` would search the whole project after each scenario.
+        places = [*map(Path, folders), *(each.resolve() for each in project_path(root))]
+        installed = (f"*/site-packages/{each}/*" for each in settings.python_packages)
+        coverage = Coverage(
+            data_file=str(self._folder / FOLDER / ".coverage.sim"),
+            config_file=False,
+            branch=True,
+            include=[*_patterns(tree, places), *installed],
+            omit=[f"{each}/*" for each in own_folders()],
+            context=self._folder.name,
+            check_preimported=False,
+        )
+        coverage.set_option("run:disable_warnings", _DISABLED_WARNINGS)
+        coverage.start()
+        try:
+            yield
+        finally:
+            coverage.stop()
+            coverage.save()
+        recorded = coverage.get_data()
+        # Test modules and the Python files next to a plan are run by the scenario, not by nodes.
+        tests = {module.parent, (root / self._declaration.plan.source).parent} - {root}
+        recorded.purge_files([
+            name for name in recorded.measured_files()
+            if name == str(module) or (_is_under(name, tests) and not _is_under(name, folders))
+        ])  # fmt: skip
+
+
+def _patterns(tree: SourceTree, places: Iterable[Path]) -> Iterator[str]:
+    """Yield patterns for some folders that leave out the environments inside of them."""
+    for place in places:
+        with suppress(OSError):
+            for entry in place.iterdir():
+                # The patterns of coverage.py have no escapes.
+                pattern = "".join("?" if each in "*[]" else each for each in str(entry))
+                if entry.suffix == ".py":
+                    yield pattern
+                elif entry.is_dir() and tree.may_contain_source(entry):
+                    yield f"{pattern}/*"
+
+
+@lru_cache(maxsize=1)
+def _tree_of(root: Path) -> SourceTree:
+    """Return the tree of a project, which all scenarios of a session share."""
+    return SourceTree(root)
+
+
+@lru_cache(maxsize=1)
+def _settings_of(tree: SourceTree) -> MeasurementSettings:
+    settings = MeasurementSettings()
+    files = tree.files_in(Language.PYTHON)
+    packages = {os.path.dirname(each) for each in files if each.endswith("/__init__.py")}
+    top_level = {os.path.basename(e) for e in packages if os.path.dirname(e) not in packages}
+    settings.python_packages = sorted(filter(str.isidentifier, top_level - {"test", "tests"}))
+    modules = {Path(each).stem for each in files if os.path.dirname(each) not in packages}
+    settings.python_patterns = [
+        *(f"*/{each}/*" for each in settings.python_packages),
+        *(f"*/{each}.py" for each in sorted(modules) if each.replace("-", "_").isidentifier()),
+    ]
+    with suppress(Unreadable):
+        settings.python_concurrency = python.settings_of(tree).of_folder("").concurrency
+    if Language.JAVA in tree.languages and (agent := jacoco_installation.find_agent()):
+        hook = build_hook(tree.root / ".planc" / FOLDER)
+        settings.jvm_agents = [str(each) for each in (agent, hook) if each]
+        settings.jvm_classes = jacoco_installation.class_patterns(tree)
+    return settings
+
+
+def _is_under(name: str, folders: Iterable[str | Path]) -> bool:
+    return any(Path(name).is_relative_to(each) for each in folders)
+
+
+def _root_and_module(declaration: ScenarioDeclaration) -> tuple[Path, Path]:
+    """Return the project's root, and the scenario's module."""
+    plan = declaration.plan
+    module = Path(plan.location.file) if plan.location else Path.cwd() / "module.py"
+    return project_root(module, plan.source), module
+
+
+def service_folders(declaration: ScenarioDeclaration) -> list[str]:
+    """Return the folders of all services declared in the scenario's module or its libraries."""
+    root, _ = _root_and_module(declaration)
+    folders = (root / each.folder for each in _services(declaration.body.__globals__, set()))
+    return list(dict.fromkeys(str(path.resolve()) for path in folders))
+
+
+def _services(names: Mapping[str, object], seen: set[str]) -> Iterator[Service]:
+    """Yield the services in a module's namespace and in the libraries that it imports."""
+    for value in list(names.values()):
+        if isinstance(value, Service):
+            yield value
+        elif isinstance(value, ModuleType) and is_library(value) and value.__name__ not in seen:
+            seen.add(value.__name__)
+            yield from _services(vars(value), seen)

@@ -1,0 +1,5 @@
+package unused
+
+func onlyOnWindows() int {
+	return 6
+}

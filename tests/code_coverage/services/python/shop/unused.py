@@ -1,0 +1,2 @@
+def unused():
+    return 5  # mark: unloaded

@@ -1,0 +1,3 @@
+pub fn unused() -> u8 {
+    5 // mark: unloaded
+}

@@ -1,0 +1,166 @@
+"""Go programs that are built and ended in different ways, and what planc says about lost data."""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import signal
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from planc_runtime.code_coverage.node_folder import GO, SAVERS
+from planc_runtime.linux.coverage_snapshot.snapshot import save_processes
+from support.coverage_projects import (
+    PATH,
+    PLAN,
+    SCENARIOS,
+    TRUTH,
+    build,
+    command_of,
+    planc,
+    ran,
+    shell,
+    write,
+)
+
+pytestmark = pytest.mark.system
+
+CALM = 'scenario "calm" { expect call caller.ask("plain") has value == "1" }'
+GATED = "backend: local\ngates: {code-coverage: 10%}\n"
+WAITER = """package main
+
+import (
+	"bufio"
+	"fmt"
+	"os"
+
+	"example.com/shop/internal/unused"
+)
+
+func main() {
+	for range 7 {
+		unused.Unused()
+	}
+	fmt.Println("up")
+	bufio.NewReader(os.Stdin).ReadByte()
+}
+"""
+
+
+@pytest.mark.parametrize(
+    "flags",
+    [
+        "-covermode=count",
+        "-covermode=atomic -trimpath -ldflags='-s -w'",
+        pytest.param("-covermode=count -buildmode=pie", marks=pytest.mark.nightly),
+        pytest.param("-covermode=count -ldflags=-linkmode=external", marks=pytest.mark.nightly),
+    ],
+)
+def test_a_copy_of_go_counters_equals_what_go_writes_at_exit(flags, tmp_path):
+    root = build("go", tmp_path / "shop", "true")
+    write(root, {"main.go": WAITER})
+    shell(f"go build -buildvcs=false -cover {flags} -o server", root)
+    for folder in (GO, SAVERS):
+        (tmp_path / folder).mkdir()
+    env = {"GOCOVERDIR": str(tmp_path / GO)}
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+    with subprocess.Popen(["/bin/sh", "-c", "./server; :"], cwd=root, env=env, **pipes) as process:
+        process.stdout.readline()
+        (saved,) = save_processes(process.pid, tmp_path, signal.SIGTERM, is_paused=False)
+        shutil.copytree(tmp_path / GO, tmp_path / "copied")
+        saved.go_counters.unlink()
+
+    for folder in (GO, "copied"):
+        shell(f"go tool covdata textfmt -i={folder} -o {folder}.out", tmp_path)
+    assert " 7\n" in (tmp_path / "go.out").read_text()
+    assert (tmp_path / "copied.out").read_text() == (tmp_path / "go.out").read_text()
+
+
+def test_an_unmeasured_service_keeps_the_gate_from_passing(tmp_path):
+    """The Python service is covered well, but the figure says nothing about the one in Go."""
+    build("python", tmp_path)
+    root = build("go", tmp_path / "server", "go build -buildvcs=false -o bin/server").parent
+    others = f"""
+service other {{ {command_of("go", root / "server")} }}
+service idle {{ command "sleep 1000" }}
+scenario "both" {{
+  cluster two {{ nodes 1 of other as api }}
+  cluster three {{ nodes 1 of idle as bystander }}
+  expect call caller.ask("plain") on n1 has value == "1"
+}}"""
+    plan = PLAN % (command_of("python", root), others)
+    write(root, {"plans/shop.plan": plan, "planc.yaml": GATED})
+
+    status, output = planc(root, "run")
+
+    assert status == 3, output
+    assert re.search(r"not measured: api1?: `server` has no .* `go build -cover`", output), output
+    assert re.search(r"not measured: bystander1?: `sleep` is in no language", output)
+    assert "inconclusive code coverage" in output
+
+    write(root, {"planc.yaml": GATED.replace("10%", "{server: 0%, .: 10%}")})
+    status, output = planc(root, "run")
+    assert status == 0, output
+
+
+def test_a_panic_is_reported_as_lost_data(tmp_path):
+    root = build("go", tmp_path)
+    scenario = """scenario "panic" {
+  mortal
+  expect call caller.ask("panic") fails
+  wait until not n1.running within 1min
+  start n1
+  wait until ready(n1) within 1min
+}"""
+    write(root, {"plans/shop.plan": PLAN % (command_of("go", root), scenario), "planc.yaml": GATED})
+
+    status, output = planc(root, "run")
+
+    assert status == 0, output
+    lost = "partly lost: n1: `server` exited with status 2 without saving the lines that ran since"
+    assert lost in output
+
+
+def test_a_missing_tool_is_named(tmp_path):
+    root = build("typescript", tmp_path)
+    plan = PLAN % (command_of("typescript", root), CALM)
+    write(root, {"plans/shop.plan": plan, "planc.yaml": GATED})
+    folders = [each for each in PATH.split(os.pathsep) if not os.path.exists(f"{each}/c8")]
+    node = Path(shutil.which("node", path=PATH))
+    (root / ".bin").mkdir()
+    (root / ".bin/node").symlink_to(node)
+
+    status, output = planc(root, "run", path=os.pathsep.join([str(root / ".bin"), *folders]))
+
+    assert status == 3, output
+    assert "not measured: n1: c8" in output
+    assert "npm install --save-dev c8" in output
+
+
+def test_a_program_that_is_older_than_its_source(tmp_path):
+    root = build("go", tmp_path)
+    os.utime(root / "bin/server", (0, 0))
+    write(root, {"plans/shop.plan": PLAN % (command_of("go", root), CALM), "planc.yaml": GATED})
+
+    assert "outdated: n1: `server` is older than main.go" in planc(root, "run")[1]
+
+
+def test_workers_of_dask_are_merged(tmp_path):
+    distributed = pytest.importorskip("distributed")
+    root = build("go", tmp_path)
+    service = 'command "server {node.ip}"\n  needs binary server from path "bin/server"'
+    calm, crash = SCENARIOS.split('scenario "crash"')
+    plans = {"calm": calm, "crash": f'scenario "crash"{crash}'}
+    write(root, {f"plans/{name}.plan": PLAN % (service, text) for name, text in plans.items()})
+    settings = {"n_workers": 2, "threads_per_worker": 1, "dashboard_address": None}
+    with distributed.LocalCluster(host="127.0.0.1", env={"PATH": PATH}, **settings) as cluster:
+        options = ["--on", "local", "--coverage", "--dask", cluster.scheduler_address]
+        status, output = planc(root, "run", *options)
+
+    assert status == 0, output
+    assert ran("go", root) == TRUTH
+    table = (root / "reports/summary.md").read_text()
+    assert "| component | lines | covered | calm | crash | only with faults |" in table
