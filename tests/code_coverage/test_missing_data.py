@@ -89,7 +89,7 @@ service idle {{ command "sleep 1000" }}
 scenario "both" {{
   cluster two {{ nodes 1 of other as api }}
   cluster three {{ nodes 1 of idle as bystander }}
-  expect call caller.ask("plain") on n1 has value == "1"
+  expect call caller.ask("plain") on one.n1 has value == "1"
 }}"""
     plan = PLAN % (command_of("python", root), others)
     write(root, {"plans/shop.plan": plan, "planc.yaml": GATED})
