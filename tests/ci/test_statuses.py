@@ -55,6 +55,16 @@ def test_the_action_excuses_only_inconclusive_runs(tmp_path: Path, inconclusive:
         assert GATE in arguments(tmp_path)
 
 
+def test_the_action_puts_the_coverage_table_into_its_comment(tmp_path: Path) -> None:
+    script = "mkdir -p reports/_coverage && cd reports/_coverage && touch coverage.xml"
+    action = Action(tmp_path, tmp_path, {}, stub(tmp_path, f"{script} && echo table >table.md"))
+
+    outputs = action.run("run").outputs
+
+    assert Path(outputs["comment"]).read_text() == "table\n"
+    assert outputs["coverage"] == str(tmp_path / "reports/_coverage/coverage.xml")
+
+
 def test_the_action_reads_inputs_of_several_lines(tmp_path: Path) -> None:
     inputs = {"paths": "plans/a\nplans/b\n", "arguments": "-x\n--seed 3\n", "unavailable": "pass"}
     assert Action(tmp_path, tmp_path, inputs, stub(tmp_path, "exit 0")).run("run").status == 0

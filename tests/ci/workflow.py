@@ -76,7 +76,9 @@ class Action:
             name = expression.removeprefix("inputs.")
             return self.inputs.get(name, ACTION["inputs"][name]["default"])
         if match := re.fullmatch(r"steps\.(\w+)\.outputs\.(\w+)", expression):
-            return self.steps[match[1]].outputs.get(match[2], "")
+            # As on GitHub, the outputs of a step that did not run are empty.
+            step = self.steps.get(match[1])
+            return step.outputs.get(match[2], "") if step else ""
         if expression == "github.action_path":
             return str(ROOT)
         raise ValueError(expression)

@@ -28,6 +28,7 @@ from support.coverage_projects import (
     planc,
     ran,
     reported,
+    require_tools,
     shell,
     write,
 )
@@ -112,6 +113,7 @@ OWN_TOOLS = {
     "typescript": by_c8,
     "java": by_jacoco,
     "gcc": by_gcov,
+    "g++": by_gcov,
     "clang": lambda root: by_llvm(root, "clang --version"),
     "rust": lambda root: by_llvm(root, "rustc -vV"),
 }
@@ -126,7 +128,7 @@ def project(name, root):
     return root
 
 
-@pytest.mark.parametrize("name", NAMES)
+@pytest.mark.parametrize("name", SERVICES)
 def test_a_process_that_crashes(name, tmp_path):
     root = project(name, tmp_path / "a shop")
     command = command_of(name, f"'{root}'")
@@ -163,7 +165,7 @@ def image_project(name, root):
         )
         command = command.replace(program, str(found or program), 1)
     # gcov finds its notes only where the compiler wrote them.
-    notes = f"COPY *.gcno {root}/app/\n" if name == "gcc" else ""
+    notes = f"COPY *.gcno {root}/app/\n" if "gcov" in SERVICES[name].tools else ""
     files = {
         "app/Dockerfile": f"FROM {base}\nCOPY . /srv/\n{notes}USER 4321\n",
         "plans/shop.plan": PLAN % (f'build "../app"\n  {command}', SCENARIOS),
@@ -210,6 +212,19 @@ def test_a_program_of_this_host_in_a_container(tmp_path):
 
     assert status == 0, output
     assert ran("go", root) == TRUTH
+
+
+def test_the_example_of_make_run(tmp_path):
+    shutil.copytree(Path(__file__).parents[2] / "plans/counter", tmp_path / "plans/counter")
+    require_tools("go")
+    shell("go build -C plans/counter/systems -buildvcs=false -cover -o bin/counter", tmp_path)
+
+    status, output = planc(tmp_path, "run", "--on", "local", "--coverage")
+
+    assert status == 0, output
+    assert re.search(r"coverage.xml \(8\d.\d % of 36 lines\)", output), output
+    # The save before the crash must not give the server time to write its log.
+    assert planc(tmp_path, "run", "--on", "local", "--coverage", "--plant", "lazy_log")[0] == 1
 
 
 def test_diff_cover_sees_a_new_untested_file(tmp_path):

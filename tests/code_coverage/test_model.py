@@ -170,6 +170,15 @@ def test_copies_are_matched_by_content_and_then_by_path(tmp_path):
     assert tree.original_of("/build/main.py", None, [str(tmp_path / "old")]) == "old/main.py"
 
 
+def test_a_copy_in_the_results_of_a_later_plan_is_no_source_file(tmp_path):
+    write(tmp_path, {"server.js": "a", "reports/later/index.html": ""})
+    tree = SourceTree(tmp_path)
+    assert tree.named("server.js") == ["server.js"]
+    scenario = "reports/later/scenarios/test_a"
+    write(tmp_path, {f"{scenario}/summary.json": "", f"{scenario}/data/n1/server.js": "a"})
+    assert tree.name_of(tmp_path / scenario / "data/n1/server.js") is None
+
+
 @pytest.mark.parametrize(
     ("path", "source"),
     [

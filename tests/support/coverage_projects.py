@@ -78,6 +78,7 @@ SERVICES = {
         "java -cp ROOT/classes shop.Server",
     ),
     "gcc": Service("c", ("gcc", "gcov"), "gcc --coverage server.c -o server", "ROOT/server"),
+    "g++": Service("c", ("g++", "gcov"), "g++ -x c++ --coverage server.c -o server", "ROOT/server"),
     "clang": Service(
         "c",
         ("clang", "llvm-cov"),
@@ -89,6 +90,7 @@ SERVICES = {
     ),
 }
 IN_CI = ("python", "go", "typescript")
+"""CI must have the tools of these. It tests the others if it can install theirs."""
 
 
 def shell(command: str, folder: Path) -> str:
@@ -98,12 +100,16 @@ def shell(command: str, folder: Path) -> str:
     return ended.stdout
 
 
-def build(name: str, root: Path, command: str | None = None) -> Path:
-    """Copy a service into a folder and build it."""
-    service = SERVICES[name]
-    for tool in (each for each in service.tools if not shutil.which(each, path=PATH)):
+def require_tools(name: str) -> None:
+    for tool in (each for each in SERVICES[name].tools if not shutil.which(each, path=PATH)):
         is_required = name in IN_CI and os.environ.get(REQUIRE_SYSTEMS) == "1"
         (pytest.fail if is_required else pytest.skip)(f"{tool} is missing")
+
+
+def build(name: str, root: Path, command: str | None = None) -> Path:
+    """Copy a service into a folder and build it."""
+    require_tools(name)
+    service = SERVICES[name]
     shutil.copytree(HERE / "services" / service.folder, root, dirs_exist_ok=True)
     shell(command or service.build, root)
     return root

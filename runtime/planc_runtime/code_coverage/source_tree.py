@@ -56,11 +56,14 @@ class SourceTree:
     def paths(self) -> list[str]:
         """The files that git does not ignore, without third-party code and planc's outputs."""
         listed = self._listed_by_git() or self._walk()
-        return sorted(
+        found = sorted(
             path
             for path in set(listed)
             if self._is_project_path(path) and os.path.isfile(self.root / path)
         )
+        # The folder of a plan that has not run yet will hold results later.
+        self._output_folders.clear()
+        return found
 
     @cached_property
     def languages(self) -> set[Language]:

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from enum import StrEnum
 from pathlib import Path
+from typing import Any
 
-from pydantic import Field
+from pydantic import Field, SerializerFunctionWrapHandler, model_serializer
 
 from planc_runtime.results.json_record import Record, find_record, write_record
 
@@ -34,7 +35,11 @@ class Gate(Record):
     details: list[str] = Field(default_factory=list)
     """One line for each cause of a failure, or for each remedy if the gate is inconclusive."""
     component: str | None = None
-    """The folder to which a gate on code coverage applies."""
+    """The folder to which a gate on code coverage applies. Other gates do not store the key."""
+
+    @model_serializer(mode="wrap")
+    def _without_empty_component(self, serialize: SerializerFunctionWrapHandler) -> dict[str, Any]:
+        return {name: value for name, value in serialize(self).items() if value is not None}
 
 
 class GateResults(Record):
