@@ -18,7 +18,7 @@ from pymongo.read_concern import ReadConcern
 
 from planc_libraries.async_connections import before_request
 from planc_libraries.mongodb_connection import connect
-from planc_runtime.clients.python import Refused
+from planc_runtime.clients.python import Conflict, Refused
 
 T = TypeVar("T")
 DATABASE, DOCUMENTS, ELEMENTS = "planc", "planc_documents", "planc_elements"
@@ -37,8 +37,9 @@ def rejection(error: Exception) -> Exception | None:
         is_rejected = details.get("ok") == 0 and details.get("code") in _NOT_PRIMARY
         return ConnectionRefusedError("not the primary") if is_rejected else None
     if isinstance(error, OperationFailure) and not isinstance(error, WriteConcernError):
-        is_rejected = isinstance(error, DuplicateKeyError) or error.code == _UNAUTHORIZED
-        return Refused(str(error)) if is_rejected else None
+        if isinstance(error, DuplicateKeyError):
+            return Conflict(str(error))
+        return Refused(str(error)) if error.code == _UNAUTHORIZED else None
     return None
 
 
@@ -102,7 +103,7 @@ class Documents(_Client):
         documents = await self._open()
         result = await self._send(documents.replace_one(query, {"v": new}, upsert=old is None))
         if result.matched_count == 0 and not result.did_upsert:
-            raise Refused("the value differs")
+            raise Conflict("the value differs")
 
 
 class SecondaryReads(Documents):

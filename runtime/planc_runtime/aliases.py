@@ -5,6 +5,13 @@
 
 from planc_vocabulary.aliasing import AliasFinder
 
+# Earlier releases published these texts of errors. planc itself reads the class of a reply.
+DECLARED_ERRORS = frozenset({"the plan calls it unknown", "the plan calls it failed"})
+NO_COLUMN = "the query has no column"
+REDIRECTS = frozenset({"300", "301", "302", "303"})
+REFUSALS = frozenset({None, "the plan calls it failed", "absent", "409", "412"})
+UNCONFIRMED = frozenset({"202", "304"})
+
 MODULES: dict[str, str] = {
     "planc_runtime.clients.route": "planc_runtime.clients.routing",
     "planc_runtime.clusters": "planc_runtime.backends",
@@ -32,7 +39,8 @@ NAMES: dict[str, dict[str, str]] = {
     "planc_runtime.clients.outcome": {
         "NoAnswer": "planc_runtime.clients.errors:NoResponse",
         "NotSent": "planc_runtime.clients.errors:NotSent",
-        "PLANS_WORDS": "DECLARED_ERRORS",
+        "DECLARED_ERRORS": "planc_runtime.aliases:DECLARED_ERRORS",
+        "PLANS_WORDS": "planc_runtime.aliases:DECLARED_ERRORS",
         "is_named": "is_declared",
         "judged": "build_reply",
         "of_answer": "outcome_of_response",
@@ -56,6 +64,10 @@ NAMES: dict[str, dict[str, str]] = {
     },
     "planc_runtime.detection_power": {"Noticed": "DetectionCount"},
     "planc_runtime.history.jsonl": {"HALVES": "SURROGATE_ERRORS"},
+    "planc_runtime.history.operation": {
+        "REDIRECTS": "planc_runtime.aliases:REDIRECTS",
+        "REFUSALS": "planc_runtime.aliases:REFUSALS",
+    },
     "planc_runtime.interfaces.backend": {
         "BringsPrograms": "planc_runtime.backends.legacy_plugin_adapter:BringsPrograms",
         "Errand": "HostCommand",
@@ -83,6 +95,10 @@ NAMES: dict[str, dict[str, str]] = {
         "together": "combine_evidence",
     },
     "planc_runtime.interfaces.message_summary": {"in_words": "summarize_message"},
+    "planc_runtime.interfaces.operation_outcome": {
+        "UNCONFIRMED": "planc_runtime.aliases:UNCONFIRMED"
+    },
+    "planc_runtime.interfaces.sql_row": {"NO_COLUMN": "planc_runtime.aliases:NO_COLUMN"},
     "planc_runtime.interfaces.text_conversion": {"beginning": "head_lines"},
     "planc_runtime.interfaces.timed_fault_handle": {"Punctual": "TimedFaultHandle"},
     "planc_runtime.interfaces.unit_formatting": {"written": "show_literal"},

@@ -13,10 +13,11 @@ from typing import Any
 
 import pytest
 from aiokafka import errors as kafka_errors
+from pymongo.errors import DuplicateKeyError, OperationFailure
 from pymongo.helpers_shared import _check_command_response, _check_write_command_response
 
 from planc_libraries import kafka_clients, mongodb_clients, rabbitmq_clients, rabbitmq_status
-from planc_runtime.clients.python import Refused
+from planc_runtime.clients.python import Conflict, Refused
 from planc_runtime.clients.spec import Endpoint
 
 
@@ -54,6 +55,11 @@ def test_a_write_without_a_connection_fails(
     with socket.socket() as not_listening:
         not_listening.bind(("127.0.0.1", 0))
         assert outcome(write(not_listening.getsockname()[1])) == "fail"
+
+
+def test_a_duplicate_key_in_mongodb_is_a_conflict() -> None:
+    assert isinstance(mongodb_clients.rejection(DuplicateKeyError("taken")), Conflict)
+    assert not isinstance(mongodb_clients.rejection(OperationFailure("who?", 13)), Conflict)
 
 
 @pytest.mark.parametrize(

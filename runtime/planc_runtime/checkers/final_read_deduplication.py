@@ -8,9 +8,6 @@ from __future__ import annotations
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.history import History, Outcome
 
-NO_NEW_KEYS = "the store keeps only the keys that it was set up with"
-"""The error of a final read of a reserved key that the store has never been able to hold."""
-
 
 def without_repeated(history: History) -> History:
     """Return the history without the final reads that a later successful one supersedes."""

@@ -30,7 +30,7 @@ from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.counter_bounds import COUNTS, CounterBounds
 from planc_runtime.checkers.counterexample import counterexample_data
 from planc_runtime.checkers.durability_coverage_check import stored
-from planc_runtime.checkers.final_read_deduplication import NO_NEW_KEYS, without_repeated
+from planc_runtime.checkers.final_read_deduplication import without_repeated
 from planc_runtime.checkers.linearizable.container_models import elements, number
 from planc_runtime.checkers.missed_write_detection import Miss, misses
 from planc_runtime.checkers.operation_formatting import (
@@ -51,6 +51,7 @@ from planc_runtime.checkers.realtime_order import (
 from planc_runtime.checkers.verdicts import truncate_evidence, violated
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
 from planc_runtime.history.operation import READS
+from planc_runtime.interfaces.reply_class import ReplyClass
 
 _WRITES = frozenset({"write", "put", "set", "cas", "delete"})
 _ADDS = frozenset({"add", "append"})
@@ -132,7 +133,7 @@ def no_acknowledged_write_lost(
     acknowledged = sum(key.acknowledged for key in keys)
     if not acknowledged:
         reason = "no write was acknowledged, so none could be lost"
-        if any(operation.error == "202" for operation in history):
+        if any(operation.reply_class is ReplyClass.ACCEPTED for operation in history):
             reason += ": if 202 means that a write is stored, add `ok on 202` to the client"
         return Verdict(Result.INCONCLUSIVE, reason, wanted=_EXPECTATION)
     losses = [found for key in keys if (found := _losses(key))]
@@ -172,7 +173,7 @@ def no_acknowledged_write_lost(
 
 def _by_key(history: History) -> dict[Hashable, _Key]:
     keys: dict[Hashable, _Key] = {}
-    unsupported = {canonical(o.key) for o in history if o.error == NO_NEW_KEYS}
+    unsupported = {canonical(o.key) for o in history if o.reply_class is ReplyClass.VOID}
     deciding = {id(o) for o in without_repeated(history) if o.f == "final_read"}
     for operation in history:
         if operation.outcome is Outcome.FAIL or changed_nothing(operation):

@@ -17,8 +17,8 @@ from math import inf
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.realtime_order import Moment, completion, invocation
 from planc_runtime.history import History, Operation, Outcome
-from planc_runtime.history.http_not_found import NOT_FOUND
 from planc_runtime.history.operation import READS
+from planc_runtime.interfaces.reply_class import ReplyClass
 
 PUTS = frozenset({"enqueue", "append", "add", "send", "publish"})
 TAKES = frozenset({"dequeue", "receive", "consume", "poll"})
@@ -129,8 +129,8 @@ def channels(history: History) -> list[Channel]:
 
 def _is_answered(operation: Operation) -> bool:
     """Return whether a take or read got a response. A 404 that means "absent" is an empty queue."""
-    absent = operation.own is not None and operation.own.error in NOT_FOUND
-    return operation.outcome is Outcome.OK or (absent and operation.error is None)
+    absent = operation.outcome is Outcome.FAIL and operation.reply_class is ReplyClass.ABSENT
+    return operation.outcome is Outcome.OK or absent
 
 
 def _read_whole(channel: Channel, reads: Sequence[Operation]) -> None:

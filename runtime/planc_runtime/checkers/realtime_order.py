@@ -10,13 +10,11 @@ from __future__ import annotations
 from math import inf
 
 from planc_runtime.history.operation import Operation, Outcome
+from planc_runtime.interfaces.reply_class import REFUSED
 
 Moment = tuple[float, int]
 BEGINNING: Moment = (-inf, -1)
 NEVER: Moment = (inf, -1)
-_UNSERVED = frozenset(
-    {"never sent", "timeout", "connection refused", "connection lost", "401", "408", "421", "429"}
-)
 
 
 def invocation(operation: Operation) -> Moment:
@@ -50,10 +48,4 @@ def was_refused(operation: Operation) -> bool:
     """
     if operation.outcome is Outcome.OK:
         return operation.value is False
-    error = operation.error or ""
-    unserved = error.partition(":")[0] in _UNSERVED or error.startswith("no ")
-    return operation.outcome is Outcome.FAIL and not unserved and not _is_server_error(error)
-
-
-def _is_server_error(error: str) -> bool:
-    return len(error) == 3 and error.startswith("5")
+    return operation.outcome is Outcome.FAIL and operation.reply_class in REFUSED

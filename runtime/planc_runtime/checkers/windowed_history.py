@@ -18,6 +18,7 @@ from planc_runtime.history import History, Operation, Outcome
 from planc_runtime.history.normalize import normalize_history, normalize_operation
 from planc_runtime.history.operation import READS
 from planc_runtime.history.windows import Timeline, Window
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_vocabulary.windowed_properties import SESSION_PROPERTIES
 
 OUTSIDE = "outside the window"
@@ -65,6 +66,7 @@ def windowed(
                 )
                 continue
         change.outcome, change.error = Outcome.UNKNOWN, OUTSIDE
+        change.error_class = ReplyClass.ERROR
     restricted = History(found)
     restricted.renumber()
     return restricted

@@ -19,6 +19,7 @@ from planc_runtime.interfaces.backend import PROGRAM_PREFIX
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.node_commands import NODE_PROGRAMS, CommandResult, NotStarted
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 
 LIMIT = 1 << 20
 """Maximum number of output bytes that are kept."""
@@ -45,7 +46,10 @@ class CommandTransport:
         fields = await self._run_in_node(endpoint, request.argv) or await run(request.argv, self)
         succeeded = fields["exit"] == 0 or fields["exit"] in operation.value_statuses
         outcome = Outcome.OK if succeeded else Outcome.UNKNOWN
-        return build_reply(operation, outcome, {**fields, **scope}, fields)
+        reply = build_reply(operation, outcome, {**fields, **scope}, fields)
+        if reply.outcome is not Outcome.OK:
+            reply.error_class = reply.error_class or ReplyClass.ERROR
+        return reply
 
     async def _run_in_node(self, endpoint: Endpoint, argv: tuple[str, ...]) -> CommandResult | None:
         """Run a command inside its node. Return None if it belongs on the client's host."""

@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+from planc_runtime.clients.status_classes import class_of_status
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
+
 
 class NotSent(Exception):
     """The request was never sent, because the connection was refused or could not be opened."""
@@ -13,6 +17,7 @@ class NotSent(Exception):
         super().__init__(reason)
         self.word = "no connection" if silence else "connection refused"
         """The error that the history records. Plans match both as `connection refused`."""
+        self.error_class = ReplyClass.UNREACHABLE if silence else ReplyClass.CONNECTION_REFUSED
 
 
 class NoResponse(Exception):
@@ -20,6 +25,7 @@ class NoResponse(Exception):
 
     word = "connection lost"
     """The error that the history records. Plans match every subclass as `connection lost`."""
+    error_class = ReplyClass.CONNECTION_LOST
 
 
 class Unsendable(NotSent):
@@ -30,6 +36,7 @@ class Unsendable(NotSent):
     def __init__(self, reason: str) -> None:
         super().__init__(reason)
         self.word = f"cannot be sent: {reason}"
+        self.error_class = ReplyClass.NOT_SENT
 
 
 class Rejected(NotSent):
@@ -39,4 +46,5 @@ class Rejected(NotSent):
         super().__init__(f"the server answered {status}")
         self.status = status
         self.word = f"stream refused: {status}"
+        self.error_class = class_of_status(status, Outcome.FAIL)
         self.lasting = status < 500

@@ -9,19 +9,20 @@ from collections.abc import Callable, Generator
 from dataclasses import dataclass
 from typing import Any
 
-from planc_runtime.clients.outcome import ACCEPTED, build_reply
+from planc_runtime.clients.outcome import ACCEPTED, build_reply, class_of_unreadable
 from planc_runtime.clients.spec import Arguments, OperationSpec, Scope
-from planc_runtime.history.http_not_found import NOT_FOUND
-from planc_runtime.history.operation import REDIRECTS
+from planc_runtime.history.http_not_found import CREATING_VERBS
+from planc_runtime.history.operation_kinds import EXPECT, WITNESS
 from planc_runtime.interfaces.client import Reply
-from planc_runtime.interfaces.operation_outcome import UNCONFIRMED, Outcome
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import SUCCEEDED, ReplyClass
 from planc_vocabulary.operation_verbs import VERBS
 
 READ_ONLY = frozenset({"read", "read_all", "contains"})
 """The verbs whose requests change nothing."""
-VIOLATED = "expectation failed: "
-"""The beginning of the error of a flow in which an `expect` was false."""
-_CONTINUES = UNCONFIRMED | REDIRECTS
+_CONTINUES = SUCCEEDED | {ReplyClass.REDIRECTED}
+_NO_KEY = (ReplyClass.NOT_FOUND, ReplyClass.ABSENT)
+_ACCEPTED = Reply(Outcome.UNKNOWN, error="202", error_class=ReplyClass.ACCEPTED)
 _UNREADABLE = (LookupError, TypeError, ValueError, ArithmeticError)
 
 
@@ -43,6 +44,7 @@ class CallStep:
     poll: Poll | None = None
     needs_fields: bool = False
     """True if the step reads more of the response than the operation's value."""
+    has_arguments: bool = True
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,24 +78,23 @@ def flow_steps(
             if not isinstance(step, CheckStep):
                 yield step
             elif (values := step.violation(names)) is not None:
-                error = f"{VIOLATED}{step.text}: {values}"
-                return Reply(Outcome.UNKNOWN, error=error, node=reply.node)
+                return _violated(step, values, reply.node)
             continue
         try:
             request = step, step.arguments(names)
         except _UNREADABLE as problem:
             error = f"cannot read the answer: {problem}, for `{step.operation}`"
-            return Reply(Outcome.UNKNOWN, error=error, node=reply.node)
+            return Reply(Outcome.UNKNOWN, None, error, reply.node, {}, class_of_unreadable(problem))
         if step.poll is not None:
             reply, held, effect = yield from _poll(request, step.poll, names, clock)
             changed = changed or effect
             if not held:
-                return _gave_up(step, step.poll, reply, changed)
+                return _gave_up(operation, step, reply, changed)
             unconfirmed = None
         else:
             reply = yield request
-            if reply.outcome is not Outcome.OK and not _continues(reply):
-                return _stopped(step, reply, changed, first=not position)
+            if reply.outcome is not Outcome.OK and reply.reply_class not in _CONTINUES:
+                return _stopped(operation, step, reply, changed, first=not position)
             if step.changes:
                 changed = True
                 unconfirmed = _unconfirmed(reply, flow) if reply.fields else None
@@ -102,15 +103,19 @@ def flow_steps(
     return _completed(operation, names, reply.node, unconfirmed)
 
 
-def _continues(reply: Reply) -> bool:
-    return reply.outcome is Outcome.UNKNOWN and reply.error in _CONTINUES
+def _violated(step: CheckStep, values: str, node: str | None) -> Reply:
+    error, extra = (
+        f"expectation failed: {step.text}: {values}",
+        {EXPECT: step.text, WITNESS: values},
+    )
+    return Reply(Outcome.UNKNOWN, None, error, node, {}, ReplyClass.VIOLATED, extra)
 
 
-def _unconfirmed(reply: Reply, flow: FlowSpec) -> str | None:
-    """Return the status of a response which does not prove that its request has taken effect."""
+def _unconfirmed(reply: Reply, flow: FlowSpec) -> Reply | None:
+    """Return a reply if it does not prove that its request has taken effect."""
     if reply.outcome is not Outcome.OK:
-        return reply.error
-    return "202" if reply.fields.get("status") == ACCEPTED and not flow.accepts_202 else None
+        return reply
+    return _ACCEPTED if reply.fields.get("status") == ACCEPTED and not flow.accepts_202 else None
 
 
 def _poll(
@@ -122,7 +127,7 @@ def _poll(
         reply: Reply = yield request
         changed = changed or (step.changes and reply.outcome is not Outcome.FAIL)
         status = reply.fields.get("status")
-        if reply.outcome is Outcome.OK or _continues(reply) or status in poll.statuses:
+        if reply.reply_class in _CONTINUES or status in poll.statuses:
             try:
                 if poll.until({**reply.fields, **names, step.name or "": reply.value}):
                     return reply, True, changed
@@ -133,27 +138,53 @@ def _poll(
         yield min(poll.every, left)
 
 
-def _gave_up(step: CallStep, poll: Poll, last: Reply, changed: bool) -> Reply:
-    error = f"timeout: `{step.operation}` did not meet its condition within {poll.within:g} s"
+def _gave_up(operation: OperationSpec, step: CallStep, last: Reply, changed: bool) -> Reply:
+    assert step.poll is not None
+    error = f"timeout: `{step.operation}` did not meet its condition within {step.poll.within:g} s"
     error += f" (last error: {last.error})" if last.error else ""
-    return Reply(Outcome.UNKNOWN if changed else Outcome.FAIL, error=error, node=last.node)
+    found = ReplyClass.MISSED_DEADLINE
+    is_missing = (last.error_class or last.reply_class) in _NO_KEY
+    if is_missing and operation.verb == "read" and _concerns_key(operation, step):
+        found = ReplyClass.NEVER_FOUND
+    outcome = Outcome.UNKNOWN if changed else Outcome.FAIL
+    return Reply(outcome, error=error, node=last.node, error_class=found)
 
 
-def _stopped(step: CallStep, reply: Reply, changed: bool, *, first: bool) -> Reply:
-    # A bare error says that the flow as a whole was refused, or for 404 that its key is absent.
-    bare = first and reply.error not in NOT_FOUND
+def _stopped(
+    operation: OperationSpec, step: CallStep, reply: Reply, changed: bool, *, first: bool
+) -> Reply:
+    """Return the reply of a flow that a request has stopped. It has the class of that request."""
+    found = reply.reply_class
+    bare = first and found is not ReplyClass.NOT_FOUND
     error = reply.error if bare else f"{reply.error}: in `{step.operation}`"
+    if found is ReplyClass.NOT_FOUND and not _can_be_absent(operation, step, changed):
+        found = ReplyClass.DENIED
     outcome = Outcome.UNKNOWN if changed else reply.outcome
-    return Reply(outcome, error=error, node=reply.node, fields=reply.fields)
+    return Reply(outcome, None, error, reply.node, reply.fields, found, reply.extra)
+
+
+def _can_be_absent(operation: OperationSpec, step: CallStep, changed: bool) -> bool:
+    """Return whether a step that found nothing can mean that the flow's key does not exist."""
+    if not _concerns_key(operation, step):
+        return False
+    if operation.verb in CREATING_VERBS:
+        return step.changes
+    # Any other flow that misses something after a change has probably lost its own data.
+    return operation.verb in VERBS or not changed
+
+
+def _concerns_key(operation: OperationSpec, step: CallStep) -> bool:
+    return step.has_arguments or not operation.parameters
 
 
 def _completed(
-    operation: OperationSpec, names: Scope, node: str | None, unconfirmed: str | None
+    operation: OperationSpec, names: Scope, node: str | None, unconfirmed: Reply | None
 ) -> Reply:
     reply = build_reply(operation, Outcome.OK, names, {})
     reply.node = node
     if unconfirmed and reply.outcome is Outcome.OK and operation.verb in VERBS:
-        accepted = unconfirmed == "202" and operation.verb == "enqueue"
-        if not accepted:
-            reply.outcome, reply.error = Outcome.UNKNOWN, unconfirmed
+        found = unconfirmed.reply_class
+        if found is not ReplyClass.ACCEPTED or operation.verb != "enqueue":
+            reply.outcome, reply.error = Outcome.UNKNOWN, unconfirmed.error
+            reply.error_class = found
     return reply

@@ -29,7 +29,7 @@ from planc_runtime.clients.http_urls import is_url, split_url
 from planc_runtime.clients.outcome import (
     ACCEPTED,
     CALLED_FAILED,
-    DECLARED_ERRORS,
+    DeclaredReply,
     build_reply,
     is_declared,
     outcome_of_response,
@@ -45,17 +45,18 @@ from planc_runtime.clients.spec import (
     Scope,
     SlowPathRequired,
 )
+from planc_runtime.clients.status_classes import class_of_status
 from planc_runtime.clients.tcp_connection import ConnectionPool, TcpConnection, host_port
-from planc_runtime.history.http_not_found import NOT_FOUND, READING_VERBS, can_be_absent
+from planc_runtime.history.http_not_found import READING_VERBS, can_be_absent
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_vocabulary.operation_verbs import VERBS
 
 CONNECT_SHARE = 0.5
 """Share of an operation's timeout that one connect may use. The rest is left for other nodes."""
 _JSON = frozenset({"json"})
-_NEVER_SERVED = frozenset({401, 429, 502, 503, 504})
-"""Statuses with which a service rejects a request without accessing its data."""
+_NOT_FOUND = (404, 410)
 _MAX_CACHED_HEADS = 1024
 """Maximum number of cached response heads. The Date header makes a new one every second."""
 _Encoder = Callable[[Arguments], bytes | None]
@@ -118,7 +119,7 @@ class HttpTransport:
             endpoint, request = redirect
         if applied and reply.outcome is Outcome.FAIL:
             # The operation took effect before the follow-up request failed.
-            reply = replace(reply, outcome=Outcome.UNKNOWN)
+            reply = replace(reply, outcome=Outcome.UNKNOWN, error_class=ReplyClass.ERROR)
         reply.node = endpoint.node
         return reply
 
@@ -147,7 +148,7 @@ class HttpTransport:
 
     def _is_declared(self, reply: Reply, status: int) -> bool:
         """Return whether the plan declares the outcome of this response."""
-        return reply.error in DECLARED_ERRORS or is_declared(self._spec, status)
+        return isinstance(reply, DeclaredReply) or is_declared(self._spec, status)
 
     def ready(self, endpoint: Endpoint) -> TcpConnection | None:
         """See `FastPathTransport`."""
@@ -277,31 +278,29 @@ class HttpTransport:
             lossy = lossy_fields(response, fields, is_data=operation.verb in READING_VERBS)
         returned = {**fields, **lossy, **scope} if lossy else None
         reply = build_reply(operation, outcome, {**fields, **scope}, fields, returned)
-        if reply.outcome is Outcome.FAIL:
-            reply.error = self._failure(operation, scope, response.status, reply.error)
+        if reply.outcome is Outcome.OK:
+            return reply
+        reply.error_class = reply.error_class or class_of_status(response.status, reply.outcome)
+        not_found = reply.outcome is Outcome.FAIL and response.status in _NOT_FOUND
+        if not_found and (error := self._why_not_absent(operation, scope, response.status, reply)):
+            reply.error, reply.error_class = error, ReplyClass.DENIED
         return reply
 
-    def _failure(
-        self, operation: OperationSpec, scope: Scope, status: int, error: str | None
+    def _why_not_absent(
+        self, operation: OperationSpec, scope: Scope, status: int, reply: Reply
     ) -> str | None:
-        """Return the error to record, from which the history derives whether it was served.
-
-        The history treats a bare 404 as "absent" and a bare CALLED_FAILED as a valid rejection.
-        """
-        if str(status) not in NOT_FOUND:
-            unserved = error == CALLED_FAILED and status in _NEVER_SERVED
-            return f"{status}, {error}" if unserved else error
+        """Return the error of a 404 or 410 that can be neither an absent key nor a rejection."""
         method = None if operation.verb in VERBS else self._request(operation, scope).method
         is_write = not can_be_absent(operation.verb, method)
-        if error == CALLED_FAILED:
-            return f"{status}, {error}" if is_write else error
-        if error not in NOT_FOUND:
-            return error
-        if error in self._spec.fail_on:
-            return f"{error}, {CALLED_FAILED}"
+        if isinstance(reply, DeclaredReply):
+            return f"{status}, {CALLED_FAILED}" if is_write else None
+        if reply.reply_class is not ReplyClass.NOT_FOUND:
+            return None
+        if str(status) in self._spec.fail_on:
+            return f"{status}, {CALLED_FAILED}"
         if operation.absent_when is not None:
-            return f"{error}, which the client does not call absent"
-        return f"{error} to {method}" if is_write and method else error
+            return f"{status}, which the client does not call absent"
+        return f"{status} to {method}" if is_write and method else None
 
     def resume(self, result: HttpResponse | Exception) -> None:
         """See `FastPathTransport`."""

@@ -15,9 +15,9 @@ from planc_runtime.clients.errors import NoResponse, NotSent, Rejected
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
 from planc_runtime.clients.streams import MessageStream
 from planc_runtime.clients.transport import RedirectingTransport, Transport
-from planc_runtime.history.operation import REDIRECTS
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 
 UNAUTHORIZED, FORBIDDEN = 401, 403
 _MAX_QUOTED = 120
@@ -42,6 +42,7 @@ class LoginFailed(NotSent):
     def __init__(self, reason: str, *, lasting: bool) -> None:
         super().__init__(reason)
         self.word = f"no token: {reason}"
+        self.error_class = ReplyClass.LOGIN_FAILED
         self.lasting = lasting
 
 
@@ -131,7 +132,9 @@ class TokenAuthTransport:
         if login.needs_token:
             logged_in = reply.outcome is Outcome.OK and isinstance(reply.value, str)
         else:
-            logged_in = bool(self._spec.jar) and (reply.succeeded or reply.error in REDIRECTS)
+            logged_in = bool(self._spec.jar) and (
+                reply.succeeded or reply.reply_class is ReplyClass.REDIRECTED
+            )
         if not logged_in:
             raise LoginFailed(self._failure_reason(reply), lasting=reply.outcome is Outcome.FAIL)
         headers = login.headers(reply.value)

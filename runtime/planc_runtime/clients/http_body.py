@@ -90,7 +90,7 @@ def lossy_fields(
 def content_of(response: HttpResponse) -> bytes | Undecodable:
     """Return the body with its content codings removed."""
     if not response.complete:
-        return Undecodable(TRUNCATED)
+        return Undecodable(TRUNCATED, truncated=True)
     content, header = response.body, response.headers.get("content-encoding")
     if not header or not content:
         return content

@@ -11,6 +11,7 @@ from urllib.parse import quote
 
 from planc_runtime.clients.errors import NotSent
 from planc_runtime.clients.spec import Arguments, HttpRequest, HttpTemplate, Scope
+from planc_runtime.interfaces.reply_class import ReplyClass
 
 WITHOUT_LENGTH = frozenset({"GET", "HEAD"})
 """Methods that omit Content-Length when the body is empty."""
@@ -32,6 +33,7 @@ class InvalidRequest(NotSent):
     def __init__(self, reason: str) -> None:
         super().__init__(reason)
         self.word = f"never sent: {reason}"
+        self.error_class = ReplyClass.NOT_SENT
 
 
 class _Head(NamedTuple):

@@ -11,13 +11,15 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from planc_runtime.clients.spec import ClientSpec, OperationSpec, Scope
+from planc_runtime.clients.status_classes import class_of_declared_failure
 from planc_runtime.history.http_not_found import READING_VERBS
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_runtime.plan.scope import BodyTruncated, BodyUndecodable, NoColumn
 from planc_vocabulary.operation_verbs import VERBS
 
 CALLED_UNKNOWN, CALLED_FAILED = "the plan calls it unknown", "the plan calls it failed"
-DECLARED_ERRORS = frozenset({CALLED_UNKNOWN, CALLED_FAILED})
 ACCEPTED, NOT_MODIFIED = 202, 304
 REPEATS = frozenset({307, 308})
 """Statuses that ask for the same request at another location."""
@@ -26,6 +28,12 @@ REJECTIONS = REPEATS | {
 }  # fmt: skip
 """The statuses that prove that a request had no effect. Gateways use 408, 424 and 499 for upstream
 calls that were cancelled or failed after they had been sent, so those are not listed."""
+_NETWORK_ERRORS = {
+    "timeout": ReplyClass.TIMEOUT,
+    "connection lost": ReplyClass.CONNECTION_LOST,
+    "connection refused": ReplyClass.CONNECTION_REFUSED,
+}
+"""The keys are the words of `fail on` and `unknown on`."""
 _MAX_STDERR_CHARS = 200
 _NEUTRAL_FIELDS: Mapping[str, Any] = {
     "status": 200,
@@ -41,17 +49,21 @@ _NEUTRAL_FIELDS: Mapping[str, Any] = {
 """The fields of a successful response that carries no information."""
 
 
+class DeclaredReply(Reply):
+    """A reply whose outcome comes from the plan's `fails when` or `unknown when`."""
+
+    __slots__ = ()
+
+
 def reply_for_error(spec: ClientSpec, word: str, *, sent: bool) -> Reply:
     """Return the reply for "timeout", "connection lost" or "connection refused".
 
     The plan's `fail on` can declare a lost connection a failure, for a protocol that responds
     before it acts. By default, the outcome depends on whether the request may have arrived.
     """
-    if word in spec.fail_on:
-        return Reply(Outcome.FAIL, error=word)
-    if word in spec.unknown_on or sent:
-        return Reply(Outcome.UNKNOWN, error=word)
-    return Reply(Outcome.FAIL, error=word)
+    is_unknown = word not in spec.fail_on and (word in spec.unknown_on or sent)
+    outcome = Outcome.UNKNOWN if is_unknown else Outcome.FAIL
+    return Reply(outcome, error=word, error_class=_NETWORK_ERRORS.get(word))
 
 
 def outcome_of_status(spec: ClientSpec, status: int) -> Outcome:
@@ -109,20 +121,23 @@ def build_reply(
     If the outcome is unknown, `fails when` must match positive evidence in the response, because
     `json.done != true` also holds for any error page. If an expression cannot be evaluated on an ok
     response, for example because a field is missing, the outcome becomes unknown. `returned` is the
-    scope of `returns`, if it differs from the scope of the conditions.
+    scope of `returns`, if it differs from the scope of the conditions. If the plan does not
+    decide the class of an error, the transport sets it.
     """
     if operation.absent_when and (absent := _absent(operation, outcome, fields)):
         return absent
     try:
         if operation.unknown_when and operation.unknown_when(scope):
-            return Reply(Outcome.UNKNOWN, error=CALLED_UNKNOWN, fields=fields)
+            return DeclaredReply(
+                Outcome.UNKNOWN, None, CALLED_UNKNOWN, None, fields, ReplyClass.ERROR
+            )
         fails = operation.fails_when
         if (
             fails
             and fails(scope)
             and (outcome is not Outcome.UNKNOWN or _has_evidence(fails, scope, fields))
         ):
-            return Reply(Outcome.FAIL, error=CALLED_FAILED, fields=fields)
+            return _declared_failure(fields)
         if outcome is not Outcome.OK:
             value = _receipt(operation, scope) if fields.get("status") == ACCEPTED else None
             return Reply(outcome, value, _error_text(fields), fields=fields)
@@ -131,8 +146,29 @@ def build_reply(
         if outcome is not Outcome.OK:
             # Conditions are written for good responses. An error keeps its own meaning.
             return Reply(outcome, error=_error_text(fields), fields=fields)
-        return Reply(Outcome.UNKNOWN, error=f"cannot read the answer: {error}", fields=fields)
+        text = f"cannot read the answer: {error}"
+        return Reply(Outcome.UNKNOWN, None, text, None, fields, class_of_unreadable(error))
     return Reply(Outcome.OK, value=value, fields=fields)
+
+
+def class_of_unreadable(error: Exception) -> ReplyClass:
+    """Return the class of a response on which an expression of the plan raised an error."""
+    if isinstance(error, BodyUndecodable) and not isinstance(error, BodyTruncated):
+        return ReplyClass.UNDECODABLE
+    return ReplyClass.MISSING_COLUMN if isinstance(error, NoColumn) else ReplyClass.ERROR
+
+
+def absent_reply(operation: OperationSpec, fields: dict[str, Any]) -> Reply:
+    """Return the ok reply to a read that found no key. A flow that polls needs its class."""
+    value = False if operation.verb == "contains" else None
+    return Reply(Outcome.OK, value, fields=fields, error_class=ReplyClass.ABSENT)
+
+
+def _declared_failure(fields: dict[str, Any]) -> Reply:
+    status = fields.get("status", "")
+    found = class_of_declared_failure(status)
+    error = CALLED_FAILED if found is ReplyClass.REJECTED else f"{status}, {CALLED_FAILED}"
+    return DeclaredReply(Outcome.FAIL, None, error, None, fields, found)
 
 
 def _absent(operation: OperationSpec, outcome: Outcome, fields: dict[str, Any]) -> Reply | None:
@@ -148,9 +184,11 @@ def _absent(operation: OperationSpec, outcome: Outcome, fields: dict[str, Any]) 
     except (LookupError, TypeError, ValueError):
         return None
     if verb in READING_VERBS or (verb not in VERBS and operation.returns is not None):
-        return Reply(Outcome.OK, False if verb == "contains" else None, fields=fields)
+        return absent_reply(operation, fields)
     # A change that succeeded may look the same, as a delete that gets 204 or returns no rows.
-    return None if outcome is Outcome.OK else Reply(Outcome.FAIL, error="absent", fields=fields)
+    if outcome is Outcome.OK:
+        return None
+    return Reply(Outcome.FAIL, error="absent", fields=fields, error_class=ReplyClass.ABSENT)
 
 
 def _receipt(operation: OperationSpec, scope: Mapping[str, Any]) -> Any:

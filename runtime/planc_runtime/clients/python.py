@@ -30,6 +30,7 @@ from planc_runtime.clients.user_exception_formatting import describe_exception, 
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass, derive_class
 
 _CLOSE_TIMEOUT = 1.0
 """Seconds that a client's instances have to close after the workload ends."""
@@ -44,6 +45,10 @@ class Refused(Exception):
     """Raised by a Python client to report that the operation definitely did not happen."""
 
 
+class Conflict(Refused):
+    """A refusal that counts as served, such as that of a cas whose value differs."""
+
+
 class ConstructorFailed(NotSent):
     """The client's constructor raised, so no request was sent."""
 
@@ -51,6 +56,7 @@ class ConstructorFailed(NotSent):
         super().__init__(str(error))
         if not isinstance(error, ConnectionRefusedError):
             self.word = f"no client: {describe_exception(error)}"
+            self.error_class = ReplyClass.NOT_SENT
 
 
 class PythonTransport:
@@ -78,7 +84,11 @@ class PythonTransport:
         except ConnectionRefusedError as error:
             raise NotSent(str(error)) from error
         except Refused as refusal:
-            return Reply(Outcome.FAIL, error=str(refusal) or "refused")
+            # The text of a plain refusal is the user's, and may name a status such as 404.
+            error_text = str(refusal) or "refused"
+            is_conflict = isinstance(refusal, Conflict)
+            found = ReplyClass.REJECTED if is_conflict else derive_class(Outcome.FAIL, error_text)
+            return Reply(Outcome.FAIL, error=error_text, error_class=found)
         except TimeoutError:
             raise
         except Exception as error:
@@ -86,7 +96,9 @@ class PythonTransport:
                 raise self._unusable(error) from None
             # The instance may be broken, so the next operation gets a new one.
             await self.drop(endpoint)
-            return Reply(Outcome.UNKNOWN, error=describe_exception(error))
+            return Reply(
+                Outcome.UNKNOWN, error=describe_exception(error), error_class=ReplyClass.ERROR
+            )
 
     async def prepare(self, endpoint: Endpoint) -> None:
         """Create the instance for a node in advance. A failure is retried on first use."""

@@ -33,6 +33,7 @@ from planc_runtime.clients.spec import (
     Scope,
     SlowPathRequired,
 )
+from planc_runtime.clients.status_classes import class_of_redis_error
 from planc_runtime.clients.tcp_connection import ConnectionPool, TcpConnection, host_port
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
@@ -163,7 +164,8 @@ class RedisTransport:
         code = error.partition(" ")[0]
         certain = code in self._spec.fail_on or had_no_effect(str(words[0]) if words else "", error)
         outcome = Outcome.FAIL if certain and code not in self._spec.unknown_on else Outcome.UNKNOWN
-        return Reply(outcome, error=error, fields={"reply": None, "status": code, "text": error})
+        fields = {"reply": None, "status": code, "text": error}
+        return Reply(outcome, None, error, None, fields, class_of_redis_error(code, outcome))
 
     # The following methods support Redis Cluster.
 

@@ -10,6 +10,7 @@ import asyncio
 import contextlib
 import random
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from typing import Any
 
 from planc_runtime.clients import http_redirects
@@ -27,6 +28,7 @@ from planc_runtime.clients.transport import (
 )
 from planc_runtime.interfaces.client import FastSender, OperationObserver, Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import LATE, ReplyClass
 
 PAUSE = 0.02
 """Seconds to wait after every node has refused, to avoid a busy loop against a dead cluster."""
@@ -36,7 +38,7 @@ MISDIRECTED = frozenset(
     {*http_redirects.MISDIRECTED, "MOVED", "ASK", "TRYAGAIN", "READONLY", "25006"}
 )
 """HTTP statuses, Redis errors and SQLSTATEs that mean that another node is responsible."""
-_UNREACHED = ("connection refused", "no connection", "timeout")
+_UNREACHED = LATE | {ReplyClass.CONNECTION_REFUSED}
 
 
 class RoutedConnection:
@@ -140,7 +142,7 @@ class RoutedConnection:
 
         With `sent`, the fast path has already sent the request to the current node.
         """
-        last = Reply(Outcome.FAIL, error="no primary")
+        last = Reply(Outcome.FAIL, error="no primary", error_class=ReplyClass.ERROR)
         login_failure: Reply | None = None
         for tries in range(1, 1_000_000):
             endpoint = self._endpoints[self.at]
@@ -148,9 +150,9 @@ class RoutedConnection:
                 can_retry = True
             else:
                 last, can_retry = await self._try_node(endpoint, operation_spec, scope, deadline)
-            if (last.error or "").startswith("no token:"):
+            if last.reply_class is ReplyClass.LOGIN_FAILED:
                 login_failure = last
-            elif login_failure and last.outcome is Outcome.FAIL and last.error in _UNREACHED:
+            elif login_failure and last.outcome is Outcome.FAIL and last.reply_class in _UNREACHED:
                 # An unreachable node must not hide the login failure on the other nodes.
                 last = login_failure
             if not can_retry:
@@ -180,23 +182,32 @@ class RoutedConnection:
             self._next()
         except NotSent as error:
             of_refusal = reply_for_error(self._spec, "connection refused", sent=False)
-            reply, can_retry = Reply(of_refusal.outcome, error=error.word), True
+            reply, can_retry = (
+                replace(of_refusal, error=error.word, error_class=error.error_class),
+                True,
+            )
             self._permanent = error.lasting
         except NoResponse as error:
             of_loss = reply_for_error(self._spec, "connection lost", sent=True)
-            reply, can_retry = Reply(of_loss.outcome, error=error.word), False
+            reply, can_retry = (
+                replace(of_loss, error=error.word, error_class=error.error_class),
+                False,
+            )
             self._next()
         else:
             node = reply.node or endpoint.node
             if node != endpoint.node:
                 self.at = next(i for i, each in enumerate(self._endpoints) if each.node == node)
-            answered = Reply(reply.outcome, reply.value, reply.error, node, reply.fields)
+            answered = Reply(
+                reply.outcome, reply.value, reply.error, node, reply.fields, reply.error_class
+            )
             return answered, self._misdirected(reply)
         if isinstance(self._transport, ShardedTransport):
             endpoint = self._transport.asked or endpoint
         await self._transport.drop(endpoint)
         fails_over = can_retry and reply.outcome is Outcome.FAIL and len(self._endpoints) > 1
-        return Reply(reply.outcome, error=reply.error, node=endpoint.node), fails_over
+        reply.node = endpoint.node
+        return reply, fails_over
 
     def _misdirected(self, reply: Reply) -> bool:
         """Return whether the node refused because another one is responsible (RFC 9110, 421)."""

@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 from planc_runtime.clients.command_transport import node_fields, tls_files
 from planc_runtime.clients.credentials import of_driver
 from planc_runtime.clients.errors import NoResponse, NotSent
-from planc_runtime.clients.outcome import build_reply
+from planc_runtime.clients.outcome import build_reply, class_of_unreadable
 from planc_runtime.clients.python import PythonTransport
 from planc_runtime.clients.spec import (
     ClientSpec,
@@ -27,10 +27,12 @@ from planc_runtime.clients.spec import (
 )
 from planc_runtime.clients.sql_driver import ISOLATION, Driver, Rows, SqlError
 from planc_runtime.clients.sql_rollback_analysis import Atomicity, analyze_query
+from planc_runtime.clients.status_classes import class_of_sql_error
 from planc_runtime.clients.transport import Transport
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.interfaces.sql_row import Row
 from planc_vocabulary.operation_verbs import STEPS
 
@@ -57,7 +59,8 @@ _SYNTAX = re.compile(
 
 def is_syntax_error(reply: Reply) -> bool:
     """Return whether a query had a syntax error. A missing privilege or table does not count."""
-    return _SYNTAX.match(reply.error or "") is not None
+    fields = reply.fields
+    return _SYNTAX.match(f"{fields.get('status')} {fields.get('text')}") is not None
 
 
 def driver_of(spec: ClientSpec) -> ClientSpec:
@@ -113,7 +116,7 @@ class SqlTransport:
         try:
             replies = await self._run(endpoint, jobs)
         except TransactionAborted as refusal:
-            return replace(refusal.reply, outcome=Outcome.UNKNOWN) if self._ended else refusal.reply
+            return _uncertain(refusal.reply) if self._ended else refusal.reply
         if not isinstance(request, TransactionSteps):
             return replies[0]
         result = zip(steps, replies, strict=True)
@@ -173,6 +176,9 @@ class SqlTransport:
             )
         refusal = NotSent(error.message)
         refusal.word = f"{'no connection' if error.lasting else refusal.word}: {error.message}"
+        if error.lasting:
+            # The server listens, but it has closed the connection.
+            refusal.error_class = ReplyClass.CONNECTION_LOST
         raise refusal
 
     async def _call(self, endpoint: Endpoint, name: str, *arguments: Any) -> Any:
@@ -216,8 +222,8 @@ class SqlTransport:
             reply = await self._job(endpoint, job)
             if reply.outcome is not Outcome.OK and not single_statement:
                 undone = await self._call(endpoint, "rollback")
-                outcome = Outcome.FAIL if undone else Outcome.UNKNOWN
-                raise TransactionAborted(Reply(outcome, error=reply.error, fields=reply.fields))
+                reply.outcome = Outcome.FAIL
+                raise TransactionAborted(reply if undone else _uncertain(reply))
             replies.append(reply)
         if not single_statement:
             self.sent = True
@@ -230,7 +236,8 @@ class SqlTransport:
             try:
                 statement = make({**seen, **job.names})
             except (LookupError, TypeError, ValueError) as missing:
-                return Reply(Outcome.FAIL, error=f"no query can be made: {missing}")
+                error = f"no query can be made: {missing}"
+                return Reply(Outcome.FAIL, error=error, error_class=class_of_unreadable(missing))
             text = "?".join(statement.pieces)
             shape = analyze_query(text)
             # A timeout is a certain failure only while closing the connection undoes everything.
@@ -262,6 +269,15 @@ class SqlTransport:
             if outcome is Outcome.UNKNOWN and "connection lost" not in self._spec.fail_on:
                 raise NoResponse(result.message)
         fields = {"status": result.code, "text": result.message}
-        raise TransactionAborted(
-            Reply(outcome, error=f"{result.code} {result.message}".strip(), fields=fields)
-        )
+        error = f"{result.code} {result.message}".strip()
+        found = class_of_sql_error(result.names | {result.code}, outcome)
+        if result.lost:
+            found = ReplyClass.ERROR
+        raise TransactionAborted(Reply(outcome, error=error, fields=fields, error_class=found))
+
+
+def _uncertain(reply: Reply) -> Reply:
+    """Return the reply of a transaction that may not have been rolled back completely."""
+    is_plan_error = reply.reply_class is ReplyClass.MISSING_COLUMN
+    found = reply.reply_class if is_plan_error else ReplyClass.ERROR
+    return replace(reply, outcome=Outcome.UNKNOWN, error_class=found)

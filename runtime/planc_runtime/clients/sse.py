@@ -29,6 +29,7 @@ from planc_runtime.clients.streams import POSITION, RESUME, first_message
 from planc_runtime.clients.tcp_connection import host_port
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 
 MEDIA_TYPE = "text/event-stream"
 _HEADERS = {"Accept": MEDIA_TYPE, "Cache-Control": "no-store"}
@@ -77,7 +78,9 @@ class SseTransport:
             # The request has arrived, so its status decides the outcome.
             outcome = outcome_of_status(self._spec, rejected.status)
             outcome = Outcome.UNKNOWN if outcome is Outcome.OK else outcome
-            return Reply(outcome, error=rejected.word, fields={"status": rejected.status})
+            fields = {"status": rejected.status}
+            found = rejected.error_class if outcome is Outcome.FAIL else ReplyClass.ERROR
+            return Reply(outcome, error=rejected.word, fields=fields, error_class=found)
         try:
             return await first_message(stream, operation, scope)
         finally:
@@ -91,6 +94,8 @@ class SseTransport:
 
 
 class _NoEventStream(NoResponse):
+    error_class = ReplyClass.ERROR
+
     def __init__(self, media_type: str) -> None:
         self.word = f"the response is {media_type or 'untyped'}, not {MEDIA_TYPE}"
         super().__init__(self.word)

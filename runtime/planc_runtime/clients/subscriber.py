@@ -16,6 +16,7 @@ from planc_runtime.clients.streams import (
     StreamingTransport,
     is_wanted,
 )
+from planc_runtime.interfaces.reply_class import ReplyClass
 
 RECONNECT_PAUSE = 0.1
 _LONGEST_PAUSE = 1.0
@@ -23,7 +24,14 @@ _UNREADABLE = (LookupError, TypeError, ValueError, ArithmeticError)
 
 
 class SubscriberObserver(Protocol):
-    def connected(self, began: float, node: str, position: Any, error: str | None) -> None:
+    def connected(
+        self,
+        began: float,
+        node: str,
+        position: Any,
+        error: str | None,
+        error_class: ReplyClass | None,
+    ) -> None:
         """Record an attempt to connect. `position` is None unless it resumed the stream."""
 
     def received(self, node: str, value: Any) -> None: ...
@@ -103,6 +111,7 @@ class Subscriber:
 
     async def _open(self, endpoint: Endpoint) -> MessageStream | None:
         position, began, stream = self.position, self._clock(), None
+        error_class = None
         resume = self._operation.resume_from if position is None else position
         scope = {POSITION: position, RESUME: resume, **self._arguments}
         try:
@@ -110,12 +119,14 @@ class Subscriber:
                 stream = await self._transport.subscribe(endpoint, self._operation, scope)
         except TimeoutError:
             self.error, self.reachable_since = "timeout", inf
+            error_class = ReplyClass.TIMEOUT
         except (NotSent, NoResponse) as error:
             self.error, self.reachable_since = error.word, inf
+            error_class = error.error_class
         else:
             self.error, self.heard_at = None, self._clock()
             self.reachable_since = min(self.reachable_since, self.heard_at)
-        self._observer.connected(began, endpoint.node, position, self.error)
+        self._observer.connected(began, endpoint.node, position, self.error, error_class)
         return stream
 
     async def _read(self, stream: MessageStream, node: str) -> None:

@@ -9,6 +9,7 @@ from dataclasses import replace
 
 from planc_runtime.checkers.realtime_order import NEVER, Moment, invocation
 from planc_runtime.history import Operation, Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 
 
 def prefix_until(operations: Iterable[Operation], moment: Moment) -> list[Operation]:
@@ -31,4 +32,11 @@ def ended(operation: Operation) -> Moment:
 def _open(operation: Operation) -> Operation:
     if operation.outcome is Outcome.UNKNOWN:
         return operation
-    return replace(operation, outcome=Outcome.UNKNOWN, completed=None, ended=-1, value=None)
+    return replace(
+        operation,
+        outcome=Outcome.UNKNOWN,
+        completed=None,
+        ended=-1,
+        value=None,
+        error_class=ReplyClass.TIMEOUT,
+    )

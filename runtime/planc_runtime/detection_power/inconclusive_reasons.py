@@ -4,10 +4,9 @@ workload.
 
 from __future__ import annotations
 
-from collections import Counter
-
+from planc_runtime.checkers.error_summary import most_common_error
 from planc_runtime.checkers.operation_formatting import plural
-from planc_runtime.history import History, Outcome
+from planc_runtime.history import History, Operation, Outcome
 
 
 def reason_of(history: History, no_position: str) -> str:
@@ -16,16 +15,16 @@ def reason_of(history: History, no_position: str) -> str:
     An operation that never succeeded takes precedence over the property's default reason.
     """
     succeeded = {operation.called for operation in history if operation.outcome is Outcome.OK}
-    errors_by_name: dict[str, Counter[str]] = {}
+    failed: dict[str, list[Operation]] = {}
     for operation in history:
         if operation.called not in succeeded:
-            error = operation.error or operation.outcome.value
-            errors_by_name.setdefault(operation.called, Counter())[error] += 1
-    if not errors_by_name:
+            failed.setdefault(operation.called, []).append(operation)
+    if not failed:
         return no_position
-    name, errors = max(errors_by_name.items(), key=lambda each: each[1].total())
-    common_error, _ = errors.most_common(1)[0]
-    attempts = plural(errors.total(), "attempt")
+    name, operations = max(failed.items(), key=lambda each: len(each[1]))
+    has_errors = any(each.error for each in operations)
+    common_error = most_common_error(operations)[1] if has_errors else operations[0].outcome.value
+    attempts = plural(len(operations), "attempt")
     return (
         f"no `{name}` ever succeeded, in {attempts} ({common_error}). "
         "Make sure that the system accepts it"

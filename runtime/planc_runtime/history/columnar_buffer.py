@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.padding_compression import LARGE, InternTable
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_vocabulary.operation_semantics import Meaning
 
 
@@ -31,6 +32,8 @@ class Completion(NamedTuple):
     outcome: Outcome = Outcome.UNKNOWN
     error: str | None = None
     node: str | None = None
+    error_class: ReplyClass | None = None
+    extra: dict[str, Any] | None = None
 
 
 Late = Callable[[int, float, Completion, Any], None]
@@ -140,10 +143,11 @@ class Columns:
                 end.error,
                 invocation.workload,
                 end.node,
-                invocation.extra or {},
+                (invocation.extra or {}) | end.extra if end.extra else invocation.extra or {},
                 began=began,
                 ended=ended[position] if over else -1,
                 means=invocation.means,
+                error_class=end.error_class,
             )
 
     def _flush(self) -> None:

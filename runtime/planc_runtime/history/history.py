@@ -89,7 +89,9 @@ class History:
 
     def _end_late(self, index: int, completed: float, ending: Completion, value: Any) -> None:
         operation = self._operations[index]
-        operation.outcome, operation.error, operation.node = ending
+        operation.outcome, operation.error, operation.node, operation.error_class, extra = ending
+        if extra:
+            operation.extra = operation.extra | extra
         operation.completed, operation.value = completed, value
         self.end(operation)
 

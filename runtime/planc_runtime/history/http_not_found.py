@@ -1,11 +1,11 @@
-"""Inference of whether HTTP 404 and 410 responses in a history mean that a key was absent.
+"""Inference of whether "not found" responses in a history, such as 404, mean that a key was absent.
 
 A read that gets such a response found nothing. A delete or cas was refused because its key does
 not exist, so it was served. A write needs no existing key, so it was not served.
 
 A client with a wrong URL gets the same status every time. The status therefore means "absent" only
 where an operation of the same kind has also ended ok. With `fail on 404` the client records another
-error, and this module leaves the operation as it is.
+class, and this module leaves the operation as it is.
 """
 
 from __future__ import annotations
@@ -14,9 +14,9 @@ from bisect import bisect_right
 from dataclasses import replace
 
 from planc_runtime.history.operation import READS, Operation, Outcome
+from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
 from planc_vocabulary.operation_verbs import VERBS, canonical_verb
 
-NOT_FOUND = frozenset({"404", "410"})
 CREATING_VERBS = frozenset(
     {"write", "add", "append", "increment", "decrement", "enqueue", "push", "acquire"}
     | {"transfer", "txn"}
@@ -40,12 +40,15 @@ def with_absences(operations: list[Operation], *, as_data: bool = False) -> list
     While writes get 404 too, the routes are gone and a read that gets 404 was not served. For
     consistency checkers (`as_data`) such a read still shows that the key cannot be found.
     """
-    if NOT_FOUND.isdisjoint({operation.error for operation in operations}):
+    ok = Outcome.OK
+    if KEY_MISSING.isdisjoint({o.reply_class for o in operations if o.outcome is not ok}):
         return operations
     working = {_kind(o) for o in operations if o.outcome is Outcome.OK} - CREATING_VERBS
     routes = _Routes([] if as_data else operations)
     return [
-        _interpreted(o) if _is_not_found(o) and _kind(o) in working and routes.exist(o) else o
+        _interpreted(o)
+        if _is_not_found(o, as_data) and _kind(o) in working and routes.exist(o)
+        else o
         for o in operations
     ]
 
@@ -75,8 +78,9 @@ class _Routes:
         return not earlier or seen[earlier - 1][1]
 
 
-def _is_not_found(operation: Operation) -> bool:
-    return operation.outcome is Outcome.FAIL and operation.error in NOT_FOUND
+def _is_not_found(operation: Operation, as_data: bool = False) -> bool:
+    found = operation.reply_class
+    return found in KEY_MISSING if as_data else found is ReplyClass.NOT_FOUND
 
 
 def _kind(operation: Operation) -> str:
@@ -88,5 +92,7 @@ def _kind(operation: Operation) -> str:
 def _interpreted(operation: Operation) -> Operation:
     own = operation.own or operation
     if _kind(operation) == "read":
-        return replace(operation, outcome=Outcome.OK, value=None, error=None, own=own)
-    return replace(operation, error=None, own=own)
+        return replace(
+            operation, outcome=Outcome.OK, value=None, error=None, error_class=None, own=own
+        )
+    return replace(operation, error=None, error_class=ReplyClass.ABSENT, own=own)

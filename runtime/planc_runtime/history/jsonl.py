@@ -12,6 +12,7 @@ from typing import Any
 
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.padding_compression import LARGE, restored, shortened
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.interfaces.text_conversion import bytes_text
 from planc_vocabulary.format_versions import HISTORY, PADDED
 from planc_vocabulary.operation_semantics import parse_meaning
@@ -43,6 +44,8 @@ def encode(operation: Operation) -> str:
         "began": operation.began,
         "ended": operation.ended,
     }
+    if operation.error_class is not None and operation.outcome is not Outcome.OK:
+        row["error_class"] = operation.error_class.value
     if operation.means is not None:
         row["means"] = str(operation.means)
     if operation.extra:
@@ -84,7 +87,12 @@ def of_row(row: Mapping[str, Any]) -> Operation:
         began=row.get("began", -1),
         ended=row.get("ended", -1),
         means=parse_meaning(row["means"]) if row.get("means") else None,
+        error_class=_error_class(row.get("error_class")),
     )
+
+
+def _error_class(name: Any) -> ReplyClass | None:
+    return None if name is None else ReplyClass(name)
 
 
 def _plain(value: object) -> object:

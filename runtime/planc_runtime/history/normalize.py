@@ -57,4 +57,5 @@ def _with_verb(own: Operation, verb: str, args: tuple[object, ...]) -> Operation
         began=own.began,
         ended=own.ended,
         own=own,
+        error_class=own.error_class,
     )

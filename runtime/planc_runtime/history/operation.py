@@ -5,18 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Any
 
-from planc_runtime.interfaces.operation_outcome import UNCONFIRMED
 from planc_runtime.interfaces.operation_outcome import Outcome as Outcome
+from planc_runtime.interfaces.reply_class import SERVED, SUCCEEDED, ReplyClass, derive_class
 from planc_vocabulary.operation_semantics import Meaning
 
-REFUSALS = frozenset({None, "the plan calls it failed", "absent", "409", "412"})
-"""The errors by which a healthy service rejects a request: a match of the plan's `fails when` or
-`absent`, a conflict, or a failed precondition.
-"""
-REDIRECTS = frozenset({"300", "301", "302", "303"})
-"""Redirect statuses. Many services answer a successful form submission with one, but a client
-cannot verify that the write took effect.
-"""
 READS = frozenset({"read", "final_read"})
 """The normalized names of operations that return an object's whole value."""
 
@@ -62,6 +54,14 @@ class Operation:
     """The declared meaning of `f` and `args`, if it differs from the default for that name."""
     own: Operation | None = field(default=None, repr=False, compare=False)
     """For a normalized operation, the operation as it was recorded."""
+    error_class: ReplyClass | None = None
+    """Why the outcome is not ok. Whoever changes `error` sets it too. Read `reply_class`."""
+
+    @property
+    def reply_class(self) -> ReplyClass:
+        if self.outcome is Outcome.OK:
+            return ReplyClass.OK
+        return self.error_class or derive_class(self.outcome, self.error)
 
     @property
     def key(self) -> Any:
@@ -83,8 +83,7 @@ class Operation:
     @property
     def succeeded(self) -> bool:
         """Whether the response reported success: the outcome is ok, or the status is 202 or 304."""
-        unconfirmed = self.outcome is Outcome.UNKNOWN and self.error in UNCONFIRMED
-        return unconfirmed or self.outcome is Outcome.OK
+        return self.outcome is Outcome.OK or self.reply_class in SUCCEEDED
 
     @property
     def served(self) -> bool:
@@ -93,9 +92,4 @@ class Operation:
         A mismatched cas was served. A refused connection or a 503 was not. Apply `with_absences`
         first, because it decides which 404 responses were served.
         """
-        match self.outcome:
-            case Outcome.FAIL:
-                return self.error in REFUSALS
-            case Outcome.UNKNOWN:
-                return self.error in REDIRECTS or self.error in UNCONFIRMED
-        return True
+        return self.outcome is Outcome.OK or self.reply_class in SERVED

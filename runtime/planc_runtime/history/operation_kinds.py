@@ -16,6 +16,8 @@ FLOW_PROCESS = "flow_process"
 """The process of a request's flow. The flow is the latest one that this process has begun."""
 INTERNAL = "internal"
 """True for a request of a flow that the checkers see as one operation, such as `as write`."""
+EXPECT, WITNESS = "expect", "witness"
+"""The condition of the `expect` that stopped a flow, and the values that made it false."""
 CONNECT, DELIVERY, END = "connect", "delivery", "end"
 STREAM_KINDS = frozenset({CONNECT, DELIVERY, END})
 SUBSCRIBERS = "/subscribers"

@@ -6,7 +6,8 @@ from collections.abc import Callable, Coroutine, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Protocol, runtime_checkable
 
-from planc_runtime.interfaces.operation_outcome import UNCONFIRMED, Outcome
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import SUCCEEDED, ReplyClass, derive_class
 
 
 @dataclass(slots=True)
@@ -19,12 +20,21 @@ class Reply:
     """The node that received the last request."""
     fields: dict[str, Any] = field(default_factory=dict)
     """The fields that a step can inspect: status, headers, json, text; reply; output, exit."""
+    error_class: ReplyClass | None = None
+    """Why the outcome is not ok. Read `reply_class`, which also covers replies without one."""
+    extra: dict[str, Any] | None = None
+    """Entries for the `extra` of the operation in the history."""
+
+    @property
+    def reply_class(self) -> ReplyClass:
+        if self.outcome is Outcome.OK:
+            return ReplyClass.OK
+        return self.error_class or derive_class(self.outcome, self.error)
 
     @property
     def succeeded(self) -> bool:
         """Return whether the response reported success, even if the effect or value is unknown."""
-        unconfirmed = self.outcome is Outcome.UNKNOWN and self.error in UNCONFIRMED
-        return unconfirmed or self.outcome is Outcome.OK
+        return self.outcome is Outcome.OK or self.reply_class in SUCCEEDED
 
 
 class Connection(Protocol):

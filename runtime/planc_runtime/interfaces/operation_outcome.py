@@ -4,10 +4,6 @@ from __future__ import annotations
 
 from enum import StrEnum
 
-UNCONFIRMED = frozenset({"202", "304"})
-"""Errors of unknown operations that got a successful response: 202 does not say that the work is
-done, and 304 does not carry the value."""
-
 
 class Outcome(StrEnum):
     OK = "ok"

@@ -5,9 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-NO_COLUMN = "the query has no column"
-"""The marker in an operation's error that identifies a misspelled column name in the plan."""
-
 
 class Row(dict[str, Any]):
     """A row that is indexed by column name or by position, because two columns can share a name."""

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any, Protocol
 
 from planc_runtime.interfaces.node import NodeFiles, NodeLog, Placement
-from planc_runtime.interfaces.sql_row import NO_COLUMN, Row
+from planc_runtime.interfaces.sql_row import Row
 from planc_runtime.plan.scope import Missing, NoColumn
 
 
@@ -136,7 +136,7 @@ def _of_mapping(value: Mapping[Any, Any], key: Any) -> Any:
     if isinstance(key, str) and key.lower() in value:
         return value[key.lower()]
     if isinstance(value, Row):
-        raise NoColumn(f"{NO_COLUMN} {key!r}; there is {', '.join(value)}")
+        raise NoColumn(f"the query has no column {key!r}; there is {', '.join(value)}")
     if {"outcome", "error"} <= value.keys():
         # This is the result of a failed call, so the cause is more useful than the list of keys.
         raise Missing(f"there is no {key!r}; the call ended {value['outcome']}: {value['error']}")

@@ -39,6 +39,10 @@ class BodyUndecodable(Missing):
     """An expression used a body that cannot be decoded. `or none` does not hide this."""
 
 
+class BodyTruncated(BodyUndecodable):
+    """A body may be incomplete, which any crash can cause."""
+
+
 class Incomparable(Missing):
     """Two values cannot be compared, so either result of the comparison would be accidental."""
 

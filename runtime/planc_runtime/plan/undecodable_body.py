@@ -6,9 +6,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.plan.expr import Expr
-from planc_runtime.plan.scope import BodyUndecodable, Scope
-
-UNDECODABLE = "the body cannot be decoded"
+from planc_runtime.plan.scope import BodyTruncated, BodyUndecodable, Scope
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -18,12 +16,13 @@ class Undecodable(Expr):
     reason: str
     damaged: bool = True
     """False where the body may be intact, but planc does not support its content coding."""
+    truncated: bool = False
 
     def value(self, scope: Scope) -> Any:
-        raise BodyUndecodable(self.describe())
+        raise (BodyTruncated if self.truncated else BodyUndecodable)(self.describe())
 
     def describe(self) -> str:
-        return f"{UNDECODABLE}: {self.reason}"
+        return f"the body cannot be decoded: {self.reason}"
 
     def __str__(self) -> str:
         return self.describe()

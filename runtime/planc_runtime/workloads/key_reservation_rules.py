@@ -18,9 +18,9 @@ from math import inf
 from typing import Any, NamedTuple
 
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.history.http_not_found import NOT_FOUND
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import DECLINED, ReplyClass
 from planc_runtime.workloads.operation_rules import GeneratedOperation, Rule, key_of, with_key
 from planc_runtime.workloads.spec import LoadSpec, Reservation
 from planc_vocabulary.operation_semantics import VALUES, Meaning
@@ -77,8 +77,11 @@ class _Sampler:
             return False
         self._attempts -= self._ordinary_works
         self._ordinary_works = False
-        error = reply.error or ""
-        if reply.outcome is Outcome.FAIL and error.startswith("4") and error not in _TRANSIENT:
+        status = str(reply.fields.get("status"))
+        is_refused = reply.outcome is Outcome.FAIL and (
+            reply.reply_class not in DECLINED or status == "412"
+        )
+        if is_refused and status.startswith("4") and status not in _TRANSIENT:
             self._attempts = 0
         return not self._attempts
 
@@ -141,7 +144,7 @@ class ReservedKeys(Rule):
             self._reservation.rejected.extend(self._tried)
         if not self._reservation.sampled or self._reservation.rejected:
             return
-        if meaning.verb == "read" and (reply.outcome is Outcome.OK or reply.error in NOT_FOUND):
+        if meaning.verb == "read" and reply.reply_class in (ReplyClass.OK, ReplyClass.NOT_FOUND):
             found = reply.value if reply.outcome is Outcome.OK else None
             (self._held.add if self._is_behind(key, found, began) else self._held.discard)(key)
         elif meaning.verb in _OVERWRITES and reply.outcome is Outcome.OK:

@@ -14,6 +14,7 @@ from typing import Any, Protocol
 from planc_runtime.history.columnar_buffer import Columns, Completion
 from planc_runtime.interfaces.client import Connection, FastSender, HasFastPath, Reply, RunsFlows
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.workloads.operation_generator import (
     GeneratedOperation,
     OperationGenerator,
@@ -194,8 +195,9 @@ class Client:
         index = run.columns.begin(kind.invocation, process, args, intended, now)
         run.load.given_up += 1
         run.load.outcomes[Outcome.FAIL] += 1
-        reply = Reply(Outcome.FAIL, error="never sent: no client was free")
-        run.columns.end(index, now, Completion(reply.outcome, reply.error), None)
+        error, dropped = "never sent: no client was free", ReplyClass.DROPPED
+        reply = Reply(Outcome.FAIL, error=error, error_class=dropped)
+        run.columns.end(index, now, Completion(reply.outcome, error, None, dropped), None)
         run.arguments.ended(op, process, reply)
 
     def defer(self, rest: Coroutine[Any, Any, Reply]) -> None:
@@ -287,7 +289,8 @@ class Client:
             self._complete_ok(reply.value, reply.node)
             return
         run, now, ending = self._run, self._clock(), self._ending
-        if (latest := Completion(outcome, reply.error, reply.node)) != ending:
+        latest = Completion(outcome, reply.error, reply.node, reply.error_class, reply.extra)
+        if latest != ending:
             ending = self._ending = latest
         try:
             self._end(self._index, now, ending, reply.value)

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 import planc_runtime.api as planc
-from planc_runtime.clients.flow_steps import VIOLATED, flow_steps
+from planc_runtime.clients.flow_steps import flow_steps
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from support.web import client_spec
@@ -88,4 +88,4 @@ def test_an_accepted_write_needs_a_confirmation(name: str, polls: bool, outcome:
 def test_a_false_expectation_stops_the_flow_and_shows_its_values() -> None:
     steps = [planc.flow_call("read", name="x"), planc.flow_expect(planc.var("x") == 1)]
     reply, sent = run([*steps, planc.flow_call("add")], [status(200, value=2)])
-    assert (reply.outcome, reply.error, sent) == (UNKNOWN, f"{VIOLATED}x == 1: x was 2", 1)
+    assert (reply.outcome, reply.error, sent) == (UNKNOWN, "expectation failed: x == 1: x was 2", 1)

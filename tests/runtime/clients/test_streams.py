@@ -34,7 +34,7 @@ class Journal:
     connections: list[tuple[Any, str | None]] = field(default_factory=list)
     done: asyncio.Event = field(default_factory=asyncio.Event)
 
-    def connected(self, began: float, node: str, position: Any, error: str | None) -> None:
+    def connected(self, began: float, node: str, position: Any, error: str | None, _: Any) -> None:
         self.connections.append((position, error))
         if error:
             self.done.set()

@@ -14,6 +14,7 @@ from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.checkers.stream_delivery import never_connected
 from planc_runtime.checkers.subscriptions import Subscription, subscriptions
 from planc_runtime.history import Operation, Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 
 
 @per_window("delivery latency", default_stat="mean", counts_refusals=False)
@@ -46,4 +47,10 @@ def _samples(subscription: Subscription) -> Iterator[Operation]:
             yield replace(write.operation, completed=deliveries[0].invoked)
         else:
             error = f"never delivered to {subscription}"
-            yield replace(write.operation, completed=ended, outcome=Outcome.UNKNOWN, error=error)
+            yield replace(
+                write.operation,
+                completed=ended,
+                outcome=Outcome.UNKNOWN,
+                error=error,
+                error_class=ReplyClass.ERROR,
+            )

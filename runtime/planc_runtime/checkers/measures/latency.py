@@ -11,12 +11,12 @@ smallest observed latency that at least 99 % of the operations did not exceed.
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
 from heapq import nlargest
 from math import ceil, inf
 
+from planc_runtime.checkers.error_summary import most_common_error
 from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
 from planc_runtime.checkers.measures.registry import Part, per_part
@@ -26,11 +26,10 @@ from planc_runtime.checkers.measures.sample_filtering_and_reclassification impor
 )
 from planc_runtime.checkers.operation_formatting import describe, plural
 from planc_runtime.history import Operation, Outcome, Timeline, Window
+from planc_runtime.interfaces.reply_class import OUT_OF_TIME, ReplyClass
 from planc_runtime.interfaces.unit_formatting import show
 
 _WORST = 5
-_SHED = frozenset({"429, the plan calls it failed", "503, the plan calls it failed"})
-"""Load shedding that the client declares with `fails when`. It is not served, but it is timed."""
 
 
 def _timed(
@@ -79,8 +78,9 @@ def latency(operations: Sequence[Operation], stat: str, now: float = -inf) -> Me
     worst = nlargest(_WORST, range(len(waits)), key=waits.__getitem__)
     evidence = [f"{show(waits[at], 's')}: {describe(operations[at])}" for at in worst]
     found = Measurement(low, "s", len(operations), evidence)
-    shed = _SHED if any(o.served for o in operations) else frozenset()
-    exact = [o.served or o.error in shed for o in operations]
+    # Load shedding that the client declares is not served, but it is timed.
+    shed = ReplyClass.SHED if any(o.served for o in operations) else None
+    exact = [o.served or o.reply_class is shed for o in operations]
     if not (unserved := [o for o, known in zip(operations, exact, strict=True) if not known]):
         return found
     upper_bounds = [wait if known else inf for wait, known in zip(waits, exact, strict=True)]
@@ -90,12 +90,12 @@ def latency(operations: Sequence[Operation], stat: str, now: float = -inf) -> Me
 
 
 def _lower_bound_reason(unserved: Sequence[Operation], total: int) -> str:
-    [(error, _)] = Counter(o.error or "no response" for o in unserved).most_common(1)
+    common, error = most_common_error(unserved)
     count = f"{len(unserved):,} of {plural(total, 'operation')} were not served"
     count = "nothing was served" if len(unserved) == total else count
-    if error.startswith("never sent"):
+    if common is ReplyClass.DROPPED:
         advice = "raise `clients`, or the client's `timeout`"
-    elif error.startswith("timeout"):
+    elif common in OUT_OF_TIME:
         advice = "raise the client's `timeout` above the limit, or measure `outside faults`"
     else:
         advice = (

@@ -20,6 +20,7 @@ from planc_runtime.checkers.measures.sample_filtering_and_reclassification impor
 )
 from planc_runtime.history import FaultWindow, Operation, Outcome, Timeline
 from planc_runtime.history.windows import Load
+from planc_runtime.interfaces.reply_class import ReplyClass
 
 Span = tuple[float, float]
 _PAUSE = 1.0
@@ -248,7 +249,13 @@ def _before_final_heal(operations: Sequence[Operation], timeline: Timeline) -> S
     for (_, end), following in zip(loads, [*(start for start, _ in loads[1:]), inf], strict=True):
         if any(f.start < end and (f.end is None or f.end >= end) for f in timeline.faults):
             operations = [
-                replace(o, completed=end, outcome=Outcome.UNKNOWN, error="cut off")
+                replace(
+                    o,
+                    completed=end,
+                    outcome=Outcome.UNKNOWN,
+                    error="cut off",
+                    error_class=ReplyClass.TIMEOUT,
+                )
                 if o.intended < end < (o.completed or end)
                 else o
                 for o in operations

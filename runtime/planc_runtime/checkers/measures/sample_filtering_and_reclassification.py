@@ -11,7 +11,7 @@ from statistics import median
 
 from planc_runtime.history import History, Intervals, Operation, Outcome, Timeline, Window
 from planc_runtime.history.http_not_found import is_assumed_absent
-from planc_runtime.history.operation import REDIRECTS
+from planc_runtime.interfaces.reply_class import DECLINED, ReplyClass
 from planc_vocabulary.operation_verbs import canonical_verb
 
 GRACE = 0.5
@@ -25,8 +25,6 @@ DOUBTFUL_REFUSALS = (
 LATE = "not answered inside the window"
 _UNCONDITIONAL = frozenset({"read", "write", "add", "append", "increment", "enqueue", "push"})
 """Verbs that have no precondition. A healthy service may refuse every cas, but not every write."""
-_CONFLICTS = ("40001 ", "40P01 ", "1213 ")
-"""The error prefixes of serialization failures and deadlocks."""
 _MIN_STREAK = 10
 """Consecutive refusals that are never suspicious by themselves."""
 
@@ -66,15 +64,17 @@ def without_doubtful_refusals(
     if not doubtful:
         return None
     return [
-        replace(o, outcome=Outcome.FAIL, error=REFUSED) if id(o) in doubtful else o
+        replace(o, outcome=Outcome.FAIL, error=REFUSED, error_class=ReplyClass.ERROR)
+        if id(o) in doubtful
+        else o
         for o in operations
     ]
 
 
 def _is_refusal(operation: Operation) -> bool:
-    if operation.outcome is Outcome.FAIL:
-        return operation.served
-    return operation.error in REDIRECTS or is_assumed_absent(operation)
+    if operation.outcome is Outcome.OK:
+        return is_assumed_absent(operation)
+    return operation.served and not operation.succeeded
 
 
 def _doubtful(kind: Sequence[Operation], faults: Intervals, any_success: bool) -> list[Operation]:
@@ -89,7 +89,7 @@ def _doubtful(kind: Sequence[Operation], faults: Intervals, any_success: bool) -
             if last_streak[0].means is None
             else last_streak[0].means.verb
         )
-        if not any(o.outcome is Outcome.FAIL for o in last_streak):
+        if not any(o.reply_class in DECLINED for o in last_streak):
             # A healthy web form redirects after every write, and a sparse store returns 404 for
             # reads.
             return last_streak if verb == "read" and not any_success else []
@@ -128,7 +128,7 @@ def without_refused_connections(
         o
         for o in operations
         if o.outcome is not Outcome.FAIL
-        or not (o.error or "").startswith("connection refused")
+        or o.reply_class is not ReplyClass.CONNECTION_REFUSED
         or o.intended > last_served
         or not faults.touches(o.intended, o.completed or o.intended)
     ]
@@ -139,7 +139,7 @@ def without_conflicts(operations: Sequence[Operation]) -> list[Operation]:
     return [
         o
         for o in operations
-        if o.outcome is not Outcome.FAIL or not (o.error or "").startswith(_CONFLICTS)
+        if o.outcome is not Outcome.FAIL or o.reply_class is not ReplyClass.ABORTED
     ]
 
 
@@ -160,4 +160,4 @@ def as_seen_inside(
         elif spans.contains(o.completed):
             continue
         elif spans.within(o.intended, o.completed).duration > limit:
-            yield replace(o, outcome=Outcome.UNKNOWN, error=LATE)
+            yield replace(o, outcome=Outcome.UNKNOWN, error=LATE, error_class=ReplyClass.TIMEOUT)

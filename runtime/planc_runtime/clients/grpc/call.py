@@ -9,6 +9,7 @@ from collections.abc import Iterable, Mapping
 from urllib.parse import unquote
 
 from planc_runtime.clients.errors import NoResponse
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_vocabulary.grpc.statuses import STATUSES
 
 Headers = Mapping[str, str]
@@ -24,12 +25,14 @@ class BrokenResponse(NoResponse):
     def __init__(self, reason: str) -> None:
         super().__init__(reason)
         self.word = f"cannot read the answer: {reason}"
+        self.error_class = ReplyClass.ERROR
 
 
 class NotProcessed(NoResponse):
     """The server guarantees that it did not process the call (RFC 9113, 8.7)."""
 
     word = "REFUSED_STREAM"
+    error_class = ReplyClass.ERROR
 
 
 def frame_messages(messages: Iterable[bytes]) -> bytes:

@@ -31,6 +31,7 @@ from planc_runtime.clients.grpc.fast_path import (
 )
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.clients.tcp_connection import host_port, open_connection, resolve_future
+from planc_runtime.interfaces.reply_class import ReplyClass
 
 _WINDOW = 1 << 24
 """The flow control window for responses, in bytes."""
@@ -50,6 +51,7 @@ class NotHttp2(NotSent):
     def __init__(self) -> None:
         super().__init__("the server does not speak HTTP/2")
         self.word = "cannot be sent: the port does not serve gRPC, or it needs `tls`"
+        self.error_class = ReplyClass.NOT_SENT
 
 
 async def connect(endpoint: Endpoint, seconds: float) -> GrpcConnection:

@@ -22,12 +22,14 @@ from planc_runtime.clients.grpc.call import (
 from planc_runtime.clients.grpc.connection import GrpcConnection, connect
 from planc_runtime.clients.grpc.fast_path import RequestHeaders
 from planc_runtime.clients.grpc.methods import Method, embedded_method, reflected_method
-from planc_runtime.clients.outcome import build_reply
+from planc_runtime.clients.outcome import absent_reply, build_reply
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, ProtocolRequest, Scope
+from planc_runtime.clients.status_classes import class_of_status
 from planc_runtime.errors import CannotRun
 from planc_runtime.history.http_not_found import READING_VERBS
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.interfaces.text_conversion import printable
 from planc_vocabulary.grpc import messages, schema
 from planc_vocabulary.grpc.repeated import Repeated
@@ -83,7 +85,7 @@ class GrpcTransport:
                 if fields["code"] == "OK":
                     _check_complete(request, method, len(received))
         except NotProcessed as refusal:
-            return Reply(Outcome.FAIL, error=refusal.word)
+            return Reply(Outcome.FAIL, error=refusal.word, error_class=refusal.error_class)
         fields["metadata"] = _metadata(call)
         return self._reply(operation, scope, fields, partial=bool(received) or len(bodies) > 1)
 
@@ -132,10 +134,18 @@ class GrpcTransport:
         fields["status"] = code
         if code == "NOT_FOUND" and rejected and not declared and operation.verb in READING_VERBS:
             # As a failure, this read would hide a lost write from the checkers.
-            return Reply(Outcome.OK, False if operation.verb == "contains" else None, fields=fields)
+            return absent_reply(operation, fields)
         outcome = Outcome.FAIL if rejected else Outcome.UNKNOWN
         reply = build_reply(operation, outcome, {**fields, **scope}, fields)
-        if reply.error == code and fields["details"]:
+        if reply.error_class is not None:
+            return reply  # A condition of the plan has matched.
+        reply.error_class = class_of_status(code, outcome)
+        if code == "ABORTED" and not declared and not partial:
+            # This is the status for a conflict, although it does not promise a rollback.
+            reply.error_class = ReplyClass.REJECTED
+        elif reply.error_class is ReplyClass.NOT_FOUND and (declared or operation.absent_when):
+            reply.error_class = ReplyClass.DENIED
+        if fields["details"]:
             reply.error = f"{code}: {printable(fields['details'][:_MAX_DETAILS])}"
         return reply
 
@@ -277,7 +287,9 @@ def _decode(method: Method, data: bytes) -> Any:
     try:
         return messages.decode(method.response, data)
     except messages.BadValue:
-        raise BrokenResponse(f"the message is not a `{method.response.full_name}`") from None
+        broken = BrokenResponse(f"the message is not a `{method.response.full_name}`")
+        broken.error_class = ReplyClass.UNDECODABLE
+        raise broken from None
 
 
 def _holds(request: ProtocolRequest, scope: Scope) -> bool:

@@ -9,6 +9,7 @@ from typing import TypeGuard
 
 from planc_runtime.clients.errors import NoResponse, NotSent
 from planc_runtime.clients.tls.config import TlsConfig
+from planc_runtime.interfaces.reply_class import ReplyClass
 
 _ALERTS = {
     "CERTIFICATE_REQUIRED": "the server wants a certificate, and none is shown",
@@ -45,12 +46,14 @@ class HandshakeFailed(NotSent):
     def __init__(self, reason: str) -> None:
         super().__init__(reason)
         self.word = f"no TLS: {reason}"
+        self.error_class = ReplyClass.ERROR
 
 
 class ClosedAfterHandshake(NoResponse):
     """The server closed a new connection without sending data, as many do to reject a client."""
 
     word = "connection lost right after the TLS handshake: perhaps for want of a certificate"
+    error_class = ReplyClass.ERROR
 
 
 class UncleanClose(NoResponse):

@@ -14,9 +14,9 @@ from planc_runtime.controls.defects.transaction_defect_injectors import (
 )
 from planc_runtime.controls.interception import Request
 from planc_runtime.controls.run_interface import Run
-from planc_runtime.history.http_not_found import NOT_FOUND
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_vocabulary.controls.argument_parser import ControlSettings
 
 _REAL_WRITES = 3
@@ -61,7 +61,7 @@ class StaleReads(Defect):
     async def alter(self, request: Request) -> Reply:
         start = self.now()
         reply = await request.send()
-        if reply.outcome is not Outcome.OK and reply.error not in NOT_FOUND:
+        if reply.reply_class not in (ReplyClass.OK, ReplyClass.NOT_FOUND):
             return reply
         old = self._cache.setdefault((request.name, canonical(request.args)), reply)
         changed = canonical(old.value) != canonical(reply.value)
@@ -166,4 +166,4 @@ class FalseFailures(Defect):
         if not succeeded(reply) or (self.effects and self.rng.random() < 0.5):
             return reply
         self.record(request, start)
-        return Reply(Outcome.FAIL, error="409", node=reply.node)
+        return Reply(Outcome.FAIL, error="409", node=reply.node, error_class=ReplyClass.REJECTED)

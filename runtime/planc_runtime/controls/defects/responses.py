@@ -11,6 +11,7 @@ from planc_runtime.controls.interception import Request
 from planc_runtime.controls.run_interface import Run, injected_faults
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_vocabulary.controls.argument_parser import ControlSettings
 
 _BROWNOUT_SHARE = 0.95
@@ -40,7 +41,9 @@ class LateResponses(Defect):
         await asyncio.sleep(max(0.0, min(self.settings.delay, left)))
         self.record(request, start)
         if self.settings.delay > left:
-            return Reply(Outcome.UNKNOWN, error="timeout", node=reply.node)
+            return Reply(
+                Outcome.UNKNOWN, error="timeout", node=reply.node, error_class=ReplyClass.TIMEOUT
+            )
         return reply
 
 
@@ -78,7 +81,7 @@ class ErrorResponses(_Selective):
         self.record(request, start)
         # The system has received the request, so the outcome is unknown and not a failure.
         fields = response_fields(500, "Internal Server Error")
-        return Reply(Outcome.UNKNOWN, error="500", node=reply.node, fields=fields)
+        return Reply(Outcome.UNKNOWN, None, "500", reply.node, fields, ReplyClass.ERROR)
 
 
 class Brownout(ErrorResponses):

@@ -15,6 +15,7 @@ from planc_runtime.controls.interception import Request
 from planc_runtime.controls.run_interface import Run
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_vocabulary.controls.argument_parser import ControlSettings
 from planc_vocabulary.operation_verbs import STEPS
 
@@ -72,7 +73,12 @@ class SplitTransactions(Defect):
             if reply.outcome is not Outcome.OK and not results:
                 return reply
             if reply.outcome is not Outcome.OK or not _has_results(reply.value, 1):
-                return Reply(Outcome.UNKNOWN, error="connection lost", node=reply.node)
+                return Reply(
+                    Outcome.UNKNOWN,
+                    error="connection lost",
+                    node=reply.node,
+                    error_class=ReplyClass.CONNECTION_LOST,
+                )
             results += reply.value
         self.record(request, start)
         return replace(reply, value=results)

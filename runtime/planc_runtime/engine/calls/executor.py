@@ -15,7 +15,7 @@ from planc_runtime.clients.connect import connect
 from planc_runtime.clients.error_hints import suggest_fix
 from planc_runtime.clients.errors import NoResponse as NoAnswer
 from planc_runtime.clients.errors import NotSent
-from planc_runtime.clients.flow_steps import VIOLATED, flow_steps
+from planc_runtime.clients.flow_steps import flow_steps
 from planc_runtime.clients.http_cookies import CookieJar
 from planc_runtime.clients.http_encoder import InvalidRequest
 from planc_runtime.clients.http_step_client import send
@@ -40,6 +40,7 @@ from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun, NotSupported, StepFailed
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.client import Connection, Reply
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Client, Schedule
 from planc_runtime.plan.expr import evaluate
 from planc_runtime.plan.flows import Flow
@@ -127,7 +128,7 @@ class CallExecutor:
             message = (
                 f"{client.name}.{operation} ended {reply.outcome.value}{_failure_details(reply)}"
             )
-            if (reply.error or "").startswith("connection refused:"):
+            if client.over == "sql" and reply.reply_class is ReplyClass.CONNECTION_REFUSED:
                 message += f"; the log of {reply.node} says whether it listens there"
             raise StepFailed(message, help=suggest_fix(reply.error))
         return reply
@@ -329,7 +330,7 @@ class CallExecutor:
 
 def _unless_violated(reply: Reply) -> Reply:
     """Raise StepFailed if an `expect` of a flow was false, even if the plan examines the reply."""
-    if reply.error and reply.error.startswith(VIOLATED):
+    if reply.reply_class is ReplyClass.VIOLATED:
         raise StepFailed(f"in a flow, an {reply.error}")
     return reply
 

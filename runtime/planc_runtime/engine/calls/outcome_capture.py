@@ -15,13 +15,12 @@ from planc_runtime.errors import StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import LATE
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import CallOutcome
 from planc_runtime.plan.requests import NOTHING
 
 _SYNTAX_HELP = "a syntax error is not a rejection: fix the query, or expect the error with `has`"
-_LATE = ("timeout", "no connection")
-"""The errors of an operation that got no response."""
 
 
 async def ending_of(steps: CallExecutor, step: Step, faults: ActiveFaults) -> CallOutcome:
@@ -62,7 +61,7 @@ def _of_client(reply: Reply) -> CallOutcome:
     if reply.outcome is Outcome.OK or (ok and reply.value is not None):
         names["value"] = reply.value
     text = f"ended {reply.outcome.value}" + (f": {reply.error}" if reply.error else "")
-    return CallOutcome(ok, text, reply.error in _LATE, names, suggest_fix(reply.error))
+    return CallOutcome(ok, text, reply.reply_class in LATE, names, suggest_fix(reply.error))
 
 
 async def _of_request(steps: CallExecutor, method: Any, url: Any, options: Any) -> CallOutcome:

@@ -9,8 +9,8 @@ from typing import Any
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.errors import Inconclusive, StepFailed
-from planc_runtime.history.http_not_found import NOT_FOUND
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.scope import Missing
@@ -56,7 +56,7 @@ class SourceReader:
         except StepFailed as error:
             return Unreadable(error.message)
         if not 200 <= (status := fields["status"]) < 300:
-            return Unreadable(f"{step.describe()} answered {status}", str(status) in NOT_FOUND)
+            return Unreadable(f"{step.describe()} answered {status}", status in (404, 410))
         return _default_value(fields, "json")
 
     async def _call(self, step: Step) -> Any:
@@ -66,7 +66,9 @@ class SourceReader:
         if reply.outcome is not Outcome.OK:
             node = f" on {reply.node}" if reply.node else ""
             reason = f"{step.describe()}{node} ended {reply.outcome.value}: {reply.error}"
-            return Unreadable(reason, reply.error in NOT_FOUND or reply.error == "absent")
+            return Unreadable(
+                reason, reply.reply_class in (ReplyClass.NOT_FOUND, ReplyClass.ABSENT)
+            )
         fields = get_protocol(client.over).answer
         if client.operations[name].returns is not None or reply.value is not None or not fields:
             return reply.value

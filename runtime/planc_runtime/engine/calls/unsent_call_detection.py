@@ -9,6 +9,7 @@ from __future__ import annotations
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import LATE, ReplyClass
 from planc_runtime.plan.entities import Client
 
 NOT_FOUND = 127
@@ -17,14 +18,14 @@ NOT_FOUND = 127
 
 def why_unsent(client: Client, reply: Reply, faults: ActiveFaults) -> str:
     """Return why a call was never sent, or an empty string if the system saw or refused it."""
-    error = reply.error or ""
+    found = reply.reply_class
     if client.over == "exec" and (
-        error == "connection refused" or reply.fields.get("exit") == NOT_FOUND
+        found is ReplyClass.CONNECTION_REFUSED or reply.fields.get("exit") == NOT_FOUND
     ):
         return "its program could not be started"
-    if error.startswith(("no token:", "no client:", "never sent:", "cannot be sent:")):
-        return error.removeprefix("never sent: ")
-    silent = reply.outcome is Outcome.FAIL and error in ("timeout", "no connection")
+    if found in (ReplyClass.LOGIN_FAILED, ReplyClass.NOT_SENT):
+        return (reply.error or "").removeprefix("never sent: ") or "the client could not make it"
+    silent = reply.outcome is Outcome.FAIL and found in LATE
     faulty = any(each.record.end is None for each in faults.all)
     if silent and client.token is not None and not faulty:
         return "the request for its token got no response"

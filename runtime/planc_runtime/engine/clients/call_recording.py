@@ -126,7 +126,7 @@ def _set_reply(operation: Recorded, reply: Reply, world: World) -> None:
     operation.completed = world.now()
     operation.outcome = reply.outcome
     operation.value = reply.value
-    operation.error = reply.error
+    operation.error, operation.error_class = reply.error, reply.error_class
     operation.node = reply.node
 
 

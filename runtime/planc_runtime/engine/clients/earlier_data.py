@@ -13,6 +13,7 @@ from typing import Any
 
 from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Client
 
 _COUNTING = frozenset({"increment", "decrement"})
@@ -80,7 +81,13 @@ class _FilteredConnection:
                 return reply
             reply = await self._inner.invoke(operation, args)
         if verb in _TAKING:
-            return replace(reply, outcome=Outcome.UNKNOWN, value=None, error="earlier messages")
+            return replace(
+                reply,
+                outcome=Outcome.UNKNOWN,
+                value=None,
+                error="earlier messages",
+                error_class=ReplyClass.ERROR,
+            )
         if verb == "read" and reply.outcome is Outcome.OK:
             return replace(reply, value=earlier.hidden_from(reply.value))
         return reply

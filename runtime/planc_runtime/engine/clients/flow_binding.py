@@ -61,6 +61,7 @@ def _step(
         client.operations[step.operation].meaning.verb not in READ_ONLY,
         poll,
         bool(_response_fields(client, step.until)),
+        bool(step.arguments),
     )
 
 

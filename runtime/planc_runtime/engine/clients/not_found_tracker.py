@@ -14,16 +14,16 @@ from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.realtime_order import changed_nothing
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.history.http_not_found import NOT_FOUND
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Client
 
 
 def is_not_found(client: Client, name: str, reply: Reply) -> bool:
     """Return whether a reply is a 404 or 410 response to a read."""
-    not_found = reply.outcome is Outcome.FAIL and reply.error in NOT_FOUND
+    not_found = reply.reply_class is ReplyClass.NOT_FOUND
     return not_found and client.operations[name].meaning.verb == "read"
 
 
@@ -34,7 +34,7 @@ class AbsentKeys:
         self._oplog = oplog
         self._phases = phases
         self._working: set[tuple[Client, str]] = set()
-        self._assumed: dict[tuple[Client, str], str | None] = {}
+        self._assumed: dict[tuple[Client, str], object] = {}
 
     def record(self, client: Client, name: str, reply: Reply) -> None:
         """Record the reply to a call or to a final read."""
@@ -59,13 +59,16 @@ class AbsentKeys:
         ok.
         """
         self.record(client, name, reply)
-        if is_not_found(client, name, reply) and self.is_proven(client, name):
+        is_missing = (
+            is_not_found(client, name, reply) or reply.reply_class is ReplyClass.NEVER_FOUND
+        )
+        if is_missing and self.is_proven(client, name):
             return Reply(Outcome.OK, node=reply.node, fields=reply.fields)
         return reply
 
     def assume(self, client: Client, name: str, reply: Reply) -> None:
         """Record that the scenario continued as if this reply meant "absent"."""
-        self._assumed.setdefault((client, name), reply.error)
+        self._assumed.setdefault((client, name), reply.fields.get("status", reply.error))
 
     def was_stored(self, client: Client, name: str, args: Sequence[Any]) -> bool:
         """Return whether the last call that changed the key of this read stored a value."""

@@ -6,9 +6,8 @@ from collections.abc import Iterator, Sequence
 
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
-from planc_runtime.clients.flow_steps import VIOLATED
 from planc_runtime.history.operation import Operation
-from planc_runtime.history.operation_kinds import FLOW, FLOW_PROCESS, kind_of
+from planc_runtime.history.operation_kinds import EXPECT, FLOW, FLOW_PROCESS, WITNESS, kind_of
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.expr import describe
@@ -27,15 +26,14 @@ def flow_verdict(
 ) -> Verdict:
     """Return the verdict on one `expect` of a flow, over the operations of a `run` block."""
     wanted = describe(check.condition)
-    prefix = f"{VIOLATED}{wanted}: "
     flows = [
         o for o in operations if o.f == name and o.workload == workload.name and kind_of(o) == FLOW
     ]
-    if wrong := [o for o in flows if o.error and o.error.startswith(prefix)]:
+    if wrong := [o for o in flows if o.extra.get(EXPECT) == wanted]:
         first = wrong[0]
         measured = (
             f"false in {len(wrong):,} of {plural(len(flows), f'`{name}` flow')}; "
-            f"in the first, {(first.error or '').removeprefix(prefix)}"
+            f"in the first, {first.extra[WITNESS]}"
         )
         # The diagram has one lane for each client, in which a flow would cover its requests.
         proof = _requests_of(first, operations) or [first]

@@ -29,6 +29,7 @@ from planc_runtime.history.columnar_buffer import Completion, Invocation
 from planc_runtime.history.operation_kinds import CONNECT, DELIVERY, END, KIND, SUBSCRIBERS
 from planc_runtime.interfaces.backend import CountsDeliveries
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Subscribers, Workload
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary import limits
@@ -54,10 +55,17 @@ class _Journal:
     invocations: dict[str, Invocation]
     budget: CountsDeliveries | None
 
-    def connected(self, began: float, node: str, position: Any, error: str | None) -> None:
+    def connected(
+        self,
+        began: float,
+        node: str,
+        position: Any,
+        error: str | None,
+        error_class: ReplyClass | None,
+    ) -> None:
         if self.budget is not None and error is None:
             self.budget.count_connection(self.process)
-        self.record(CONNECT, node, position, error, began)
+        self.record(CONNECT, node, position, error, began, error_class)
 
     def received(self, node: str, value: Any) -> None:
         if self.budget is not None:
@@ -78,12 +86,14 @@ class _Journal:
         value: Any,
         error: str | None = None,
         began: float | None = None,
+        error_class: ReplyClass | None = None,
     ) -> None:
         columns, now = self.runner.oplog.history.columns, self.runner.context.now()
         intended = now if began is None else began
         index = columns.begin(self.invocations[kind], self.process, self.args, intended, now)
         outcome = Outcome.OK if error is None else Outcome.FAIL
-        columns.end(index, now, Completion(outcome, error, node), value)
+        error_class = None if error is None else error_class or ReplyClass.ERROR
+        columns.end(index, now, Completion(outcome, error, node, error_class), value)
 
 
 @dataclass(slots=True)

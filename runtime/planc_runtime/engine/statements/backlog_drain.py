@@ -18,6 +18,7 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.run_block import Block, BlockRunner
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.operation import Operation
+from planc_runtime.interfaces.reply_class import OUT_OF_TIME
 from planc_runtime.plan.entities import Workload
 
 LIMIT = 30.0
@@ -26,7 +27,6 @@ _RATE = 50.0
 """Requests per second within one round of probes."""
 _PAUSE = 0.5
 """Seconds between two rounds."""
-_UNANSWERED = ("timeout", "never sent", "no connection")
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,7 +53,7 @@ class BacklogDrain:
         while (now := self.context.now()) - began < limit:
             await self._probe(workloads)
             probes = self._operations(now)
-            unanswered = any((o.error or "").startswith(_UNANSWERED) for o in probes)
+            unanswered = any(o.reply_class in OUT_OF_TIME for o in probes)
             if not unanswered and any(o.served for o in probes):
                 return ""
             await asyncio.sleep(_PAUSE)

@@ -18,6 +18,7 @@ from planc_runtime.engine.usercode.pickle_references import (
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 
 _MAX_REPR = 300
 
@@ -37,6 +38,7 @@ class ObjectStore:
         for fields in operations:
             operation = Operation(*fields)
             operation.outcome = Outcome(operation.outcome)
+            operation.error_class = operation.error_class and ReplyClass(operation.error_class)
             if operation.index == len(self._history):
                 self._history.operations.append(operation)
                 continue

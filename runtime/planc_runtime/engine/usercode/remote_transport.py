@@ -11,6 +11,7 @@ from planc_runtime.engine.usercode.worker_client import WorkerClient
 from planc_runtime.interfaces.backend import HOST
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 
 _numbers = itertools.count(1)
 _OUTCOMES = {outcome.value: outcome for outcome in Outcome}
@@ -41,7 +42,7 @@ class RemoteTransport:
         worker = self._worker or await self._register()
         self.sent = True
         arguments = [scope[name] for name in operation.parameters]
-        outcome, value, error = await worker.ask(
+        outcome, value, error, error_class = await worker.ask(
             "ask",
             self._number,
             _endpoint_fields(endpoint),
@@ -49,7 +50,9 @@ class RemoteTransport:
             arguments,
             doing=f"{self._spec.name}.{operation.name}",
         )
-        return Reply(_OUTCOMES[outcome], value, error)
+        return Reply(
+            _OUTCOMES[outcome], value, error, error_class=error_class and ReplyClass(error_class)
+        )
 
     async def prepare(self, endpoint: Endpoint) -> None:
         """Create the client object for a node ahead of its first operation."""

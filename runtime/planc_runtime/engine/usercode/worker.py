@@ -94,7 +94,7 @@ class Worker(asyncio.Protocol):
         except asyncio.CancelledError:
             answer = ("cancelled", None)
         except NotSent as refusal:
-            answer = ("not sent", (str(refusal), refusal.word))
+            answer = ("not sent", (str(refusal), refusal.word, refusal.error_class.value))
         except TimeoutError:
             answer = ("timeout", None)
         except PlancError as error:
@@ -199,12 +199,17 @@ class Worker(asyncio.Protocol):
 
     async def _ask(
         self, client: int, node: tuple[Any, ...], operation: str, arguments: Sequence[Any]
-    ) -> tuple[str, Any, str | None]:
+    ) -> tuple[str, Any, str | None, str | None]:
         hosted = self._clients[client]
         operation_spec = hosted.operations[operation]
         scope = dict(zip(operation_spec.parameters, arguments, strict=True))
         reply = await hosted.wire.ask(Endpoint(*node), operation_spec, scope)
-        return reply.outcome.value, reply.value, reply.error
+        return (
+            reply.outcome.value,
+            reply.value,
+            reply.error,
+            reply.error_class and reply.error_class.value,
+        )
 
     async def _prepare(self, client: int, node: tuple[Any, ...]) -> None:
         await self._clients[client].wire.prepare(Endpoint(*node))

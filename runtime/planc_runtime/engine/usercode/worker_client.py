@@ -24,6 +24,7 @@ from planc_runtime.engine.usercode.pickle_references import (
 from planc_runtime.errors import CannotRun, NotInstalled, StepFailed
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
+from planc_runtime.interfaces.reply_class import ReplyClass
 
 _CONNECT_TIMEOUT = 60.0
 """Seconds that the worker has to connect. It needs a fraction of a second on an idle host."""
@@ -285,9 +286,9 @@ def _raise(kind: str, value: Any) -> NoReturn:
     """Raise the exception that the worker reported."""
     match kind:
         case "not sent":
-            reason, word = value
+            reason, word, error_class = value
             refusal = NotSent(reason)
-            refusal.word = word
+            refusal.word, refusal.error_class = word, ReplyClass(error_class)
             raise refusal
         case "timeout":
             raise TimeoutError
@@ -304,7 +305,10 @@ def _raise(kind: str, value: Any) -> NoReturn:
 
 def _fields(operation: Operation) -> tuple[Any, ...]:
     values = {name: getattr(operation, name) for name in Operation.__slots__}
-    return tuple({**values, "outcome": operation.outcome.value}.values())
+    error_class = operation.error_class and operation.error_class.value
+    return tuple(
+        {**values, "outcome": operation.outcome.value, "error_class": error_class}.values()
+    )
 
 
 def _is_in(history: History, operation: Operation) -> bool:

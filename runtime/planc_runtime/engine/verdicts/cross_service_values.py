@@ -9,6 +9,7 @@ from typing import Any
 from planc_runtime.checkers.cross_service.row_values import as_record
 from planc_runtime.engine.calls.source_reader import Unreadable
 from planc_runtime.history.operation import Operation, Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.compound_expr import Items, Record, Text
 from planc_runtime.plan.cross_service import RESULT, Operations
@@ -22,7 +23,7 @@ _ACCEPTED = "202"
 
 def is_acknowledged(operation: Operation, client: Client) -> bool:
     """Return whether an operation was acknowledged. 202 promises the effect that is checked."""
-    accepted = operation.succeeded and operation.error == _ACCEPTED
+    accepted = operation.reply_class is ReplyClass.ACCEPTED
     promised = accepted and not {_ACCEPTED, "2xx"}.intersection(client.unknown_on)
     return promised or operation.outcome is Outcome.OK
 

@@ -14,7 +14,6 @@ from typing import Any, NamedTuple
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.counter_bounds import COUNTS
-from planc_runtime.checkers.final_read_deduplication import NO_NEW_KEYS
 from planc_runtime.checkers.realtime_order import changed_nothing
 from planc_runtime.clients.connect import connect
 from planc_runtime.clients.spec import Endpoint
@@ -30,12 +29,12 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.history import History
-from planc_runtime.history.http_not_found import NOT_FOUND
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation as Recorded
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.client import Connection
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
 from planc_runtime.plan.entities import Client, Operation, Workload
 
 RECOVERY_TIMEOUT = 15.0
@@ -185,7 +184,8 @@ class FinalReads:
         reads = [o for o in finals if is_reserved(o.key, first)]
         if not any(self._was_written(read) for read in reads):
             for read in reads:
-                read.outcome, read.error = Outcome.FAIL, NO_NEW_KEYS
+                read.outcome, read.error_class = Outcome.FAIL, ReplyClass.VOID
+                read.error = "the store keeps only the keys that it was set up with"
 
     def _was_written(self, read: Recorded) -> bool:
         found = canonical(read.value)
@@ -265,7 +265,8 @@ class FinalReads:
                     await reader.read([(write.key,)], retry_for=deadline - self.phases.now())
                     # A 404 shows a loss only if the read can find keys, which the probe tests.
                     unproven = (
-                        history.operations[-1].error in NOT_FOUND and reader.client not in probed
+                        history.operations[-1].reply_class in KEY_MISSING
+                        and reader.client not in probed
                     )
                     if unproven:
                         probed.add(reader.client)

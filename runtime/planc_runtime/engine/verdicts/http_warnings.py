@@ -5,15 +5,14 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from planc_runtime.clients.http_body import TRUNCATED
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.history.http_not_found import NOT_FOUND
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.verdict import Concern
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Workload
-from planc_runtime.plan.undecodable_body import UNDECODABLE
+from planc_runtime.plan.flows import Flow
 
 
 def undecodable_bodies(recorder: Recorder, oplog: OperationLog, phases: RunPhases) -> Iterator[str]:
@@ -21,14 +20,11 @@ def undecodable_bodies(recorder: Recorder, oplog: OperationLog, phases: RunPhase
 
     A truncated body is ignored, because any crash can cause one.
     """
-    loads = {each.name for each in phases.workloads if each.client.over == "http"}
+    loads = {each.name for each in phases.workloads}
     if not loads or all(each.concern is Concern.SERVICE for each in recorder.summary.expectations):
         return
     found = [
-        o
-        for o in oplog.history
-        if o.error and UNDECODABLE in o.error and TRUNCATED not in o.error
-        if o.workload in loads and o.outcome is Outcome.UNKNOWN
+        o for o in oplog.history if o.error_class is ReplyClass.UNDECODABLE and o.workload in loads
     ]
     if found:
         first = found[0]
@@ -43,13 +39,17 @@ def status_remarks(workload: Workload, operations: Sequence[Operation]) -> Itera
     """Yield a remark for each status whose meaning the client could declare."""
     if workload.client.over != "http":
         return
-    errors = Counter((o.f, o.error) for o in operations if o.error and o.workload == workload.name)
-    for (name, error), count in errors.items():
-        verb = workload.client.operations[name].meaning.verb
+    errors = Counter(
+        (o.f, o.error, o.error_class) for o in operations if o.error and o.workload == workload.name
+    )
+    for (name, error, found), count in errors.items():
+        operation = workload.client.operations[name]
+        # The request within a flow has a remark of its own.
+        is_read = operation.meaning.verb == "read" and not isinstance(operation.action, Flow)
         got = f"{count:,} `{name}` of {workload.name} got {error}"
-        if error == "202" and "202" not in workload.client.unknown_on:
+        if found is ReplyClass.ACCEPTED and "202" not in workload.client.unknown_on:
             yield f"{got} and count as unknown; add `ok on 202` if that acknowledges them"
-        elif error in NOT_FOUND and verb == "read" and not _ever_ok(name, operations):
+        elif found is ReplyClass.NOT_FOUND and is_read and not _ever_ok(name, operations):
             yield f"{got} and none found a key; add `absent on {error}` if the URL is right"
 
 

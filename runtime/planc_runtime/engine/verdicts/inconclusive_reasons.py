@@ -21,8 +21,7 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern
 from planc_runtime.history.windows import SETTLE
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.interfaces.sql_row import NO_COLUMN
+from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 from planc_runtime.plan.scenario_requirements import names_in
 from planc_runtime.results.summary import FaultSummary
 from planc_runtime.workloads import LoadStats
@@ -36,8 +35,6 @@ Safety is checked by actual rather than scheduled times, so the load only has to
 """
 CLOCKS = frozenset({"skew", "jump"})
 """Faults that need no effect: a system that never reads its wall clock is immune to them."""
-SILENCE = frozenset({"timeout", "connection lost", "connection refused", "no connection"})
-"""The errors of an operation that got no response."""
 _EXPECTATION_METHODS = frozenset(
     {"expect", "eventually", "stays", "always", "never", "explore", "play"}
     | {"do_expect", "do_eventually", "do_stays"}
@@ -123,7 +120,7 @@ class InconclusiveReasons:
             operations = [o for o in self.oplog.history if o.workload == name]
             if not operations:
                 yield f"the workload {name} attempted no operation"
-            elif not any(map(_answered, operations)):
+            elif all(o.reply_class in UNANSWERED for o in operations):
                 errors = ", ".join(sorted({o.error or o.outcome.value for o in operations}))
                 yield f"no operation of the workload {name} ever reached the system: {errors}"
 
@@ -131,7 +128,7 @@ class InconclusiveReasons:
         """Yield a reason if the plan reads a column that its query does not return."""
         loads = {each.name for each in self.phases.workloads if each.client.over == "sql"}
         for operation in self.oplog.history if loads else ():
-            if operation.workload in loads and NO_COLUMN in (operation.error or ""):
+            if operation.workload in loads and operation.error_class is ReplyClass.MISSING_COLUMN:
                 yield f"`{operation.f}` of the workload {operation.workload}: {operation.error}"
                 return
 
@@ -173,13 +170,6 @@ class InconclusiveReasons:
 
     def _block_at(self, moment: float) -> BlockRecord | None:
         return next((b for b in self.phases.blocks if b.driven and b.start <= moment < b.end), None)
-
-
-def _answered(operation: Operation) -> bool:
-    if operation.outcome is Outcome.OK:
-        return True
-    error = operation.error or ""
-    return error.partition(":")[0] not in SILENCE and not error.startswith("never sent")
 
 
 def lag_p99(load: LoadStats) -> float | None:

@@ -24,12 +24,11 @@ from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals, Timeline, Window
+from planc_runtime.interfaces.reply_class import OUT_OF_TIME
 from planc_runtime.workloads import LoadStats
 
 DISCOUNT = 0.999
 """The fraction of overloaded time that is discounted. It is below 1 so that rates stay finite."""
-TIMEOUT_ERRORS = ("timeout", "never sent", "no connection")
-"""The prefixes of errors that only mean that time ran out."""
 REACHED = 0.95
 """The fraction of the requested rate that counts as reaching it."""
 
@@ -95,7 +94,7 @@ class OverloadCorrection:
 
     def timed_out_in_overload(self, operation: Operation) -> bool:
         """Return whether an operation timed out while planc was overloaded."""
-        if operation.completed is None or not (operation.error or "").startswith(TIMEOUT_ERRORS):
+        if operation.completed is None or operation.reply_class not in OUT_OF_TIME:
             return False
         return self.discounted.touches(operation.completed - CATCH_UP, operation.completed)
 
