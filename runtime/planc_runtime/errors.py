@@ -26,6 +26,9 @@ class CannotRun(PlancError):
 class NotSupported(PlancError):
     """The backend lacks a capability, so the scenario is skipped."""
 
+    fault = ""
+    """The kind of fault that needs the capability, if one does."""
+
     def __init__(self, backend: str, capability: str, *, help: str = "") -> None:
         super().__init__(f"backend {backend!r} cannot {capability}", help=help)
         self.backend = backend
@@ -44,8 +47,29 @@ class Inconclusive(PlancError):
     """The run lacks evidence, for example because a fault had no effect or a check timed out."""
 
 
+class Aborted(Inconclusive):
+    """An `abort when` condition held."""
+
+
+class Overloaded(Inconclusive):
+    """A deadline was missed, but a busy host may explain it."""
+
+
 class StepFailed(PlancError):
     """A step failed, so the rest of the scenario cannot run."""
+
+
+class UserCodeFailed(StepFailed):
+    """A function of the plan's Python raised the exception whose type is named."""
+
+    def __init__(self, message: str, reference: str, exception: str = "") -> None:
+        super().__init__(message)
+        self.reference = reference
+        self.exception = exception
+
+
+class RunawayInterrupt(KeyboardInterrupt):
+    """An interrupt that arrived while the nodes seemed to be in a livelock or a message storm."""
 
 
 class OverBudget(PlancError):

@@ -117,7 +117,7 @@ def test_no_run_overtakes_a_waiting_replay() -> None:
 PASSED = TrialResult("passed")
 LOST = TrialResult("failed", (TrialViolation("no write is lost", "one was lost"),))
 LATE = TrialResult("failed", (TrialViolation("eventually", "too late", concern="liveness"),))
-SLOWED = TrialResult("inconclusive", reason="but planc itself was overloaded for 60% of that time")
+SLOWED = TrialResult("inconclusive", is_overloaded=True)
 
 
 @pytest.mark.parametrize(

@@ -246,7 +246,7 @@ def test_a_failure_with_too_many_nodes_down_is_labelled() -> None:
 
 
 def test_a_fault_that_the_backend_lacks_is_dropped_without_counting() -> None:
-    skipped = TrialResult("skipped", reason="local cannot slow disk here")
+    skipped = TrialResult("skipped", unsupported_fault="slow_disk")
     executor = Executor(lambda trial: skipped if "slow_disk" in kinds(trial) else PASSED)
     stats = hunt(executor, 30)
     assert (exit_status(stats), list(stats.unsupported)) == (0, ["slow_disk"])

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import math
 import os
-import re
 import threading
 from collections import deque
 from collections.abc import Callable, Iterator
@@ -37,8 +36,6 @@ _MEMORY_RESERVE = 256 << 20
 _RUNS_PER_CORE = 3
 _SEPARATE_CLUSTERS = ("local", "docker")
 """The backends that start a separate cluster on this host for each run."""
-_OVERLOAD = re.compile("less busy host|was overloaded for|the load generator")
-"""The phrases with which the runtime attributes an inconclusive verdict to the host."""
 
 
 @dataclass(eq=False)
@@ -97,7 +94,7 @@ class Admission:
             if slot is None:
                 return TrialResult(NOT_STARTED)
             result = start()
-        is_crowded = slot.peak > 1 and (slot.saturated or _OVERLOAD.search(result.reason))
+        is_crowded = slot.peak > 1 and (slot.saturated or result.is_overloaded)
         # No lack of CPU time excuses a violation of safety.
         is_certain = any(each.concern == SAFETY for each in result.violations)
         if not is_crowded or is_certain or result.verdict in ("interrupted", "skipped"):

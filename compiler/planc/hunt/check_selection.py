@@ -11,6 +11,7 @@ from planc.hunt.syntax_printer import SyntaxPrinter
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
 
+GUESS = "a guess"
 _FAULT_FREE = "its scenario has no faults, so it may be meant for runs without them"
 
 
@@ -57,7 +58,7 @@ def _why_checked(check: n.Node) -> str:
         return "an invariant across services"
     if isinstance(check, n.Always | n.Never):
         return "a plan expects it under faults"
-    return "a guess"
+    return GUESS
 
 
 def _why_nested_is_omitted(check: n.Node, has_faults: bool) -> str:

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from planc.hunt.base_scenario import BaseScenario
+from planc.hunt.check_selection import GUESS
 from planc.hunt.fault_model import DOWN_KINDS, FaultModel
 from planc.hunt.unclaimed_faults import DESCRIPTIONS
 from planc_vocabulary.hunt_faults import DELAY_KINDS, GENERATED_KINDS
@@ -32,7 +33,7 @@ def overview_lines(
     )
     yield from dict.fromkeys(map(_describe_faults, models))
     notes = [note for base in bases for note in base.notes]
-    if any(not note.is_checked or note.reason == "a guess" for note in notes):
+    if any(not note.is_checked or note.reason == GUESS for note in notes):
         yield "to choose the checks, write `invariant` before each that must hold under any fault"
 
 

@@ -35,6 +35,7 @@ from planc.hunt.unclaimed_faults import unclaimed_kinds
 from planc.hunt.unresolved_schedules import UnresolvedSchedules
 from planc.hunt.unsupported_faults import unsupported_kinds
 from planc.syntax import nodes as n
+from planc_vocabulary.result_kinds import ResultKind
 
 _ANY_NODE_WEIGHT = 3
 """The relative weight of a base scenario whose clients call any node."""
@@ -137,7 +138,7 @@ class Search:
             return None
         if self._is_satisfied and result.verdict == "interrupted":
             return None
-        if result.verdict == "skipped" and (kind := _unsupported_kind(trial, result.reason)):
+        if result.verdict == "skipped" and (kind := _unsupported_kind(trial, result)):
             with self._generator_lock:
                 self.stats.unsupported.setdefault(kind, result.reason)
                 self.generator.unsupported.add(kind)
@@ -236,7 +237,8 @@ class Search:
             self.stats.abort_reason = result.reason.partition("\n")[0]
         if result.verdict == "interrupted" and is_silent:
             measured = f"its process was stopped after {limit:.0f} s without a result"
-            result = TrialResult("failed", (TrialViolation(RUN_ENDS, measured, None, "liveness"),))
+            hung = TrialViolation(RUN_ENDS, measured, None, "liveness", kind=ResultKind.RUNAWAY)
+            result = TrialResult("failed", (hung,))
         elif result.verdict == "interrupted":
             cause = "an interrupt" if self._executor.stops else "the end of the hunt"
             result = replace(result, reason=f"{cause} ended it after {seconds:.1f} s")
@@ -257,9 +259,10 @@ class Search:
         return new
 
 
-def _unsupported_kind(trial: Trial, reason: str) -> str:
+def _unsupported_kind(trial: Trial, result: TrialResult) -> str:
     """Return the generated kind of fault because of which the backend skipped a trial, or ""."""
     generated = (each.statements[0] for each in trial.schedule if not each.from_scenario)
     kinds = [each.kind for each in generated if isinstance(each, n.Fault)]
-    named = (e for e in sorted(kinds, key=len, reverse=True) if e.replace("_", " ") in reason)
-    return trial.extra_kind if trial.extra_kind in kinds else next(named, "")
+    if result.unsupported_fault in kinds:
+        return result.unsupported_fault
+    return trial.extra_kind if trial.extra_kind in kinds else ""

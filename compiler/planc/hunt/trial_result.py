@@ -25,31 +25,21 @@ from planc_runtime.results.summary import (
     WITHIN_BUDGET,
     ExpectationSummary,
     FaultSummary,
+    Reason,
     ScenarioSummary,
 )
+from planc_vocabulary.result_kinds import ResultKind
 
 ViolationKey = n.Node | str
 NOT_STARTED = "not started"
 """The verdict of a run that the executor declined, because the hunt is ending."""
 RUN_ENDS = "the run ends"
 """The implicit check that a run violates if its process stops responding."""
-_SUSPECTED_RUNAWAY = "interrupted in a suspected"
-"""The start of the remark with which the simulator describes a run that it was about to stop."""
-_SYMPTOM = re.compile(
-    r"\b(?:[A-Z]\w*(?:Error|Exception)|SIG[A-Z]+|G(?:0|1[abc]|2(?:-item)?|-single)"
-    r"|lost|twice|duplicated?|never written)\b"
-)
-"""Words that tell different violations of one check apart, and do not vary with the schedule."""
-_EXCEPTION = re.compile(r"\b[A-Z]\w*(?:Error|Exception)\b")
-_NO_DATA = re.compile(
-    r"nothing to (?:lose|order)|nothing was (?:read|written)|no (?:write|operation)|read back"
-    r"|came out after|ever succeeded"
-)
-"""The words with which checkers describe a history that is too thin."""
 _TIME_RESOLUTION = 1e-4
-_REASON_START = re.compile(
-    r"; (?=[\w./-]+\.plan:\d+: |the workload |no operation of |the load generator |no expectation )"
+_IDLE_FAULTS = frozenset(
+    {ResultKind.FAULT_NOT_APPLIED, ResultKind.FAULT_WITHOUT_EFFECT, ResultKind.FAULT_WITHOUT_LOAD}
 )
+"""The reasons that only say that a generated fault has missed."""
 
 
 @dataclass(frozen=True)
@@ -65,6 +55,7 @@ class TrialViolation:
     """How the check failed, such as the type of an exception. Different bugs often differ in it."""
     evidence: tuple[str, ...] = ()
     """The log lines near the violation, or the busiest lines and messages of a runaway run."""
+    kind: ResultKind = ResultKind.CHECK
 
     @property
     def key(self) -> ViolationKey:
@@ -73,7 +64,7 @@ class TrialViolation:
 
     @property
     def is_runaway(self) -> bool:
-        return self.text in (WITHIN_BUDGET, RUN_ENDS)
+        return self.kind is ResultKind.RUNAWAY
 
 
 @dataclass(frozen=True)
@@ -95,6 +86,10 @@ class TrialResult:
     """Whether an `abort when` condition has ended the run."""
     is_vacuous: bool = False
     """Whether it is inconclusive only because the history gave some checks nothing to examine."""
+    is_overloaded: bool = False
+    """Whether the runtime has found that a busy host may explain the result."""
+    unsupported_fault: str = ""
+    """The kind of fault because of which the backend has skipped the run."""
 
     def reproduced(self, violation: TrialViolation) -> TrialViolation | None:
         """Return this trial's occurrence of a violation, if it has one with the same symptom."""
@@ -116,18 +111,23 @@ def read_trial_result(
     # After an error of the backend, the nodes' behaviour is not representative.
     violations = _violations(trial, summary, plan) if verdict != "error" else ()
     undecided = [each for each in summary.expectations if each.result != "passed"]
+    doubts = [each for each in summary.reasons if not _is_harmless(each, plan)]
+    only_idle_faults = bool(summary.reasons) and not doubts and not undecided
     if violations:
         verdict = "failed"
     elif verdict == "failed":
         # A step such as a call has failed, so the checks after it were not evaluated.
         verdict = "inconclusive"
-    elif verdict == "inconclusive" and not undecided and _only_faults_were_idle(summary, plan):
+    elif verdict == "inconclusive" and only_idle_faults and _was_tested(summary):
         verdict = "passed"
     reason = outcome.because
     if verdict == "inconclusive" and undecided:
         # The runtime would lead with the faults that were idle.
         reason = f"`{undecided[0].text or undecided[0].line}`: {undecided[0].measured}"
+    elif verdict == "inconclusive" and doubts:
+        reason = str(doubts[0])
     events = list(read_events(folder))
+    kinds = {each.kind for each in undecided} | {each.kind for each in summary.reasons}
     return TrialResult(
         verdict,
         violations,
@@ -137,8 +137,10 @@ def read_trial_result(
         measure_failover(events),
         _timeline(summary, events) if violations else (),
         _excess_down(trial, summary.faults),
-        is_aborted=any(e.measured.startswith("aborted at ") for e in summary.expectations),
-        is_vacuous=bool(undecided) and all(map(_is_vacuous, undecided)),
+        is_aborted=ResultKind.ABORTED in kinds,
+        is_vacuous=bool(undecided) and all(e.kind is ResultKind.VACUOUS for e in undecided),
+        is_overloaded=ResultKind.OVERLOAD in kinds,
+        unsupported_fault=next((each.fault for each in summary.reasons if each.fault), ""),
     )
 
 
@@ -148,9 +150,9 @@ def read_interrupted_run(trial: Trial, plan: PlanFile, reports: Path) -> TrialRe
         if (summary := ScenarioSummary.find(path.parent)) is None:
             continue
         violations = _violations(trial, summary, plan) + tuple(
-            TrialViolation(WITHIN_BUDGET, remark, concern="liveness")
-            for remark in summary.remarks
-            if remark.startswith(_SUSPECTED_RUNAWAY)
+            TrialViolation(WITHIN_BUDGET, each.text, concern="liveness", kind=each.kind)
+            for each in summary.reasons
+            if each.kind is ResultKind.RUNAWAY
         )
         if violations:
             timeline = _timeline(summary, list(read_events(path.parent)))
@@ -179,7 +181,7 @@ def _violations(
         check = statement if isinstance(statement, CHECKS) else None
         is_step = each.concern == "step" or isinstance(statement, n.WaitUntil | n.Run)
         # The runtime reports an exception in the plan's Python as a failed step.
-        if is_step and not each.measured.startswith("python "):
+        if is_step and each.kind is not ResultKind.USER_CODE:
             continue
         text = plan.text[check.span.start : check.span.end] if check else each.text
         measured = each.measured.partition("\n")[0]
@@ -187,12 +189,18 @@ def _violations(
             # For a condition over time, `measured` only states when it failed.
             measured = f"{'; '.join(each.evidence[:2])} ({measured})"
         evidence = tuple(
-            map(_printable, each.evidence if each.text == WITHIN_BUDGET else each.log_lines)
+            map(_printable, each.evidence if each.kind is ResultKind.RUNAWAY else each.log_lines)
         )
-        text = " ".join((text or measured.partition(":")[0]).split())
+        text = " ".join((text or _subject(each)).split())
         violations.append(
             TrialViolation(
-                text, _printable(measured), check, each.concern.value, _symptom(each), evidence
+                text,
+                _printable(measured),
+                check,
+                each.concern.value,
+                each.symptom,
+                evidence,
+                each.kind,
             )
         )
     return tuple(sorted(violations, key=lambda each: each.check in trial.base.inferred_checks))
@@ -203,36 +211,31 @@ def _printable(text: str) -> str:
     return "".join(each if each.isprintable() else " " for each in text)
 
 
-def _symptom(failed: ExpectationSummary) -> str:
-    if "true_after" in failed.data:
-        return "late"
-    if failed.text == WITHIN_BUDGET:
-        return ""
-    if found := _SYMPTOM.search(failed.measured):
-        return found[0]
-    # The evidence of an exit is the end of the node's log.
-    is_exit = failed.text.startswith("no node ")
-    return next(reversed(_EXCEPTION.findall("\n".join(failed.evidence))), "") if is_exit else ""
+def _subject(failed: ExpectationSummary) -> str:
+    """Return the name of a check without a source text. Stored findings are recognized by it."""
+    if failed.kind is ResultKind.USER_CODE:
+        return f"python {str(failed.data.get('function', '')).partition(':')[0]}"
+    return failed.kind.value.replace("_", " ")
 
 
-def _is_vacuous(check: ExpectationSummary) -> bool:
-    lacks_data = "untested" in check.data or _NO_DATA.search(check.measured) is not None
-    return check.result == "inconclusive" and lacks_data and not check.data.get("suspected")
+def _is_harmless(reason: Reason, plan: PlanFile) -> bool:
+    """Return whether a reason only says that a fault missed or had no effect."""
+    if reason.kind is ResultKind.NOT_EXECUTED:
+        return PurePosixPath(reason.line).name not in _lines_with_checks(plan)
+    return reason.kind in _IDLE_FAULTS
 
 
-def _only_faults_were_idle(summary: ScenarioSummary, plan: PlanFile) -> bool:
-    """Return whether only faults that missed or had no effect made a run inconclusive."""
-    omitted = [each.line for each in summary.not_executed]
-    faults = [f"{e.line}: `{e.name}` " for e in summary.faults]
-    harmless = (*(f"{line}: " for line in omitted), *faults)
-    statements = _statements(plan) if omitted else {}
-    reasons = _REASON_START.split(summary.because.partition("\n")[0])
-    return (
-        not summary.not_reached
-        and not any(isinstance(statements.get(PurePosixPath(e).name), CHECKS) for e in omitted)
-        and any(fault.hold == "installed" for fault in summary.faults)
-        and all(e.startswith(harmless) or ": no operation was attempted" in e for e in reasons)
-    )
+def _was_tested(summary: ScenarioSummary) -> bool:
+    """Return whether a run reached its end and injected a fault."""
+    return not summary.not_reached and any(fault.hold == "installed" for fault in summary.faults)
+
+
+def _lines_with_checks(plan: PlanFile) -> set[str]:
+    """Return the locations of the checks, and of the statements that contain one."""
+    tree, _ = parse(from_text(plan.text, plan.path))
+    file = PurePosixPath(plan.path).name
+    holders = (node for node in walk(tree) if any(isinstance(e, CHECKS) for e in walk(node)))
+    return {f"{file}:{node.span.line}" for node in holders}
 
 
 def _excess_down(trial: Trial, faults: Sequence[FaultSummary]) -> int:

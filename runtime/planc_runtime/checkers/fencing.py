@@ -17,7 +17,7 @@ from planc_runtime.checkers.linearizable.container_models import number
 from planc_runtime.checkers.mutual_exclusion import ACQUIRE
 from planc_runtime.checkers.operation_formatting import describe, plural, value_text
 from planc_runtime.checkers.realtime_order import completion, invocation, was_refused
-from planc_runtime.checkers.verdicts import inconclusive, passed, violated
+from planc_runtime.checkers.verdicts import inconclusive, passed, vacuous, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
 
 GUARDED = frozenset({"write", "put", "set", "append", "add"})
@@ -45,7 +45,7 @@ def fenced(history: History, *, options: Mapping[str, Any], budget: Budget) -> V
                 writes += not is_grant
     refused = sum(map(was_refused, stale))
     if not refused:
-        return inconclusive(_EXPECTATION, _untested(history, stale))
+        return (inconclusive if stale else vacuous)(_EXPECTATION, _untested(history, stale))
     measured = (
         f"{plural(grants, 'grant')} had a greater token than all earlier grants; "
         f"{plural(writes, 'accepted write')} carried no stale token, and {refused:,} with a stale "

@@ -13,6 +13,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
+from planc_runtime.checkers.log_traceback_parser import exception_name
 from planc_runtime.checkers.operation_formatting import plural, seconds
 from planc_runtime.history.log_timestamps import LogSizes
 from planc_runtime.history.verdict import Result, Verdict
@@ -122,7 +123,8 @@ def _verdict(
     verb = "matches" if len(found) == 1 else "match"
     text = f"{len(found):,} of {scanned} {verb}, on {', '.join(nodes)}; the first: {found[0].shown}"
     data = {"count": len(found), "lines": [line.data() for line in found[:_SHOWN]]}
-    return Verdict(Result.FAILED, text, wanted, [*evidence, *unread], data)
+    symptom = exception_name([found[0].text])
+    return Verdict(Result.FAILED, text, wanted, [*evidence, *unread], data, symptom=symptom)
 
 
 def lines_of(log: Log) -> Iterator[Line]:

@@ -16,6 +16,7 @@ _LINKS = {
     "The above exception was the direct cause of the following exception:": "cause",
     "During handling of the above exception, another exception occurred:": "context",
 }
+_EXCEPTION_NAME = re.compile(r"\b[A-Z]\w*(?:Error|Exception)\b")
 _PANIC = re.compile(
     r"(panic: |fatal error: |thread '.*' panicked at |Exception in thread \"[^\"]*\" ).*"
 )
@@ -89,3 +90,8 @@ def _add(siblings: list[Raised], depth: int, raised: Raised) -> None:
     if raised.link and siblings:
         raised.earlier = siblings.pop()
     siblings.append(raised)
+
+
+def exception_name(lines: Iterable[str]) -> str:
+    """Return the last name of an exception in a program's output, or "" if it has none."""
+    return next(reversed(_EXCEPTION_NAME.findall("\n".join(lines))), "")

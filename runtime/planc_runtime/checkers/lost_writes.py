@@ -48,10 +48,11 @@ from planc_runtime.checkers.realtime_order import (
     invocation,
     precedes,
 )
-from planc_runtime.checkers.verdicts import truncate_evidence, violated
+from planc_runtime.checkers.verdicts import truncate_evidence, vacuous, violated
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
 from planc_runtime.history.operation import READS
 from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_vocabulary.result_kinds import LOST
 
 _WRITES = frozenset({"write", "put", "set", "cas", "delete"})
 _ADDS = frozenset({"add", "append"})
@@ -135,7 +136,7 @@ def no_acknowledged_write_lost(
         reason = "no write was acknowledged, so none could be lost"
         if any(operation.reply_class is ReplyClass.ACCEPTED for operation in history):
             reason += ": if 202 means that a write is stored, add `ok on 202` to the client"
-        return Verdict(Result.INCONCLUSIVE, reason, wanted=_EXPECTATION)
+        return vacuous(_EXPECTATION, reason)
     losses = [found for key in keys if (found := _losses(key))]
     if losses:
         return _lost(losses, acknowledged)
@@ -264,7 +265,9 @@ def _miscounted(key: _Key) -> Verdict | None:
         if value < least or (value > most and decrements and any(map(fits, key.answered))):
             bound = f"at least {least:g}" if value < least else f"at most {most:g}"
             measured = f"acknowledged changes were lost: {key.name} is {value:g}, not {bound}"
-            return violated(_EXPECTATION, measured, [read], [describe(read), *tally.sums(read)])
+            return violated(
+                _EXPECTATION, measured, [read], [describe(read), *tally.sums(read)], symptom=LOST
+            )
     return None
 
 
@@ -304,6 +307,7 @@ def _lost(by_key: Sequence[Sequence[_Loss]], acknowledged: int) -> Verdict:
         f"{len(lost):,} of {plural(acknowledged, 'acknowledged write')} lost",
         wanted=_EXPECTATION,
         evidence=truncate_evidence(evidence),
+        symptom=LOST,
         data={
             "acknowledged": acknowledged,
             "lost": len(lost),

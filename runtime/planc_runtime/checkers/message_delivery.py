@@ -83,8 +83,18 @@ def _check(
         proof = [operation for _, operations in anomalies for operation in operations]
         measured = f"{_format_counts(data)} of {plural(acknowledged, 'acknowledged message')}"
         culprits = {o.index for _, operations in anomalies for o in _culprits(operations)}
-        mark = _MARKS.get(tuple(name for name in _ANOMALY_KINDS if data[name]), "wrong")
-        return violated(property_name, measured, proof, lines, culprits=culprits, mark=mark, **data)
+        kinds = tuple(name for name in _ANOMALY_KINDS if data[name])
+        mark, symptom = _MARKS.get(kinds, "wrong"), next(iter(kinds), "")
+        return violated(
+            property_name,
+            measured,
+            proof,
+            lines,
+            culprits=culprits,
+            mark=mark,
+            symptom=symptom,
+            **data,
+        )
     if undecided := [channel for channel in found if channel.undecided()]:
         return inconclusive(property_name, _why_undecided(undecided), **data)
     return passed(

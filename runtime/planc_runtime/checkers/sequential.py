@@ -25,7 +25,7 @@ from planc_runtime.checkers.linearizable.vacuous_history_detection import (
 )
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.checkers.realtime_order import NEVER
-from planc_runtime.checkers.verdicts import UNTESTED, inconclusive, passed, violated
+from planc_runtime.checkers.verdicts import UNTESTED, inconclusive, passed, vacuous, violated
 from planc_runtime.history import History, Operation, Result, Verdict
 
 _WANTED = "sequential"
@@ -51,13 +51,13 @@ def sequential(history: History, *, options: Mapping[str, Any], budget: Budget) 
     calls = [Step(name, model, call) for name, (model, calls) in objects.items() for call in calls]
     calls.sort(key=lambda step: step.call.start)
     if not any(step.call.certain for step in calls):
-        return inconclusive(_WANTED, "no operation succeeded, so there is nothing to order")
+        return vacuous(_WANTED, "no operation succeeded, so there is nothing to order")
     try:
         if len(objects) > 1 and (object_steps := _unorderable_object(calls, budget)):
             return _violated(object_steps, budget)
         if orderable(calls, budget):
             if untested := vacuity_reason(history, options):
-                return inconclusive(_WANTED, untested, **{UNTESTED: True})
+                return vacuous(_WANTED, untested, **{UNTESTED: True})
             count = sum(not step.call.synthetic for step in calls)
             return passed(_WANTED, f"{plural(count, 'operation')} can be ordered")
     except ModelFailed as error:

@@ -22,7 +22,7 @@ from planc_runtime.checkers.subscriptions import (
     Write,
     subscriptions,
 )
-from planc_runtime.checkers.verdicts import inconclusive, passed, violated
+from planc_runtime.checkers.verdicts import inconclusive, passed, vacuous, violated
 from planc_runtime.checkers.watches import watch_ordered
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
 from planc_runtime.history.operation_kinds import SUBSCRIBERS, checked_operations, verb_of
@@ -112,6 +112,7 @@ def _delivery(name: str, found: Sequence[Subscription], writes: Sequence[Write])
             [line for each in shown for line in _evidence(each)],
             culprits={each.operations[-1].index for each in shown},
             mark={"lost": "lost", "duplicated": "again"}.get("".join(counts), "wrong"),
+            symptom=anomalies[0].kind,
             **data,
         )
     for each in found:
@@ -119,7 +120,7 @@ def _delivery(name: str, found: Sequence[Subscription], writes: Sequence[Write])
             return inconclusive(name, reason, **data)
     if not owed:
         reason = "no write was acknowledged during a subscription, so no delivery could be checked"
-        return inconclusive(name, reason, **data)
+        return vacuous(name, reason, **data)
     return passed(name, f"all {total} were delivered", **data)
 
 

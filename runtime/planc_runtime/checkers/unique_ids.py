@@ -10,6 +10,7 @@ from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.operation_formatting import plural, value_text
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
+from planc_vocabulary.result_kinds import DUPLICATED
 
 _READS = frozenset({"read", "get", "final_read"})
 _NO_IDS = frozenset(
@@ -32,7 +33,9 @@ def unique_ids(history: History, *, options: Mapping[str, Any], budget: Budget) 
         first_use = issued.setdefault(canonical(operation.value), operation)
         if first_use is not operation:
             measured = f"{value_text(operation.value)} was issued twice"
-            return violated(wanted, measured, [first_use, operation], mark="again")
+            return violated(
+                wanted, measured, [first_use, operation], mark="again", symptom=DUPLICATED
+            )
     if len(issued) < 2:
         few = "only one id was" if issued else "no id was"
         return inconclusive(wanted, f"{few} issued, so there is nothing to compare")

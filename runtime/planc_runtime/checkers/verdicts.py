@@ -9,6 +9,7 @@ from planc_runtime.checkers.counterexample import IMPOSSIBLE, Dependency, counte
 from planc_runtime.checkers.operation_formatting import describe_all
 from planc_runtime.history import Operation, Result, Verdict
 from planc_runtime.interfaces.text_conversion import head_lines
+from planc_vocabulary.result_kinds import ResultKind
 
 MAX_EVIDENCE_LINES = 1_000
 """The maximum number of stored evidence lines. The terminal shows the first few, the report all."""
@@ -28,6 +29,11 @@ def inconclusive(wanted: str, reason: str, **data: Any) -> Verdict:
     return Verdict(Result.INCONCLUSIVE, reason, wanted=wanted, data=data)
 
 
+def vacuous(wanted: str, reason: str, **data: Any) -> Verdict:
+    """Return the inconclusive verdict on a history that has too little to examine."""
+    return Verdict(Result.INCONCLUSIVE, reason, wanted, data=data, kind=ResultKind.VACUOUS)
+
+
 def violated(
     wanted: str,
     measured: str,
@@ -38,6 +44,7 @@ def violated(
     cycle: Sequence[Dependency] = (),
     against: int | None = None,
     mark: str = IMPOSSIBLE,
+    symptom: str = "",
     **data: Any,
 ) -> Verdict:
     """Return a failed verdict whose evidence is, by default, one line per operation.
@@ -49,7 +56,9 @@ def violated(
     lines = truncate_evidence(lines)
     data["operations"] = sorted({operation.index for operation in proof})
     data["evidence"] = counterexample_data(proof, culprits, cycle, against, mark)
-    return Verdict(Result.FAILED, measured, wanted=wanted, evidence=lines, data=data)
+    return Verdict(
+        Result.FAILED, measured, wanted=wanted, evidence=lines, data=data, symptom=symptom
+    )
 
 
 def truncate_evidence(lines: Sequence[str]) -> list[str]:

@@ -15,7 +15,7 @@ from collections import defaultdict
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from math import isnan
-from typing import Any
+from typing import Any, NamedTuple
 
 from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.canonical_values import canonical
@@ -24,6 +24,7 @@ from planc_runtime.checkers.operation_formatting import plural, value_text
 from planc_runtime.checkers.realtime_order import changed_nothing, completion, invocation, precedes
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
+from planc_vocabulary.result_kinds import DUPLICATED
 
 _WATCHES = frozenset({"watch", "observe", "events", "next_event"})
 _WRITES = frozenset({"write", "put", "set", "append", "add", "cas", "delete"})
@@ -42,6 +43,13 @@ class Event:
 
 
 Anomaly = tuple[str, Sequence[Operation]]
+
+
+class _Duplicate(NamedTuple):
+    """The anomaly of an event that was delivered twice."""
+
+    reason: str
+    proof: Sequence[Operation]
 
 
 def watch_ordered(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
@@ -83,7 +91,10 @@ def _check(wanted: str, history: History, *, complete: bool) -> Verdict:
         if anomaly is not None:
             reason, proof = anomaly
             delivery = [o.index for o in proof if o.f in _WATCHES]
-            return violated(wanted, reason, proof, culprits={delivery[-1]}, mark="wrong")
+            symptom = DUPLICATED if isinstance(anomaly, _Duplicate) else ""
+            return violated(
+                wanted, reason, proof, culprits={delivery[-1]}, mark="wrong", symptom=symptom
+            )
     if not count:
         return inconclusive(wanted, "no watcher received an event")
     if longest < 2:
@@ -161,11 +172,8 @@ def _invalid_event(events: Sequence[Event], written: _Written) -> Anomaly | None
             return f"{named} was delivered before it was written", [event.delivery, *possible]
         first_delivery = seen.setdefault(event.value, event)
         if len(writes) == 1 and first_delivery is not event:
-            return f"{named} was delivered twice", [
-                possible[0],
-                first_delivery.delivery,
-                event.delivery,
-            ]
+            proof = [possible[0], first_delivery.delivery, event.delivery]
+            return _Duplicate(f"{named} was delivered twice", proof)
     return None
 
 

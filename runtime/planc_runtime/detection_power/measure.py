@@ -26,6 +26,7 @@ from planc_runtime.detection_power.inconclusive_reasons import reason_of
 from planc_runtime.history import History, Result, Verdict
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.results.detection_power import KEY, DetectionCount, Power
+from planc_vocabulary.result_kinds import ResultKind
 
 MAX_ANOMALIES = 50
 """The maximum number of anomalies that are counted."""
@@ -78,7 +79,8 @@ def with_power(
         return replace(verdict, measured=f"{verdict.measured}; {power}", data=data)
     reason = str(power) if power.injected else reason_of(history, method.no_position)
     measured = f"{verdict.measured}, which is inconclusive: {reason}"
-    return Verdict(Result.INCONCLUSIVE, measured, wanted=verdict.wanted, data=data)
+    kind = ResultKind.CHECK if power.injected else ResultKind.VACUOUS
+    return Verdict(Result.INCONCLUSIVE, measured, verdict.wanted, data=data, kind=kind)
 
 
 def measure(

@@ -37,9 +37,9 @@ from planc_runtime.engine.verdicts.scenario_verdict import (
     is_scenario_error,
     record_error,
 )
-from planc_runtime.errors import Inconclusive, PlancError
+from planc_runtime.errors import Overloaded, PlancError
 from planc_runtime.faults.active_fault_registry import ActiveFaults
-from planc_runtime.faults.capability_checks import fault_kinds_in, require, require_hook
+from planc_runtime.faults.capability_checks import fault_kinds_in, needed_by, require, require_hook
 from planc_runtime.plan.scenario import bound
 from planc_runtime.results.summary import ScenarioVerdict
 
@@ -103,8 +103,9 @@ class Lifecycle:
             "scenario", phase="setup", title=self.recorder.summary.title, seed=self.config.seed
         )
         for kind in fault_kinds_in(self.config.declaration.body):
-            require(kind, self.topology.world)
-            require_hook(kind, self.topology.world, self.config.declaration)
+            with needed_by(kind):
+                require(kind, self.topology.world)
+                require_hook(kind, self.topology.world, self.config.declaration)
         check_plant(self.config)
         await self.mocks.open()
         await self.launcher.launch(self.config.declaration.clusters)
@@ -130,7 +131,7 @@ class Lifecycle:
             message = f"the scenario did not end within {seconds:g} s"
             timeout_error: PlancError = OutOfTime(message)
             if delay := self.overload.explain_delay(began):
-                timeout_error = Inconclusive(f"inconclusive: {message}, {delay}")
+                timeout_error = Overloaded(f"inconclusive: {message}, {delay}")
             raise timeout_error.with_traceback(expired.__traceback__) from expired
         finally:
             self.time_limit.timeout = None

@@ -23,13 +23,14 @@ from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.engine.state.recorder import Recorder
-from planc_runtime.errors import Inconclusive, PlancError, StepFailed
+from planc_runtime.errors import Inconclusive, Overloaded, PlancError, StepFailed
 from planc_runtime.faults.statement_completion_tracker import lasted_enough
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scope import Missing
+from planc_vocabulary.result_kinds import ResultKind
 
 _SILENCE_GRACE = 2.0
 """Seconds to wait for a node that did not respond to a poll."""
@@ -160,8 +161,11 @@ class Conditions:
         )
         if delay := self.overload.explain_delay(began):
             measured = f"inconclusive: {measured}, {delay}"
-            return Verdict(Result.INCONCLUSIVE, measured, wanted, evidence(last))
-        return Verdict(Result.FAILED, measured, wanted, evidence(last))
+            return Verdict(
+                Result.INCONCLUSIVE, measured, wanted, evidence(last), kind=ResultKind.OVERLOAD
+            )
+        kind = ResultKind.CHECK if last.condition_error else ResultKind.MISSED_DEADLINE
+        return Verdict(Result.FAILED, measured, wanted, evidence(last), kind=kind)
 
     async def stays(
         self, condition: Any, seconds: float, cut: Callable[[Verdict], object] | None = None
@@ -196,7 +200,7 @@ class Conditions:
             )
         measured = f"the condition did not become true within {seconds:g} s"
         if delay := self.overload.explain_delay(since):
-            return Inconclusive(f"inconclusive: {measured}, {delay}: {seen}")
+            return Overloaded(f"inconclusive: {measured}, {delay}: {seen}")
         return WaitTimedOut(f"{measured}: {seen}")
 
     def monitor(

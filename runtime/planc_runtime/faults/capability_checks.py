@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from typing import Any
 
 from planc_runtime.errors import NotSupported
@@ -19,6 +20,16 @@ CAPABILITIES = {
     if definition.capability != HOOKS
 } | {ON_PORT: ON_PORT}
 """Byzantine faults, such as `lie`, are missing here because they use hooks of the service."""
+
+
+@contextmanager
+def needed_by(kind: str) -> Iterator[None]:
+    """Record on each NotSupported which kind of fault has caused it."""
+    try:
+        yield
+    except NotSupported as error:
+        error.fault = error.fault or kind
+        raise
 
 
 def require(kind: str, world: World) -> None:

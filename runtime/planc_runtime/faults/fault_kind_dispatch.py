@@ -7,7 +7,7 @@ from random import Random
 
 from planc_runtime.errors import NotSupported
 from planc_runtime.faults import hook_faults, host_faults, link_faults, pod_faults, process_faults
-from planc_runtime.faults.capability_checks import require
+from planc_runtime.faults.capability_checks import needed_by, require
 from planc_runtime.faults.handle import CallbackHandle
 from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
 from planc_runtime.faults.target_resolver import Targets
@@ -33,7 +33,14 @@ async def apply_fault(
     fault: Fault, targets: Targets, topology: FaultTopology, rng: Random
 ) -> list[FaultHandle]:
     """Apply a fault to its targets. Each returned handle carries its evidence."""
-    require(fault.kind, topology.world)
+    with needed_by(fault.kind):
+        require(fault.kind, topology.world)
+        return await _apply(fault, targets, topology, rng)
+
+
+async def _apply(
+    fault: Fault, targets: Targets, topology: FaultTopology, rng: Random
+) -> list[FaultHandle]:
     nodes = targets.sides[0]
     match fault.kind:
         case kind if kind in HOOKED_FAULTS and isinstance(topology.world, InjectsThroughHooks):

@@ -11,6 +11,8 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any
 
+from planc_vocabulary.result_kinds import ResultKind
+
 
 class Result(StrEnum):
     PASSED = "passed"
@@ -44,6 +46,9 @@ class Verdict:
     """The lines of the minimal evidence. It is empty for a pass."""
     data: dict[str, Any] = field(default_factory=dict)
     """Machine-readable details, such as numbers and operation indices."""
+    kind: ResultKind = ResultKind.CHECK
+    symptom: str = ""
+    """How a check failed, such as "lost" or "G1c". It does not vary between runs of one bug."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -18,6 +18,7 @@ from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.json_record import Record, find_record, read_record, write_record
 from planc_vocabulary.format_versions import SUMMARY
+from planc_vocabulary.result_kinds import LATE, ResultKind
 
 FILE_NAME = "summary.json"
 WITHIN_BUDGET = "the run stays within its budget"
@@ -45,6 +46,9 @@ class ExpectationSummary(Record):
     result: Result
     concern: Concern = Concern.SAFETY
     """The kind of property. The mutation matrix uses it to show how a bug was caught."""
+    kind: ResultKind = ResultKind.CHECK
+    symptom: str = ""
+    """How it failed: "lost", "duplicated", "late", or an anomaly, exception or signal."""
     measured: str = ""
     wanted: str = ""
     evidence: list[str] = Field(default_factory=list)
@@ -52,6 +56,20 @@ class ExpectationSummary(Record):
     data: dict[str, Any] = Field(default_factory=dict)
     log_lines: list[str] = Field(default_factory=list)
     """A heading and the nodes' log lines that are nearest to the violation and mention it."""
+
+
+class Reason(Record):
+    """Something other than an expectation that keeps a run from passing."""
+
+    kind: ResultKind
+    line: str = ""
+    """The location of the statement that it concerns, if there is one."""
+    text: str
+    fault: str = ""
+    """The kind of fault that the backend does not support."""
+
+    def __str__(self) -> str:
+        return f"{self.line}: {self.text}" if self.line else self.text
 
 
 class FaultSummary(Record):
@@ -138,6 +156,8 @@ class ScenarioSummary(Record):
     verdict: ScenarioVerdict = ScenarioVerdict.INTERRUPTED
     because: str = ""
     """The reason for the verdict. It is empty if the scenario passed."""
+    reasons: list[Reason] = Field(default_factory=list)
+    """Everything besides the expectations that keeps the run from passing."""
     skip: Literal["declared", "unavailable"] | None = None
     """Why it was skipped: the plan excludes it, or a program or capability is missing."""
     duration: float = 0.0
@@ -174,9 +194,42 @@ class ScenarioSummary(Record):
     @classmethod
     def read(cls, folder: Path) -> ScenarioSummary:
         """Read the summary in a folder. Raises OSError, or ValueError if it is malformed."""
-        return read_record(folder / FILE_NAME, cls, SUMMARY)
+        return _with_kinds(read_record(folder / FILE_NAME, cls, SUMMARY))
 
     @classmethod
     def find(cls, folder: Path) -> ScenarioSummary | None:
         """Read the summary in a folder, or return None if there is no readable one."""
-        return find_record(folder / FILE_NAME, cls, SUMMARY)
+        found = find_record(folder / FILE_NAME, cls, SUMMARY)
+        return found and _with_kinds(found)
+
+
+def _with_kinds(summary: ScenarioSummary) -> ScenarioSummary:
+    """Derive the kinds that releases up to 0.5 did not store. No other code reads a message.
+
+    The texts here are those of the old files, and must not follow changes to today's messages. Old
+    reasons were joined into one sentence, so they become one reason of an unknown kind.
+    """
+    if "reasons" in summary.model_fields_set:
+        return summary
+    if summary.verdict is ScenarioVerdict.INCONCLUSIVE:
+        summary.reasons = [Reason(kind=ResultKind.UNKNOWN, text=summary.because)]
+    implicit = {
+        "the run stays within its budget": ResultKind.RUNAWAY,
+        "no node ends by itself": ResultKind.UNEXPECTED_EXIT,
+        "no node is in a crash loop": ResultKind.CRASH_LOOP,
+    }
+    for each in summary.expectations:
+        if each.text in implicit:
+            each.kind = implicit[each.text]
+        elif each.concern is Concern.STEP and each.measured.startswith("aborted at "):
+            each.kind = ResultKind.ABORTED
+        elif each.concern is Concern.STEP:
+            is_python = each.measured.startswith("python ")
+            each.kind = ResultKind.USER_CODE if is_python else ResultKind.STEP
+        elif "untested" in each.data:
+            each.kind = ResultKind.VACUOUS
+        elif "true_after" in each.data:
+            each.kind, each.symptom = ResultKind.MISSED_DEADLINE, LATE
+        elif each.result is not Result.PASSED:
+            each.kind = ResultKind.UNKNOWN
+    return summary

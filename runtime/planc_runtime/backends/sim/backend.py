@@ -19,7 +19,7 @@ from planc_runtime.backends.sim.garbage_collection import COLLECTION_POLICY
 from planc_runtime.backends.sim.halt_errors import Deadlock, NothingScheduled
 from planc_runtime.backends.sim.stdlib_patching import install
 from planc_runtime.backends.sim.watchdog import Watchdog
-from planc_runtime.errors import NotSupported, OverBudget
+from planc_runtime.errors import NotSupported, OverBudget, RunawayInterrupt
 from planc_runtime.interfaces.backend import Settings, World
 
 T = TypeVar("T")
@@ -76,12 +76,15 @@ def _run(loop: SimLoop, world: SimWorld, main: Callable[[World], Awaitable[T]]) 
         except NothingScheduled:
             error = error or Deadlock(loop.now, loop.tasks_of())
         except BaseException as failure:
+            interrupt = None
             if isinstance(failure, KeyboardInterrupt) and (suspicion := loop.budget.suspicion()):
-                loop.background.remarks.append(f"interrupted in a suspected {suspicion.message}")
+                remark = f"interrupted in a suspected {suspicion.message}"
+                loop.background.remarks.append(remark)
+                interrupt = RunawayInterrupt(remark)
                 _pause_nodes(loop)
             if task.done():
-                raise error or loop.halted or failure from None
-            error = error or loop.halted or failure
+                raise error or loop.halted or interrupt or failure from None
+            error = error or loop.halted or interrupt or failure
         else:
             if error is None:
                 return result

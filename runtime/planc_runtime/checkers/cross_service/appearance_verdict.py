@@ -19,6 +19,7 @@ from planc_runtime.checkers.cross_service.evidence import counted, operation_lin
 from planc_runtime.checkers.operation_formatting import value_text
 from planc_runtime.history.operation import Outcome
 from planc_runtime.history.verdict import FaultWindow, Result, Verdict
+from planc_vocabulary.result_kinds import DUPLICATED, ResultKind
 
 _FIRST = 6
 """The number of violations of each kind that come first, so that a terminal shows all kinds."""
@@ -39,7 +40,8 @@ def appearance_verdict(
     if findings.violations or (findings.unexplained and rule.nothing_else):
         return _failure(findings, rule, faults)
     if doubt := _doubt(findings, requests, snapshots, rule, faults, error):
-        return Verdict(Result.INCONCLUSIVE, doubt[0], evidence=doubt[1:])
+        kind = ResultKind.CHECK if findings.required else ResultKind.VACUOUS
+        return Verdict(Result.INCONCLUSIVE, doubt[0], evidence=doubt[1:], kind=kind)
     refused = sum(each.operation.outcome is Outcome.FAIL for each in requests)
     unknown = len(requests) - refused - sum(each.acknowledged for each in requests)
     parts = [
@@ -79,7 +81,8 @@ def _failure(findings: Findings, rule: Rule, faults: Sequence[FaultWindow]) -> V
     if shown:
         data |= _counterexample([*shown, *rest])
     measured += f" ({counted(findings.required, 'operation')} acknowledged)"
-    return Verdict(Result.FAILED, measured, evidence=lines, data=data)
+    symptom = DUPLICATED if counts[DUPLICATED] else ""
+    return Verdict(Result.FAILED, measured, evidence=lines, data=data, symptom=symptom)
 
 
 def _counterexample(violations: Sequence[Violation]) -> dict[str, Any]:

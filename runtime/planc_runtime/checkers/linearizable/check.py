@@ -26,7 +26,7 @@ from planc_runtime.checkers.linearizable.vacuous_history_detection import (
     without_initial_state_reads,
 )
 from planc_runtime.checkers.operation_formatting import plural
-from planc_runtime.checkers.verdicts import UNTESTED, inconclusive, passed, violated
+from planc_runtime.checkers.verdicts import UNTESTED, inconclusive, passed, vacuous, violated
 from planc_runtime.history import History, Outcome, Verdict
 
 _WANTED = "linearizable"
@@ -62,7 +62,14 @@ def linearizable(history: History, *, options: Mapping[str, Any], budget: Budget
             proof = [call.operation for call in result.calls if not call.synthetic]
             against = result.against
             newer = None if against is None or against.synthetic else against.operation.index
-            return violated(_WANTED, result.reason, proof, culprits=culprits, against=newer)
+            return violated(
+                _WANTED,
+                result.reason,
+                proof,
+                culprits=culprits,
+                against=newer,
+                symptom=result.symptom,
+            )
         if isinstance(result, Undecided):
             undecided.append(result.reason)
     kinds = {model.name for model, _ in objects.values()} | (
@@ -77,7 +84,7 @@ def linearizable(history: History, *, options: Mapping[str, Any], budget: Budget
     untested = vacuity_reason(history, options)
     if untested:
         summary = f"{counted} can be ordered trivially"
-        return inconclusive(_WANTED, f"{untested}: {summary}", **{UNTESTED: summary})
+        return vacuous(_WANTED, f"{untested}: {summary}", **{UNTESTED: summary})
     data = {"objects": count, "states": budget.spent}
     return passed(_WANTED, f"{counted} can be ordered", checked=certain, **data)
 
@@ -87,8 +94,8 @@ def _nothing_certain(history: History) -> Verdict:
     checked.
     """
     if any(operation.outcome is Outcome.OK for operation in history):
-        return inconclusive(_WANTED, UNCHANGED, **{UNTESTED: True})
-    return inconclusive(_WANTED, "no operation succeeded, so there is nothing to order")
+        return vacuous(_WANTED, UNCHANGED, **{UNTESTED: True})
+    return vacuous(_WANTED, "no operation succeeded, so there is nothing to order")
 
 
 def check_object(model: Model, calls: list[Call], budget: Budget) -> CheckResult:

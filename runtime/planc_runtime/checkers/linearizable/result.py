@@ -24,6 +24,7 @@ class Violation:
     """The call that most directly contradicts the culprit, such as an earlier acknowledged
     write.
     """
+    symptom: str = ""
 
 
 @dataclass(frozen=True, slots=True)

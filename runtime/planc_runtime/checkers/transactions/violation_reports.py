@@ -46,7 +46,7 @@ def direct_violation(
     return violated(
         level.name, measured, operations, cycle=cycle,
         culprits=() if cycle else {operations[-1].index},
-        anomaly=worst.name, anomalies=names, also=common_name,
+        anomaly=worst.name, anomalies=names, also=common_name, symptom=worst.name,
         rules_out=violated_levels(worst.name, None),
     )  # fmt: skip
 
@@ -84,7 +84,7 @@ def cycle_violation(
     return violated(
         level.name, measured, [txns[number].operation for number in numbers], lines,
         cycle=list(_cycle_dependencies(cycle, txns, found.keys, why)),
-        anomaly=full, anomalies=[full], also=common_name,
+        anomaly=full, anomalies=[full], also=common_name, symptom=name,
         rules_out=violated_levels(
             "fractured-read" if common_name == "fractured read" else name, order
         ),
@@ -114,7 +114,7 @@ def version_order_violation(level: Level, excerpt: Subhistory, budget: Budget) -
     return violated(
         level.name, measured, [txn.operation for txn in excerpt.txns], explanation.lines(),
         cycle=list(cycle), anomaly=full, anomalies=[full], also=common_name,
-        rules_out=violated_levels("no-version-order", order, level),
+        rules_out=violated_levels("no-version-order", order, level), symptom="no-version-order",
     )  # fmt: skip
 
 

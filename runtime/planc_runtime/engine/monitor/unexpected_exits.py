@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from planc_runtime.checkers.log_exception_parser import fatal_exception
+from planc_runtime.checkers.log_traceback_parser import exception_name
 from planc_runtime.engine.nodes.log_tail import last_lines
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -24,6 +25,7 @@ _TRACEBACK_LINES = 2_000
 """The number of lines that are searched. Cancelled tasks can log many after the cause."""
 PROBE_GRACE_PERIOD = 45.0
 """The same for a liveness probe: its default period, and the default time to shut down."""
+_SIGNALS = {each.value: each.name for each in signal.Signals}
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,6 +42,8 @@ class NodeExit:
     at: float = 0.0
     restarted: bool = False
     """True if the node's restart policy starts it again."""
+    symptom: str = ""
+    """The name of the signal or the exception that ended it, if that is known."""
 
     def __str__(self) -> str:
         shown = "".join(f"\n    {line}" for line in self.last)
@@ -78,11 +82,15 @@ class UnexpectedExits:
         if node.node.exit_status == 0 and not cause and not node.service.ports:
             description += "; a program that runs to completion needs the setting `job`"
         log = node.save_log()
-        if node.node.exit_status and (raised := self._fatal_exception(log)):
+        status = node.node.exit_status
+        if raised := self._fatal_exception(log) if status else "":
             description += f": {raised}"
         last, now = tuple(last_lines(log)), self._world.now()
+        symptom = _SIGNALS.get(-(status or 0)) or exception_name([raised]) or exception_name(last)
         self.all.append(
-            NodeExit(node.machine, description, cause, str(log), last, now, node.restarting)
+            NodeExit(
+                node.machine, description, cause, str(log), last, now, node.restarting, symptom
+            )
         )
 
     def _fatal_exception(self, log: Path) -> str:

@@ -73,6 +73,8 @@ class Recorder:
                 text=line.text or text,
                 result=verdict.result,
                 concern=concern,
+                kind=verdict.kind,
+                symptom=verdict.symptom if verdict.result is Result.FAILED else "",
                 measured=verdict.measured,
                 wanted=verdict.wanted,
                 evidence=list(verdict.evidence),

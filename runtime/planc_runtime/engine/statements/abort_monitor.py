@@ -15,7 +15,7 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.temporal_condition_evaluator import Conditions, evidence
 from planc_runtime.engine.verdicts.measure_checks import MeasureChecks
-from planc_runtime.errors import Inconclusive, PlancError
+from planc_runtime.errors import Aborted, PlancError
 from planc_runtime.faults.active_fault_registry import ActiveFaults, uninterruptible
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.plan.call_conditions import CallCondition
@@ -112,7 +112,7 @@ class AbortMonitor:
             message = (
                 f"aborted at {self.context.now():.3f} s, because `{describe(watch.condition)}`"
             )
-            error = Inconclusive(f"{message} held{': ' * bool(seen)}{seen}")
+            error = Aborted(f"{message} held{': ' * bool(seen)}{seen}")
             error.location = watch.location
             self._abort(error)
 

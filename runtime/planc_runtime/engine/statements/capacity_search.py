@@ -27,7 +27,8 @@ from planc_runtime.interfaces.unit_formatting import show_literal
 from planc_runtime.plan.compound_expr import Range
 from planc_runtime.plan.expr import Expr, NamedValue, describe, value_of
 from planc_runtime.plan.location import SourceLocation
-from planc_runtime.results.summary import ExpectationSummary
+from planc_runtime.results.summary import ExpectationSummary, Reason
+from planc_vocabulary.result_kinds import ResultKind
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,6 +38,7 @@ class SearchTrial:
     because: str
     """The reason why the trial failed or was inconclusive. Empty if it passed."""
     expectations: Sequence[ExpectationSummary]
+    kind: ResultKind = ResultKind.CHECK
 
     def data(self) -> dict[str, Any]:
         results = [each.model_dump(mode="json") for each in self.expectations]
@@ -107,7 +109,7 @@ class LargestSearch(AsyncIterator[Expr]):
         """Evaluate a trial and narrow the search. Return whether it violated a safety property."""
         expectations = self._recorder.summary.expectations
         results = expectations[self._first_expectation :]
-        lag_reason = next(self._inconclusive.slow_generators(self._phases.measured_blocks), "")
+        lag_reason = next(self._inconclusive.slow_generators(self._phases.measured_blocks), None)
         del expectations[self._first_expectation :]
         for block in self._phases.measured_blocks:
             block.lag_checked = True
@@ -126,10 +128,10 @@ class LargestSearch(AsyncIterator[Expr]):
                 f"at {self._name} = {self._format_value(self._values[index])}: {each.measured}"
             )
         expectations += violations
-        result, because = _result(results, lag_reason)
+        result, because, kind = _result(results, lag_reason)
         if result is Result.FAILED and self._backlog:
             result, because = Result.INCONCLUSIVE, f"{because}, but {self._backlog}"
-        self._trials[index] = SearchTrial(self._values[index], result, because, results)
+        self._trials[index] = SearchTrial(self._values[index], result, because, results, kind)
         if result is Result.PASSED:
             self._passing_index = index
         else:
@@ -145,12 +147,13 @@ class LargestSearch(AsyncIterator[Expr]):
             else f"the largest {self._name} is {self._format_value(best)}"
         )
         result = Result.PASSED if best is not None else Result.FAILED
+        kind = ResultKind.CHECK
         if failing_trial is None:
             found += ", the last there is to try"
         elif failing_trial.result is Result.FAILED:
             found += f"; at {self._format_value(failing_trial.value)} {failing_trial.because}"
         else:
-            result = Result.INCONCLUSIVE
+            result, kind = Result.INCONCLUSIVE, failing_trial.kind
             passing = "" if best is None else f"{self._format_value(best)} holds, but "
             found = (
                 f"inconclusive: {passing}at {self._format_value(failing_trial.value)} "
@@ -165,7 +168,7 @@ class LargestSearch(AsyncIterator[Expr]):
             "tried": [self._trials[index].data() for index in sorted(self._trials)],
         }
         wanted = f"one of {len(self._values):,} values for which the block holds"
-        verdict = Verdict(result, found, wanted, (), data)
+        verdict = Verdict(result, found, wanted, (), data, kind)
         self._recorder.record_expectation(
             self._location, self._statement_text, verdict, Concern.SERVICE
         )
@@ -186,13 +189,15 @@ def _ordered(found: Any, statement_text: str) -> Sequence[float]:
     return sorted(set(values))
 
 
-def _result(results: Sequence[ExpectationSummary], lag_reason: str) -> tuple[Result, str]:
+def _result(
+    results: Sequence[ExpectationSummary], lag_reason: Reason | None
+) -> tuple[Result, str, ResultKind]:
     """Return the combined result of a trial's expectations, with the reason unless it passed."""
     for result in (Result.FAILED, Result.INCONCLUSIVE):
         if result is Result.INCONCLUSIVE and lag_reason:
-            return result, lag_reason
+            return result, lag_reason.text, lag_reason.kind
         if found := next((each for each in results if each.result is result), None):
-            return result, found.measured
+            return result, found.measured, found.kind
     if not results:
-        return Result.INCONCLUSIVE, "the block evaluated no expectation"
-    return Result.PASSED, ""
+        return Result.INCONCLUSIVE, "the block evaluated no expectation", ResultKind.CHECK
+    return Result.PASSED, "", ResultKind.CHECK

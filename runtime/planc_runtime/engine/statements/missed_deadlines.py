@@ -16,6 +16,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.errors import PlancError
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
+from planc_vocabulary.result_kinds import LATE, ResultKind
 
 _MIN_SIMULATED, _MIN_REAL, _MAX_EXTRA = 20.0, 5.0, 60.0
 """Seconds. Between these limits, the extra time equals the bound."""
@@ -42,7 +43,7 @@ class MissedDeadlines:
     def add(self, expectation: ExpectationSummary, condition: Any, within: float) -> None:
         """Keep watching a condition whose bound has just passed."""
         options, now = self.config.options, self.conditions.context.now()
-        if options.survey or expectation.measured != f"not true after {within:g} s":
+        if options.survey or expectation.kind is not ResultKind.MISSED_DEADLINE:
             return
         extra = min(
             max(within, _MIN_SIMULATED if options.backend == "sim" else _MIN_REAL), _MAX_EXTRA
@@ -81,4 +82,5 @@ class MissedDeadlines:
                 miss.outcome = f"still not true after {elapsed:.1f} s"
             else:
                 miss.expectation.data = {**miss.expectation.data, "true_after": round(elapsed, 3)}
+                miss.expectation.symptom = LATE
                 miss.outcome = f"it was true after {elapsed:.1f} s, so the bound may be too tight"

@@ -27,7 +27,7 @@ from planc_runtime.engine.usercode.loader import call_function, load_client, loa
 from planc_runtime.engine.usercode.probe_function_listing import probe_functions
 from planc_runtime.engine.usercode.remote_transport import RemoteTransport
 from planc_runtime.engine.usercode.worker_client import WorkerClient, WorkerProcess
-from planc_runtime.errors import CannotRun, NotSupported, StepFailed
+from planc_runtime.errors import CannotRun, NotSupported, UserCodeFailed
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.backend import HOST, CanExec, HostCommand, RunsUserCodeInProcess
@@ -125,7 +125,7 @@ class UserCode:
         try:
             return await worker.ask("call", HOST.get(), *request_args, doing=f"python {reference}")
         except NoResponse as cancelled:
-            raise StepFailed(f"python {reference}: {cancelled}") from None
+            raise UserCodeFailed(f"python {reference}: {cancelled}", reference) from None
 
     async def check_history(
         self, prop: str, history: History, reference: str, folders: Sequence[Path]

@@ -13,7 +13,7 @@ from unittest import SkipTest
 from weakref import WeakValueDictionary
 
 from planc_runtime.clients.user_exception_formatting import describe_exception, user_code_location
-from planc_runtime.errors import CannotRun, NotInstalled, PlancError, StepFailed
+from planc_runtime.errors import CannotRun, NotInstalled, PlancError, UserCodeFailed
 from planc_vocabulary.program_lookup import install_module
 
 _modules: WeakValueDictionary[tuple[str, tuple[Path, ...]], ModuleType] = WeakValueDictionary()
@@ -69,8 +69,9 @@ def error_for(reference: str, error: Exception) -> PlancError:
     if isinstance(error, AssertionError):
         where = user_code_location(error)
         message = f"{error or 'an assertion failed'}" + (f" ({where})" if where else "")
-        return StepFailed(f"python {reference}: {message}")
-    return StepFailed(f"python {reference} raised {describe_exception(error)}")
+        return UserCodeFailed(f"python {reference}: {message}", reference)
+    message = f"python {reference} raised {describe_exception(error)}"
+    return UserCodeFailed(message, reference, type(error).__name__)
 
 
 def _import(name: str, folders: Sequence[Path]) -> ModuleType:

@@ -27,7 +27,7 @@ from planc_runtime.engine.usercode import serialization
 from planc_runtime.engine.usercode.loader import error_for, load_client, load_reference
 from planc_runtime.engine.usercode.network_host_thread_contexts import HostContexts
 from planc_runtime.engine.usercode.object_store import ObjectStore
-from planc_runtime.errors import CannotRun, NotInstalled, PlancError
+from planc_runtime.errors import CannotRun, NotInstalled, PlancError, UserCodeFailed
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Verdict
 
@@ -97,6 +97,8 @@ class Worker(asyncio.Protocol):
             answer = ("not sent", (str(refusal), refusal.word, refusal.error_class.value))
         except TimeoutError:
             answer = ("timeout", None)
+        except UserCodeFailed as error:
+            answer = ("raised", (error.message, error.reference, error.exception))
         except PlancError as error:
             kinds = {CannotRun: "cannot", NotInstalled: "skip"}
             kind = kinds.get(type(error), "failed")

@@ -21,7 +21,7 @@ from planc_runtime.engine.usercode.pickle_references import (
     object_ref,
     operation_ref,
 )
-from planc_runtime.errors import CannotRun, NotInstalled, StepFailed
+from planc_runtime.errors import CannotRun, NotInstalled, StepFailed, UserCodeFailed
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.reply_class import ReplyClass
@@ -294,6 +294,8 @@ def _raise(kind: str, value: Any) -> NoReturn:
             raise TimeoutError
         case "cancelled":
             raise NoResponse("it cancelled itself")
+        case "raised":
+            raise UserCodeFailed(*value)
         case "failed":
             raise StepFailed(value[0], help=value[1])
         case "skip":

@@ -23,6 +23,7 @@ from planc_runtime.faults.active_fault_registry import HEALED_BY_START, ActiveFa
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.summary import ExpectationSummary, ScenarioVerdict
+from planc_vocabulary.result_kinds import ResultKind
 
 NO_CRASH_LOOP = "no node is in a crash loop"
 LOOP = 3
@@ -119,6 +120,8 @@ class CrashLoops:
                 line=str(locate_scenario(self.config.declaration)),
                 text=NO_CRASH_LOOP,
                 result=Result.FAILED,
+                kind=ResultKind.CRASH_LOOP,
+                symptom=last.symptom,
                 measured=f"{measured}; it last {last.description}",
                 wanted=f"fewer than {LOOP} such exits, unless the scenario or service is `mortal`",
                 evidence=[f"the last lines of {last.log}:", *last.last],

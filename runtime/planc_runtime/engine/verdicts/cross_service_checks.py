@@ -44,6 +44,7 @@ from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.value_formatting import show
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary import limits
+from planc_vocabulary.result_kinds import ResultKind
 
 _POLLS = 10
 """The number of the longest pauses that fit into the bound."""
@@ -84,7 +85,13 @@ class CrossServiceChecks:
                 f"The result is inconclusive because {delay.removeprefix('but ')}"
             )
             data = {**verdict.data, "suspected": True}
-            verdict = replace(verdict, result=Result.INCONCLUSIVE, measured=measured, data=data)
+            verdict = replace(
+                verdict,
+                result=Result.INCONCLUSIVE,
+                measured=measured,
+                data=data,
+                kind=ResultKind.OVERLOAD,
+            )
         return verdict
 
     # --- appears --------------------------------------------------------------------------------

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 
 from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
 from planc_runtime.checkers.fencing import is_accepted
+from planc_runtime.checkers.verdicts import vacuous
 from planc_runtime.faults.active_fault_registry import HEALED_BY_START
 from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_history
@@ -113,4 +114,4 @@ def _not_read_back(fault: Fault, evidence: Evidence) -> str:
 
 def _inconclusive(verdict: Verdict, reason: str) -> Verdict:
     """Return an inconclusive verdict, without the power analysis of the pass that it replaces."""
-    return Verdict(Result.INCONCLUSIVE, reason, verdict.wanted)
+    return vacuous(verdict.wanted, reason)

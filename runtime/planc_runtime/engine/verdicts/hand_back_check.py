@@ -8,6 +8,7 @@ from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.external_nodes import HandsBack
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
+from planc_vocabulary.result_kinds import ResultKind
 
 HEALTHY_AFTERWARDS = "the release is healthy afterwards"
 UNDISTURBED = "only the scenario changes the release"
@@ -32,6 +33,7 @@ async def check_hand_back(
                     text=text,
                     result=result,
                     concern=Concern.LIVENESS,
+                    kind=ResultKind.HAND_BACK,
                     measured=measured,
                     wanted=wanted,
                 )

@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
+from planc_runtime.checkers.verdicts import vacuous
 from planc_runtime.detection_power import with_power
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.history.history import History
@@ -21,7 +22,7 @@ def run_checker(
     if name not in HISTORY_CHECKS:
         return Verdict(Result.INCONCLUSIVE, f"planc has no checker for {name} yet", name)
     if not len(history):
-        return Verdict(Result.INCONCLUSIVE, "no operation was attempted", name)
+        return vacuous(name, "no operation was attempted")
     verdict = HISTORY_CHECKS[name](history, options=options, budget=Budget())
     if config.options.verdict_only:
         return verdict

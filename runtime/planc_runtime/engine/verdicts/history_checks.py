@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from planc_runtime.checkers import NEED_FINAL_READS, NEED_FINAL_READS_OF_EACH_NODE
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
+from planc_runtime.checkers.verdicts import vacuous
 from planc_runtime.checkers.windowed_history import windowed
 from planc_runtime.engine.loads.key_reservation_policy import keeps_evidence
 from planc_runtime.engine.nodes.topology import Topology
@@ -121,7 +122,7 @@ class HistoryChecks:
         except KeyError as missing:
             return Verdict(Result.INCONCLUSIVE, no_mark(missing), prop)
         if not len(history):
-            return Verdict(Result.INCONCLUSIVE, f"no operation was made {window}", prop)
+            return vacuous(prop, f"no operation was made {window}")
         verdict = await self._run_checker(wanted, history)
         if verdict.result is Result.FAILED:
             verdict = replace(verdict, evidence=[*verdict.evidence, _WINDOW_EDGE_NOTE])

@@ -23,8 +23,9 @@ from planc_runtime.history.windows import SETTLE
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 from planc_runtime.plan.scenario_requirements import names_in
-from planc_runtime.results.summary import FaultSummary
+from planc_runtime.results.summary import FaultSummary, Reason
 from planc_runtime.workloads import LoadStats
+from planc_vocabulary.result_kinds import ResultKind
 
 MAX_LAG = 0.1
 """The tolerated lag of the load generator, in seconds at the 99th percentile."""
@@ -54,43 +55,49 @@ class InconclusiveReasons:
     absent_keys: AbsentKeys
     overload_check: OverloadCheck
 
-    def reasons(self) -> Iterator[str]:
+    def reasons(self) -> Iterator[Reason]:
         """Yield each reason why a pass would not be trustworthy."""
         yield from self._omissions()
         yield from self._nothing_evaluated()
         yield from self._missed_faults()
         if not self.config.declaration.idle_faults:
             for record in self.ineffective_faults():
-                yield f"{record.line}: `{record.name}` had no effect: {record.effect}"
+                text = f"`{record.name}` had no effect: {record.effect}"
+                yield Reason(kind=ResultKind.FAULT_WITHOUT_EFFECT, line=record.line, text=text)
         yield from self._unanswered_workloads()
         yield from self._missing_columns()
-        yield from self.absent_keys.inconclusive_reasons()
-        yield from undecodable_bodies(self.recorder, self.oplog, self.phases)
+        for text in self.absent_keys.inconclusive_reasons():
+            yield Reason(kind=ResultKind.KEY_NEVER_FOUND, text=text)
+        for text in undecodable_bodies(self.recorder, self.oplog, self.phases):
+            yield Reason(kind=ResultKind.UNDECODABLE, text=text)
         yield from self.slow_generators(
             [block for block in self.phases.blocks if not block.lag_checked]
         )
         yield from self._idle_faults()
 
-    def _omissions(self) -> Iterator[str]:
-        """Yield a sentence for each statement that was not executed, or only in part."""
+    def _omissions(self) -> Iterator[Reason]:
+        """Yield a reason for each statement that was not executed, or only in part."""
         for entry in self.recorder.pending.omitted():
-            yield f"{self.config.line(entry.location)}: {entry.reason}"
+            line = str(self.config.line(entry.location))
+            yield Reason(kind=ResultKind.NOT_EXECUTED, line=line, text=entry.reason)
 
-    def _nothing_evaluated(self) -> Iterator[str]:
+    def _nothing_evaluated(self) -> Iterator[Reason]:
         """Yield a reason if the scenario has expectations but branched around all of them."""
         explained = self.recorder.summary.expectations or self.recorder.pending.omitted()
         if not explained and _EXPECTATION_METHODS & names_in(self.config.declaration.body):
-            yield (
-                "no expectation was evaluated: each one is in a branch that was not taken; "
-                "make the scenario reach one, or add an expectation outside the branches"
+            yield Reason(
+                kind=ResultKind.NOTHING_EVALUATED,
+                text="no expectation was evaluated: each one is in a branch that was not taken; "
+                "make the scenario reach one, or add an expectation outside the branches",
             )
 
-    def _missed_faults(self) -> Iterator[str]:
+    def _missed_faults(self) -> Iterator[Reason]:
         """Yield a reason for each statement none of whose faults is known to have been applied."""
         for faults in self._by_statement():
             if all(fault.record.hold is not InjectionStatus.INSTALLED for fault in faults):
                 record = faults[0].record
-                yield f"{record.line}: `{record.name}` was {record.hold.value}: {record.proof}"
+                text = f"`{record.name}` was {record.hold.value}: {record.proof}"
+                yield Reason(kind=ResultKind.FAULT_NOT_APPLIED, line=record.line, text=text)
 
     def ineffective_faults(self) -> Iterator[FaultSummary]:
         """Yield the first fault of each statement whose faults were applied but had no effect.
@@ -113,26 +120,29 @@ class InconclusiveReasons:
             statements.setdefault(key, []).append(fault)
         return statements.values()
 
-    def _unanswered_workloads(self) -> Iterator[str]:
+    def _unanswered_workloads(self) -> Iterator[Reason]:
         for name in dict.fromkeys(
             load.name for block in self.phases.blocks for load in block.loads
         ):
             operations = [o for o in self.oplog.history if o.workload == name]
             if not operations:
-                yield f"the workload {name} attempted no operation"
+                text = f"the workload {name} attempted no operation"
+                yield Reason(kind=ResultKind.WORKLOAD_IDLE, text=text)
             elif all(o.reply_class in UNANSWERED for o in operations):
                 errors = ", ".join(sorted({o.error or o.outcome.value for o in operations}))
-                yield f"no operation of the workload {name} ever reached the system: {errors}"
+                text = f"no operation of the workload {name} ever reached the system: {errors}"
+                yield Reason(kind=ResultKind.WORKLOAD_UNANSWERED, text=text)
 
-    def _missing_columns(self) -> Iterator[str]:
+    def _missing_columns(self) -> Iterator[Reason]:
         """Yield a reason if the plan reads a column that its query does not return."""
         loads = {each.name for each in self.phases.workloads if each.client.over == "sql"}
         for operation in self.oplog.history if loads else ():
             if operation.workload in loads and operation.error_class is ReplyClass.MISSING_COLUMN:
-                yield f"`{operation.f}` of the workload {operation.workload}: {operation.error}"
+                text = f"`{operation.f}` of the workload {operation.workload}: {operation.error}"
+                yield Reason(kind=ResultKind.MISSING_COLUMN, text=text)
                 return
 
-    def slow_generators(self, blocks: Iterable[BlockRecord]) -> Iterator[str]:
+    def slow_generators(self, blocks: Iterable[BlockRecord]) -> Iterator[Reason]:
         """Yield a reason for each load that planc was too slow to generate."""
         has_service_level = any(
             e.concern is Concern.SERVICE for e in self.recorder.summary.expectations
@@ -147,14 +157,15 @@ class InconclusiveReasons:
                 bool(shortfall) and self.overload_check.overloaded_share(load.name) > OVERLOAD_SHARE
             )
             if lag > MAX_LAG_FOR_SAFETY or (has_service_level and (lag > MAX_LAG or overloaded)):
-                yield (
-                    f"the load generator of {load.name} could not keep up: "
+                yield Reason(
+                    kind=ResultKind.OVERLOAD,
+                    text=f"the load generator of {load.name} could not keep up: "
                     f"{', and '.join(details)}; "
                     "lower the workload's `rate` or `clients`, run fewer scenarios at once (`-n`), "
-                    "or use a less busy host"
+                    "or use a less busy host",
                 )
 
-    def _idle_faults(self) -> Iterator[str]:
+    def _idle_faults(self) -> Iterator[Reason]:
         """Yield a reason for each fault under load during which no operation was attempted."""
         for window in self.faults.windows():
             block = self._block_at(window.start)
@@ -166,7 +177,8 @@ class InconclusiveReasons:
             likely = bisect_left(operations, window.start, key=attrgetter("invoked"))
             candidates = chain(operations[likely : likely + 1], operations)
             if not any(_overlaps(o, window.start, end) for o in candidates):
-                yield f"{window.line}: no operation was attempted during `{window.name}`"
+                text = f"no operation was attempted during `{window.name}`"
+                yield Reason(kind=ResultKind.FAULT_WITHOUT_LOAD, line=window.line, text=text)
 
     def _block_at(self, moment: float) -> BlockRecord | None:
         return next((b for b in self.phases.blocks if b.driven and b.start <= moment < b.end), None)

@@ -41,7 +41,8 @@ from planc_runtime.plan.expectations import (
 from planc_runtime.plan.expr import Binary, describe, value_of
 from planc_runtime.plan.node_targets import nodes_in
 from planc_runtime.plan.scope import Missing
-from planc_vocabulary.measures import MEASURES_BY_LABEL
+from planc_vocabulary.measures import MEASURES_BY_LABEL, METRIC
+from planc_vocabulary.result_kinds import ResultKind
 
 _WORST_FIRST = (Result.FAILED, Result.INCONCLUSIVE, Result.PASSED)
 _MIN_LOAD_SECONDS = 0.5
@@ -268,7 +269,9 @@ def _verdict(
     if better := better_when(wanted.name, measurement.unit):
         data["better"] = better
     if measurement.value is None:
-        return Verdict(Result.INCONCLUSIVE, measurement.reason, requirement, (), data)
+        of_nodes = wanted.name == METRIC or MEASURES_BY_LABEL[wanted.name].of_nodes
+        kind = ResultKind.CHECK if of_nodes else ResultKind.VACUOUS
+        return Verdict(Result.INCONCLUSIVE, measurement.reason, requirement, (), data, kind)
     where = ""
     if measurement.each:
         # Every node must satisfy the limit. The worst result is reported, with the greatest value.

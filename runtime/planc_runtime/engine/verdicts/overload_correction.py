@@ -26,6 +26,7 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals, Timeline, Window
 from planc_runtime.interfaces.reply_class import OUT_OF_TIME
 from planc_runtime.workloads import LoadStats
+from planc_vocabulary.result_kinds import ResultKind
 
 DISCOUNT = 0.999
 """The fraction of overloaded time that is discounted. It is below 1 so that rates stay finite."""
@@ -147,7 +148,9 @@ class OverloadCheck:
         ):
             return verdict
         measured = f"{verdict.measured}, but {waits.report(load.start, load.end)}"
-        return replace(verdict, result=Result.INCONCLUSIVE, measured=measured)
+        return replace(
+            verdict, result=Result.INCONCLUSIVE, measured=measured, kind=ResultKind.OVERLOAD
+        )
 
     def _unless_overloaded(self, check: Callable[[OverloadCorrection], Verdict]) -> Verdict:
         """Return the verdict, unless it changes without the time in which planc was overloaded."""
@@ -162,7 +165,9 @@ class OverloadCheck:
         if second is first.result or (first.result, second) == (Result.PASSED, Result.INCONCLUSIVE):
             return first
         message = f"inconclusive: {first.measured}, but {self._describe_overload()}"
-        return replace(first, result=Result.INCONCLUSIVE, measured=message)
+        return replace(
+            first, result=Result.INCONCLUSIVE, measured=message, kind=ResultKind.OVERLOAD
+        )
 
     def _were_on_schedule(self, correction: OverloadCorrection) -> bool:
         """Return whether all loads sent every operation on time despite the overload."""

@@ -27,13 +27,17 @@ from planc_runtime.engine.verdicts.http_warnings import status_remarks
 from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons, lag_p99
 from planc_runtime.engine.verdicts.violation_log_lines import lines_near
 from planc_runtime.errors import (
+    Aborted,
     CannotRun,
     Inconclusive,
     NotInstalled,
     NotSupported,
     OverBudget,
+    Overloaded,
     PlancError,
+    RunawayInterrupt,
     StepFailed,
+    UserCodeFailed,
 )
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.log_timestamps import LogSizes, read_arrivals
@@ -49,17 +53,25 @@ from planc_runtime.results.summary import (
     ExpectationSummary,
     NodeSummary,
     OmissionSummary,
+    Reason,
     ScenarioSummary,
     ScenarioVerdict,
     StatementSummary,
     WorkloadSummary,
 )
 from planc_runtime.workloads import LoadStats
+from planc_vocabulary.result_kinds import ResultKind
 
 NO_UNEXPECTED_EXIT = "no node ends by itself"
 """The implicit expectation of every scenario. Stored results identify it by this text."""
 _EXPLAINED = 3
 """The number of violations for which the logs are searched."""
+_KINDS = {
+    Aborted: ResultKind.ABORTED,
+    Overloaded: ResultKind.OVERLOAD,
+    UserCodeFailed: ResultKind.USER_CODE,
+}
+"""The kinds of the errors that end a scenario, other than a plain failed step."""
 
 
 class OutOfTime(StepFailed):
@@ -128,6 +140,8 @@ def record_error(
 
     It also overrides a pass, because a run whose results could not be written has not passed.
     """
+    if isinstance(error, RunawayInterrupt):
+        summary.reasons.append(Reason(kind=ResultKind.RUNAWAY, text=str(error)))
     if summary.verdict not in (ScenarioVerdict.INTERRUPTED, ScenarioVerdict.PASSED):
         return
     location = _body_location(error, declaration)
@@ -153,7 +167,8 @@ def record_error(
             message = "".join(traceback.format_exception_only(error)).strip()
             summary.because = f"planc itself failed: {message}"
         case _:
-            summary.because = f"the run was interrupted ({type(error).__name__})"
+            cause = KeyboardInterrupt if isinstance(error, RunawayInterrupt) else type(error)
+            summary.because = f"the run was interrupted ({cause.__name__})"
     if location is not None:
         summary.not_reached = [
             StatementSummary(line=str(line), text=line.text)
@@ -164,6 +179,9 @@ def record_error(
 def _skip(summary: ScenarioSummary, cause: NotSupported, because: str) -> None:
     summary.verdict, summary.because = ScenarioVerdict.SKIPPED, because
     summary.skip = "declared" if isinstance(cause, Excluded) else "unavailable"
+    if cause.fault:
+        kind = ResultKind.FAULT_UNSUPPORTED
+        summary.reasons.append(Reason(kind=kind, text=because, fault=cause.fault))
 
 
 def locate_scenario(declaration: ScenarioDeclaration) -> PlanLine:
@@ -180,12 +198,17 @@ def _ended_step(summary: ScenarioSummary, error: PlancError, line: PlanLine) -> 
     unproven = isinstance(error, Inconclusive)
     summary.verdict = ScenarioVerdict.INCONCLUSIVE if unproven else ScenarioVerdict.FAILED
     summary.because = f"{line}: {error.message}"
+    kind = next((k for type_, k in _KINDS.items() if isinstance(error, type_)), ResultKind.STEP)
+    raised = error if isinstance(error, UserCodeFailed) else None
     summary.expectations.append(
         ExpectationSummary(
             line=str(line),
             text=line.text,
             result=Result.INCONCLUSIVE if unproven else Result.FAILED,
             concern=Concern.LIVENESS if isinstance(error, WaitTimedOut) else Concern.STEP,
+            kind=kind,
+            symptom=raised.exception if raised else "",
+            data={"function": raised.reference} if raised else {},
             measured=error.message,
             evidence=[error.help] if error.help else [],
         )
@@ -201,6 +224,7 @@ def _over_budget(
         text=WITHIN_BUDGET,
         result=Result.FAILED,
         concern=Concern.LIVENESS,
+        kind=ResultKind.RUNAWAY,
         measured=_short_paths(error.message),
         wanted=f"no livelock, message storm or unbounded allocation; {error.help}",
         evidence=[_short_paths(line) for line in error.evidence],
@@ -266,7 +290,8 @@ class ScenarioOutcome:
         self._fail_unexpected_exits()
         failed = [e for e in summary.expectations if e.result is Result.FAILED]
         unknown = [e for e in summary.expectations if e.result is Result.INCONCLUSIVE]
-        reasons = list(dict.fromkeys(self.inconclusive.reasons()))
+        reasons = list({str(each): each for each in self.inconclusive.reasons()}.values())
+        summary.reasons += reasons
         if failed and summary.verdict is not ScenarioVerdict.FAILED:
             summary.verdict = ScenarioVerdict.FAILED
             summary.because = _because(failed)
@@ -299,7 +324,9 @@ class ScenarioOutcome:
             self.oplog.history.operations,
             [each.record for each in self.faults.all],
         )
-        for failure in [each for each in failed if each.text != NO_UNEXPECTED_EXIT][:_EXPLAINED]:
+        for failure in [each for each in failed if each.kind is not ResultKind.UNEXPECTED_EXIT][
+            :_EXPLAINED
+        ]:
             failure.log_lines = lines_near(failure, operations, logs, faults, self.phases.now())
 
     def _fail_unexpected_exits(self) -> None:
@@ -310,6 +337,8 @@ class ScenarioOutcome:
                 line=line,
                 text=NO_UNEXPECTED_EXIT,
                 result=Result.FAILED,
+                kind=ResultKind.UNEXPECTED_EXIT,
+                symptom=exited.symptom,
                 measured=f"{exited.node} {exited.description}",
                 wanted="no node exits, unless the scenario or the service is `mortal`",
                 evidence=[f"the last lines of {exited.log}:", *exited.last]
@@ -371,12 +400,12 @@ def _refusal(error: NotSupported) -> str:
     return message if error.help in message else f"{message}; {error.help}"
 
 
-def _inconclusive_because(unknown: list[ExpectationSummary], reasons: list[str]) -> str:
+def _inconclusive_because(unknown: list[ExpectationSummary], reasons: list[Reason]) -> str:
     """Lead with a suspected violation, which advice about a busy host would otherwise hide."""
     if not reasons:
         return _because(unknown)
     suspected = [f"{each.line}: {each.measured}" for each in unknown if each.data.get("suspected")]
-    return "\n".join([*suspected[:1], "; ".join(reasons)])
+    return "\n".join([*suspected[:1], "; ".join(map(str, reasons))])
 
 
 def _because(expectations: list[ExpectationSummary]) -> str:

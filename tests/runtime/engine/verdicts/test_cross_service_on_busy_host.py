@@ -8,6 +8,8 @@ import pytest
 
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons
+from planc_runtime.results.summary import Reason
+from planc_vocabulary.result_kinds import ResultKind
 from support.running import ran
 
 PLAN = """plan "Busy"
@@ -49,7 +51,8 @@ def test_the_reason_leads_with_what_is_missing_and_points_to_the_logs(
     (tmp_path / "plans/shop.py").write_text(SHOP)
     (tmp_path / "planc.yaml").write_text("plans: plans\n")
     monkeypatch.setattr(OverloadMonitor, "explain_delay", lambda *_: "but the host was busy")
-    monkeypatch.setattr(InconclusiveReasons, "reasons", lambda _: others)
+    reasons = [Reason(kind=ResultKind.OVERLOAD, text=each) for each in others]
+    monkeypatch.setattr(InconclusiveReasons, "reasons", lambda _: reasons)
 
     [summary] = ran(tmp_path, PLAN)
 

@@ -16,6 +16,7 @@ from typing import Any
 from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.linearizable.result import Violation
 from planc_runtime.checkers.operation_formatting import value_text
+from planc_vocabulary.result_kinds import DUPLICATED
 
 PUT_FROM, PUT_BY, TAKEN_FROM, TAKEN_BY = range(4)
 
@@ -79,7 +80,9 @@ def container_history(
             found.empty.append(call)
         elif (duplicate := returned.setdefault(call.value, call)) is not call:
             return Violation(
-                f"{value_text(call.value)} came out of {name} twice", [duplicate, call]
+                f"{value_text(call.value)} came out of {name} twice",
+                [duplicate, call],
+                symptom=DUPLICATED,
             )
     violation = _unexpected_take(name, returned, puts)
     if violation is not None:

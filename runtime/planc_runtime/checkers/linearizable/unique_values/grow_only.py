@@ -22,6 +22,7 @@ from planc_runtime.checkers.linearizable.call_record import Call
 from planc_runtime.checkers.linearizable.container_models import elements, listed, repeated
 from planc_runtime.checkers.linearizable.result import CheckResult, Linearizable, Violation
 from planc_runtime.checkers.operation_formatting import value_text
+from planc_vocabulary.result_kinds import DUPLICATED
 
 _Value = Sequence[Hashable] | frozenset[Hashable]
 
@@ -184,7 +185,7 @@ def _prefix_violation(
             return _never_added(name, element, read)
         if element in seen:
             reason = f"{value_text(element)} was read from {name} twice, but appended once"
-            return Violation(reason, [appended[element], read], read)
+            return Violation(reason, [appended[element], read], read, symptom=DUPLICATED)
         seen.add(element)
     return None
 

@@ -1,0 +1,61 @@
+"""Kinds of the results in a scenario's summary: of its expectations, and of its reasons.
+
+Messages are for people and may be reworded. A component that reacts to a result reads its kind.
+"""
+
+from __future__ import annotations
+
+from enum import StrEnum
+
+
+class ResultKind(StrEnum):
+    # --- expectations ---
+    CHECK = "check"
+    """The result of a check in the plan, if no other kind applies."""
+    MISSED_DEADLINE = "missed_deadline"
+    """The condition of an `eventually` could be evaluated, and was false until its bound."""
+    VACUOUS = "vacuous"
+    """The history gave the check too little to examine, so more load may decide it."""
+    STEP = "step"
+    """A statement could not be executed, or a wait or the scenario ran out of time."""
+    USER_CODE = "user_code"
+    """The plan's Python raised an exception."""
+    ABORTED = "aborted"
+    """An `abort when` condition held."""
+    UNEXPECTED_EXIT = "unexpected_exit"
+    CRASH_LOOP = "crash_loop"
+    RUNAWAY = "runaway"
+    """The nodes exceeded the run's budget. As a reason, they were about to when it was stopped."""
+    HAND_BACK = "hand_back"
+    """A release that planc had adopted was left unhealthy, or someone else disturbed it."""
+
+    # --- expectations and reasons ---
+    OVERLOAD = "overload"
+    """A busy host, or planc's own load, may explain the result."""
+
+    # --- reasons ---
+    NOT_EXECUTED = "not_executed"
+    NOTHING_EVALUATED = "nothing_evaluated"
+    FAULT_NOT_APPLIED = "fault_not_applied"
+    FAULT_WITHOUT_EFFECT = "fault_without_effect"
+    FAULT_WITHOUT_LOAD = "fault_without_load"
+    FAULT_UNSUPPORTED = "fault_unsupported"
+    WORKLOAD_IDLE = "workload_idle"
+    WORKLOAD_UNANSWERED = "workload_unanswered"
+    MISSING_COLUMN = "missing_column"
+    KEY_NEVER_FOUND = "key_never_found"
+    UNDECODABLE = "undecodable"
+
+    UNKNOWN = "unknown"
+    """A kind of a later release, or one that an earlier release did not record.
+
+    It must never count as harmless, so code lists the kinds that it tolerates.
+    """
+
+    @classmethod
+    def _missing_(cls, value: object) -> ResultKind:
+        return cls.UNKNOWN
+
+
+LOST, DUPLICATED, LATE = "lost", "duplicated", "late"
+"""Symptoms that several checks share. Others are the names of anomalies, exceptions and signals."""

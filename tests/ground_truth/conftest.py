@@ -1,0 +1,3 @@
+"""The project of the rewording test has scenarios that are meant to fail."""
+
+collect_ignore = ["rewording"]
